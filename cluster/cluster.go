@@ -159,7 +159,7 @@ func (c *Cluster) describe(meta Meta, joining bool) error {
 	if err != nil {
 		return err
 	}
-	c.gossip.describe(body)
+	c.gossip.setMeta(body)
 	return nil
 }
 

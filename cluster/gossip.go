@@ -30,7 +30,7 @@ type gossip struct {
 const maxForeign = 16
 
 // setMeta sets the metadata that this node advertises.
-func (g *gossip) describe(meta []byte) {
+func (g *gossip) setMeta(meta []byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.meta = meta
@@ -132,7 +132,7 @@ func (g *gossip) check(n *memberlist.Node) *ForeignError {
 }
 
 // joinErrors returns the errors of recently rejected joins.
-func (g *gossip) refusals() []*ForeignError {
+func (g *gossip) joinErrors() []*ForeignError {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return slices.Clone(g.foreign)

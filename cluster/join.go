@@ -164,7 +164,7 @@ func (c *Cluster) join(addr string) error {
 
 // foreign finds the refusal that caused a failed join, because memberlist returns only its text.
 func (c *Cluster) foreign(err error) error {
-	for _, f := range c.gossip.refusals() {
+	for _, f := range c.gossip.joinErrors() {
 		if strings.Contains(err.Error(), f.Error()) {
 			return f
 		}

@@ -25,10 +25,10 @@ const loadFanout = 7
 type loadTable struct {
 	mu sync.Mutex
 	// payload is this node's encoded load report, or nil if none was set yet.
-	note []byte
-	byID map[string]reportedLoad
+	payload []byte
+	byID    map[string]reportedLoad
 	// cursor is the round-robin position. cursorAtChange is its value when the load last changed.
-	turn, changed int
+	cursor, cursorAtChange int
 }
 
 type reportedLoad struct {
@@ -51,17 +51,17 @@ func (c *Cluster) SetLoad(load placement.Load) {
 func (t *loadTable) recipients(self string, others []instance, isPartner func(instance, placement.Load) bool) (to []instance) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.turn-t.changed >= len(others) {
+	if t.cursor-t.cursorAtChange >= len(others) {
 		return nil
 	}
 	successor := max(0, slices.IndexFunc(others, func(other instance) bool { return other.id > self }))
 	for i := range others {
-		other := others[(successor+t.turn+i)%len(others)]
+		other := others[(successor+t.cursor+i)%len(others)]
 		if i < loadFanout || isPartner(other, t.byID[other.id].Load) {
 			to = append(to, other)
 		}
 	}
-	t.turn += min(loadFanout, len(others))
+	t.cursor += min(loadFanout, len(others))
 	return to
 }
 
@@ -105,9 +105,9 @@ func (t *loadTable) setOwn(id string, load placement.Load) (helped string) {
 	if err != nil {
 		return last.Helps // encoding fails only if the name is not valid UTF-8
 	}
-	t.note = note
+	t.payload = note
 	t.put(id, next)
-	t.changed = t.turn
+	t.cursorAtChange = t.cursor
 	return last.Helps
 }
 
@@ -143,7 +143,7 @@ func (t *loadTable) forget(id string) {
 func (g *gossip) AckPayload() []byte {
 	g.loads.mu.Lock()
 	defer g.loads.mu.Unlock()
-	return g.loads.note
+	return g.loads.payload
 }
 
 // NotifyPingComplete implements memberlist.PingDelegate.

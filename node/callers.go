@@ -74,7 +74,7 @@ func (n *Node) interrupt(ids []string) {
 	if n.readiness.check() != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(n.living, haltTimeout)
+	ctx, cancel := context.WithTimeout(n.killed, haltTimeout)
 	defer cancel()
 	attach.Interrupt(ctx, attach.Work{Get: n.engine.Get, Command: n.engine.Command, InterruptSync: n.engine.syncs.Interrupt}, ids)
 }

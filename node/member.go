@@ -495,7 +495,7 @@ func (m *member) close(ctx context.Context) error {
 		m.stop()
 		m.loops.Wait()
 		if m.gossip != nil {
-			if m.node.living.Err() == nil {
+			if m.node.killed.Err() == nil {
 				err = m.gossip.Leave(ctx)
 			}
 			err = errors.Join(err, m.gossip.Close())
@@ -526,7 +526,7 @@ func (n *Node) apiURL() string {
 // finishJobs lets the running jobs of a service that cannot resume finish, for at most finishTimeout. Other nodes
 // take the rest meanwhile.
 func (n *Node) finishJobs(system *actors.System) {
-	ctx, cancel := context.WithTimeout(n.living, finishTimeout)
+	ctx, cancel := context.WithTimeout(n.killed, finishTimeout)
 	defer cancel()
 	n.member.leave()
 	system.Finish(ctx)
@@ -536,9 +536,9 @@ func (n *Node) finishJobs(system *actors.System) {
 func (n *Node) stopSystem(ctx context.Context, system *actors.System) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), haltTimeout)
 	defer cancel()
-	defer context.AfterFunc(n.living, cancel)()
+	defer context.AfterFunc(n.killed, cancel)()
 	stop := system.Stop
-	if n.living.Err() != nil {
+	if n.killed.Err() != nil {
 		stop = func(context.Context) error {
 			system.Abandon()
 			return nil

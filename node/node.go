@@ -125,7 +125,7 @@ type Node struct {
 	// closing is closed at shutdown to terminate API streams.
 	closing chan struct{}
 	// killed is canceled when Kill is called.
-	living context.Context
+	killed context.Context
 	kill   context.CancelFunc
 }
 
@@ -181,7 +181,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 		links:      actors.NewLinks(),
 		namespaces: namespace.Fixed{},
 	}
-	n.living, n.kill = context.WithCancel(context.Background())
+	n.killed, n.kill = context.WithCancel(context.Background())
 	for _, name := range allWarnings() {
 		n.metrics.Warning(name, false)
 	}
@@ -348,7 +348,7 @@ func (n *Node) Run(ctx context.Context) error {
 	defer cancelAux()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(n.living, cancel)()
+	defer context.AfterFunc(n.killed, cancel)()
 	hangup, ignoreHangup := n.notifyHangup()
 	defer ignoreHangup()
 	halted := make(chan struct{})
@@ -359,7 +359,7 @@ func (n *Node) Run(ctx context.Context) error {
 	}, func(error) { cancel() })
 	g.Add(n.serve, func(error) {
 		<-halted
-		n.closeAPI(n.living)
+		n.closeAPI(n.killed)
 	})
 	g.Add(func() error { return n.watchdog(aux) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.reloadOn(aux, hangup) }, func(error) { cancelAux() })
@@ -424,7 +424,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 	}
 	n.readiness.stopping()
 	n.notify(daemon.SdNotifyStopping)
-	if !n.role.foreground && failure == nil && n.living.Err() == nil {
+	if !n.role.foreground && failure == nil && n.killed.Err() == nil {
 		time.AfterFunc(stopTimeout, panics.Guard(ctx, n.kill))
 		n.finishJobs(system)
 	}

@@ -50,7 +50,7 @@ func (c *storeCheck) start() (readable func() bool) {
 	// A read from a hung mount ignores its context.
 	timeout := time.After(storeCheckTimeout)
 	read := c.reads.DoChan("", func() (any, error) {
-		ctx, cancel := context.WithTimeout(storage.WithPriority(c.node.living, storage.PriorityLease), storeCheckTimeout)
+		ctx, cancel := context.WithTimeout(storage.WithPriority(c.node.killed, storage.PriorityLease), storeCheckTimeout)
 		defer cancel()
 		return c.node.records.Get(ctx, record.ClusterKey)
 	})

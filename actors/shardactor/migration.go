@@ -145,12 +145,12 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 	if len(done) > 0 {
 		r.manager.Finished(o.Number, done...)
 	}
-	r.begin(ctx, o.Begin)
+	r.startShards(ctx, o.Begin)
 }
 
 // startShards loads newly acquired shards. If a shard is being handed off, it cancels the handoff or restarts the shard
 // afterwards.
-func (r *registry) begin(ctx actor.Context, shards []int) {
+func (r *registry) startShards(ctx actor.Context, shards []int) {
 	if r.leaving {
 		return
 	}
@@ -184,14 +184,14 @@ func (r *registry) stopShard(ctx actor.Context, n int) {
 	run.restart = false
 	run.state = shardEnding
 	if run.pid == nil {
-		r.ended(ctx, n, run)
+		r.onShardStopped(ctx, n, run)
 		return
 	}
 	ctx.Stop(run.pid)
 }
 
 // onShardStopped cleans up after a shard has stopped.
-func (r *registry) ended(ctx actor.Context, n int, run *shardRow) {
+func (r *registry) onShardStopped(ctx actor.Context, n int, run *shardRow) {
 	delete(r.shards, n)
 	run.expiring.stop()
 	if !r.stopping || !r.cfg.Alone { // skip the cleanup if the process is about to exit
@@ -200,7 +200,7 @@ func (r *registry) ended(ctx actor.Context, n int, run *shardRow) {
 	switch {
 	case r.stopping || r.fenced:
 	case run.restart:
-		r.begin(ctx, []int{n})
+		r.startShards(ctx, []int{n})
 	case run.finish > 0 && r.manager != nil:
 		r.manager.Finished(run.finish, n)
 	}

@@ -61,7 +61,7 @@ func (r *registry) releaseShard(ctx actor.Context, n int) {
 	}
 	r.endLoading(n, run)
 	if run.pid == nil {
-		r.ended(ctx, n, run)
+		r.onShardStopped(ctx, n, run)
 		return
 	}
 	run.state = shardLeaving
@@ -204,7 +204,7 @@ func (r *registry) onTerminated(ctx actor.Context, msg *actor.Terminated) {
 	delete(r.numbers, msg.Who.Id)
 	if run := r.shards[n]; run != nil && run.isRunBy(msg.Who) {
 		r.endLoading(n, run)
-		r.ended(ctx, n, run)
+		r.onShardStopped(ctx, n, run)
 	}
 	r.answerStopped(ctx)
 }

@@ -65,11 +65,11 @@ func rank(m *Member) int {
 // is eligible. The result does not depend on the order of members.
 func Table(members []Member, shards int) []string {
 	owners := make([]string, shards)
-	contenders := contend(members, "")
+	candidates := candidatesOf(members, "")
 	var key []byte
 	for shard := range owners {
 		key = shardKey(key[:0], shard)
-		owners[shard] = best(contenders, key)
+		owners[shard] = best(candidates, key)
 	}
 	return owners
 }
@@ -77,7 +77,7 @@ func Table(members []Member, shards int) []string {
 // OwnerOfKey returns the name of the member that should own key (for example, a host name), or ""
 // if no member is eligible. Keys are placed independently of shards.
 func OwnerOfKey(members []Member, key string) string {
-	return best(contend(members, keyDomain), []byte(key))
+	return best(candidatesOf(members, keyDomain), []byte(key))
 }
 
 // keyDomain is prepended to keys before hashing so that they never collide with encoded shard numbers, which start with zero
@@ -90,36 +90,36 @@ func shardKey(to []byte, shard int) []byte {
 }
 
 // candidate is a node that takes part in rendezvous hashing.
-type contender struct {
+type candidate struct {
 	name   string
 	weight float64
 	// prefix is prepended to each key before hashing. It consists of the node name, a zero byte and the domain separator.
-	hashed []byte
+	prefix []byte
 }
 
-func contend(members []Member, domain string) []contender {
+func candidatesOf(members []Member, domain string) []candidate {
 	eligible := Eligible(members)
-	contenders := make([]contender, len(eligible))
+	candidates := make([]candidate, len(eligible))
 	for i, c := range eligible {
-		contenders[i] = contender{
+		candidates[i] = candidate{
 			name:   c.Name,
 			weight: float64(max(c.Weight, 1)),
-			hashed: []byte(c.Name + "\x00" + domain),
+			prefix: []byte(c.Name + "\x00" + domain),
 		}
 	}
-	return contenders
+	return candidates
 }
 
 // best selects the owner of key using weighted rendezvous hashing, which minimizes the number of keys that move when a node joins
 // or leaves. Ties are broken by name.
-func best(contenders []contender, key []byte) string {
+func best(candidates []candidate, key []byte) string {
 	owner := ""
 	highest := math.Inf(-1)
 	// Skip the expensive logarithm if all weights are equal, since it does not affect the order.
-	weighted := slices.ContainsFunc(contenders, func(c contender) bool { return c.weight != contenders[0].weight })
+	weighted := slices.ContainsFunc(candidates, func(c candidate) bool { return c.weight != candidates[0].weight })
 	var buffer [128]byte
-	for _, c := range contenders {
-		drawn := uniform(xxhash.Sum64(append(append(buffer[:0], c.hashed...), key...)))
+	for _, c := range candidates {
+		drawn := uniform(xxhash.Sum64(append(append(buffer[:0], c.prefix...), key...)))
 		if weighted {
 			drawn = c.weight / -math.Log(drawn)
 		}

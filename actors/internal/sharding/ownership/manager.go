@@ -68,8 +68,8 @@ type Manager struct {
 	version storage.Version
 	read    time.Time
 	// startedAt is when Run was called. complete is true once the initial shard assignment has finished.
-	began    time.Time
-	complete bool
+	startedAt time.Time
+	complete  bool
 	// lastBusy is the last time the Manager was not idle.
 	lastBusy time.Time
 	// proposed caches the result of rendezvous hashing. proposedFor is the topology that it was computed for.
@@ -91,7 +91,7 @@ type updates struct {
 	mu              sync.Mutex
 	topology        *placement.Topology
 	topologyChanged bool
-	finished        []finished
+	finished        []stoppedShard
 	// tableChanged is true if the table in the store may have changed.
 	tableChanged bool
 	// handovers holds the pending requests to move shards to other nodes.
@@ -99,7 +99,7 @@ type updates struct {
 }
 
 // stoppedShard identifies a shard that has stopped. number is the sequence number of the stop request.
-type finished struct {
+type stoppedShard struct {
 	shard  int
 	number uint64
 }
@@ -127,7 +127,7 @@ func (k *Manager) tableChanged() {
 func (k *Manager) Finished(number uint64, shards ...int) {
 	k.update(func(n *updates) {
 		for _, shard := range shards {
-			n.finished = append(n.finished, finished{shard, number})
+			n.finished = append(n.finished, stoppedShard{shard, number})
 		}
 	})
 }
@@ -145,7 +145,7 @@ func (k *Manager) update(change func(*updates)) {
 // Run acquires and releases shards until ctx is done.
 func (k *Manager) Run(ctx context.Context) {
 	ctx = storage.WithPriority(ctx, storage.PriorityLease)
-	k.began = time.Now()
+	k.startedAt = time.Now()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	// Clear the partition flag on exit. The next Manager reports only changes, so it would never clear the flag itself.
@@ -199,7 +199,7 @@ func (k *Manager) reconcile(ctx context.Context) time.Duration {
 		// Plan again, because this node may have just released a shard that it should own and needs to request it back.
 		_, wanted = k.shards.plan(k.table, view)
 	}
-	if !k.complete && (!k.expectsShards() || time.Since(k.began) >= maxStartWait) {
+	if !k.complete && (!k.expectsShards() || time.Since(k.startedAt) >= maxStartWait) {
 		k.complete = true
 		k.cfg.Order(Orders{Complete: true})
 	}

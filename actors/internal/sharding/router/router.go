@@ -79,7 +79,7 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 		switch {
 		case res.Err == nil:
 			return res, nil
-		case mayBeDone && deleted(msg, res.Err):
+		case mayBeDone && alreadyDeleted(msg, res.Err):
 			return &message.Result{View: &record.View{}}, nil
 		case !rt.mayRetry(msg, res.Err):
 			return nil, rt.ExplainOutage(res.Err)
@@ -116,7 +116,7 @@ func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, contex
 
 // alreadyDeleted reports whether msg is a delete request and err is a not-found error. On a retry, this means that an earlier
 // attempt succeeded.
-func deleted(msg message.ForTransfer, err *errcode.Error) bool {
+func alreadyDeleted(msg message.ForTransfer, err *errcode.Error) bool {
 	switch msg := msg.(type) {
 	case *message.Command:
 		_, purge := msg.Event.(transfer.Purge)
