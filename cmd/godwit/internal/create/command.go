@@ -63,7 +63,7 @@ func assemble(inv *invocation) *command {
 
 // checkBackground refuses the flags that need the command itself if its work goes to the background.
 func (c *command) checkBackground() error {
-	c.StayIf(c.sync.GetDryRun())
+	c.DisableDetachIf(c.sync.GetDryRun())
 	switch {
 	case !c.Detached() || !c.local():
 	case c.savedCookies != "":
@@ -73,7 +73,7 @@ func (c *command) checkBackground() error {
 	case c.NoStart && c.Target.Detach.HasThen():
 		return cli.Usagef("--then cannot be used with --no-start; pass it to 'godwit transfer start ID --detach' instead")
 	}
-	c.StayIf(c.NoStart)
+	c.DisableDetachIf(c.NoStart)
 	return nil
 }
 

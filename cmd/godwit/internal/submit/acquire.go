@@ -117,14 +117,14 @@ type acquirer struct {
 	// detached is true if the command does not wait for the transfer.
 	detached bool
 	// quickCheck limits the time spent checking the source for changes. It is set only with --detach.
-	hurry *hurry
+	quickCheck *quickCheck
 	// derivedID is true if the ID was generated rather than specified by the user. Generated IDs may be changed to avoid
 	// conflicts.
 	derivedID bool
 	// onlyNewer keeps an existing file if it is up to date, even if there is no record of downloading it.
 	onlyNewer bool
 	// checkRemote enables checking the server for changes before reusing a completed download.
-	asksServers bool
+	checkRemote bool
 	// continueFile makes the download resume from an existing file at the destination.
 	continueFile bool
 	// laterID is an alternative ID for the download; see [Runner.LaterID].
@@ -168,7 +168,7 @@ func deferJoin(want *pb.Transfer) {
 // choose is like acquire, but does not add an existing transfer to the completion group.
 func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	if q.onlyNewer {
-		want = throughAbsoluteLink(q.session, want)
+		want = resolveAbsoluteLink(q.session, want)
 	}
 	if q.derivedID && want.GetDirection() != pb.Transfer_UPLOAD {
 		found, err := q.acquireDownload(ctx, want)
@@ -207,7 +207,7 @@ func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, err
 			continue
 		}
 		if err == nil && same {
-			got, err = q.interrupt(ctx, got, want)
+			got, err = q.pauseForRecheck(ctx, got, want)
 		}
 		if err != nil {
 			return acquired{}, err
@@ -276,15 +276,15 @@ func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 
 // listUploads returns the highest numeric suffix for each upload ID, which avoids one API call per file. It returns nil if there
 // are more than limit uploads, since individual calls are then cheaper.
-func listUploads(ctx context.Context, s *session.Session, most int) (map[string]int, error) {
+func listUploads(ctx context.Context, s *session.Session, limit int) (map[string]int, error) {
 	newest := map[string]int{}
 	n := 0
-	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_UPLOAD, PageSize: int32(min(most+1, session.PageSize))}) {
+	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_UPLOAD, PageSize: int32(min(limit+1, session.PageSize))}) {
 		if err != nil {
 			return nil, err
 		}
 		n++
-		if n > most {
+		if n > limit {
 			return nil, nil
 		}
 		base, _, _ := strings.Cut(t.GetId(), "-") // derived IDs contain no other hyphen

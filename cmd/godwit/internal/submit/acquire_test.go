@@ -217,7 +217,7 @@ func TestIsUntouchedResult(t *testing.T) {
 	} {
 		last := &pb.Transfer{Status: pb.Transfer_COMPLETED, Progress: &pb.Progress{BytesDone: 1}, FinishTime: timestamppb.New(time.Now().Add(time.Hour))}
 		c.change(last)
-		if got := isUntouchedResult(path, last); got != c.want {
+		if got := isUnmodified(path, last); got != c.want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}

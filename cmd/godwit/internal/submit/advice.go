@@ -234,7 +234,7 @@ func startsOver(t *pb.Transfer) bool {
 }
 
 // unsafeToInterrupt reports whether t is currently sending a non-idempotent request.
-func interruptsUnrepeatable(t *pb.Transfer) bool {
+func unsafeToInterrupt(t *pb.Transfer) bool {
 	u := t.GetUpload()
 	once := u.GetChosenProtocol() == string(outgoing.ProtocolPut) || u.GetChosenProtocol() == string(outgoing.ProtocolPost)
 	idempotent := t.GetMethod() == http.MethodPut || t.GetMethod() == http.MethodDelete

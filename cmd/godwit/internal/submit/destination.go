@@ -31,7 +31,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	if err != nil {
 		return acquired{}, err
 	}
-	if last, err = q.interrupt(ctx, last, want); err != nil {
+	if last, err = q.pauseForRecheck(ctx, last, want); err != nil {
 		return acquired{}, err
 	}
 	if last.GetUpload().GetStream() && last.GetStatus() == pb.Transfer_IDLE {
@@ -67,7 +67,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 // transfer. If the download cannot be paused or resumed, it waits for it to finish instead. With --detach, non-resumable
 // downloads are left running, since restarting them on every invocation could prevent them from ever finishing. See
 // TestIfNewerAsksAgainForUnfinishedWork.
-func (q *acquirer) interrupt(ctx context.Context, t, want *pb.Transfer) (*pb.Transfer, error) {
+func (q *acquirer) pauseForRecheck(ctx context.Context, t, want *pb.Transfer) (*pb.Transfer, error) {
 	if !q.mayReadOldVersion(t, want) || (q.detached && startsOver(t)) {
 		return t, nil
 	}
@@ -139,15 +139,15 @@ func (d lastDownloads) add(t *pb.Transfer) {
 
 // listDownloads fetches all downloads at once, which avoids one API call per file. It returns nil if there are more than limit
 // downloads, since individual calls are then cheaper.
-func listDownloads(ctx context.Context, s *session.Session, most int) (lastDownloads, error) {
+func listDownloads(ctx context.Context, s *session.Session, limit int) (lastDownloads, error) {
 	found := lastDownloads{}
 	n := 0
-	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_DOWNLOAD, PageSize: int32(min(most+1, session.PageSize))}) {
+	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_DOWNLOAD, PageSize: int32(min(limit+1, session.PageSize))}) {
 		if err != nil {
 			return nil, err
 		}
 		n++
-		if n > most {
+		if n > limit {
 			return nil, nil
 		}
 		found.add(t)
@@ -191,12 +191,12 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	}
 	same := proto.CloneOf(want)
 	same.Id = last.GetId()
-	t, err := q.takeName(ctx, same, func() (*pb.Transfer, error) { return q.session.Replace(ctx, same, q.start) })
+	t, err := q.withNameConflictRetry(ctx, same, func() (*pb.Transfer, error) { return q.session.Replace(ctx, same, q.start) })
 	if isForOtherDisk(err) {
 		return acquired{}, q.cancelForOtherDisk(ctx, last)
 	}
 	if client.CodeOf(err) == string(errcode.State) {
-		q.settle(ctx, last)
+		q.waitAndPause(ctx, last)
 		return acquired{}, &cli.Error{
 			Code:    string(errcode.DestBusy),
 			Err:     err,
@@ -215,7 +215,7 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 // waitAndPause waits briefly for a download that is about to finish, and then pauses it unless another command is waiting for it.
 // This is needed because any request resumes a download that was interrupted during its final rename, and the download starts
 // over if its data was only in memory.
-func (q *acquirer) settle(ctx context.Context, last *pb.Transfer) {
+func (q *acquirer) waitAndPause(ctx context.Context, last *pb.Transfer) {
 	q.awaitPublishing(ctx, last)
 	if session.Unattended(last) {
 		_, _ = q.session.Pause(ctx, last.GetId()) // any error will recur on the caller's next attempt

@@ -20,35 +20,35 @@ import (
 
 const (
 	// quickCheckTimeout is how long to keep retrying an unresponsive server when --detach is set.
-	hurriedWait = 3 * time.Second
+	quickCheckTimeout = 3 * time.Second
 	// quickResponseTimeout is the HTTP response timeout when --detach is set.
-	hurriedResponse = 10 * time.Second
+	quickResponseTimeout = 10 * time.Second
 )
 
 // quickCheck limits the time spent checking servers for changes when --detach is set. It is safe for concurrent use.
-type hurry struct {
+type quickCheck struct {
 	deadline time.Time
 	// reachable is the set of hosts that have responded at least once. They are retried past the deadline when they throttle
 	// requests, since giving up would cause the remaining files to be downloaded again.
-	answered sync.Map
+	reachable sync.Map
 }
 
 // newQuickCheck returns a quickCheck, or nil if --detach is not set.
-func (r *Runner) newHurry() *hurry {
+func (r *Runner) newQuickCheck() *quickCheck {
 	if !r.Detached() {
 		return nil
 	}
-	return &hurry{deadline: time.Now().Add(hurriedWait)}
+	return &quickCheck{deadline: time.Now().Add(quickCheckTimeout)}
 }
 
 // maySkipCheck reports whether it is safe to download the file again without checking the source for changes. This is the case
 // only if the file has not been modified locally, since it will be overwritten.
-func (q *acquirer) mayHurry(last, want *pb.Transfer) bool {
-	return q.hurry != nil && q.onlyNewer && q.derivedID && isUntouchedResult(localFile(q.session, want), last)
+func (q *acquirer) maySkipCheck(last, want *pb.Transfer) bool {
+	return q.quickCheck != nil && q.onlyNewer && q.derivedID && isUnmodified(localFile(q.session, want), last)
 }
 
 // isUnmodified reports whether the file at path is unchanged since it was downloaded. path may be empty.
-func isUntouchedResult(path string, last *pb.Transfer) bool {
+func isUnmodified(path string, last *pb.Transfer) bool {
 	if last.GetStatus() != pb.Transfer_COMPLETED || last.GetSkipped() {
 		return false
 	}
@@ -57,12 +57,12 @@ func isUntouchedResult(path string, last *pb.Transfer) bool {
 }
 
 // findQuickly is like [acquirer.findResult], but gives up and returns nil if the server is unreachable.
-func (q *acquirer) findInHurry(ctx context.Context, want *pb.Transfer) (found *pb.Transfer, err error) {
-	h := q.hurry
+func (q *acquirer) findQuickly(ctx context.Context, want *pb.Transfer) (found *pb.Transfer, err error) {
+	h := q.quickCheck
 	limitResponseTime(want)
 	hosts := [2]string{place.Of(want.GetSource().GetUrl()).Host(), place.Of(want.GetDestination().GetUrl()).Host()}
 	mayRepeat := func(e *client.Error) bool {
-		_, answered := h.answered.Load(hosts)
+		_, answered := h.reachable.Load(hosts)
 		return isTemporary(e) && ((answered && e.Busy) || time.Until(h.deadline) > e.RetryAfter)
 	}
 	err = q.withRetries(ctx, want, mayRepeat, func() (err error) {
@@ -70,7 +70,7 @@ func (q *acquirer) findInHurry(ctx context.Context, want *pb.Transfer) (found *p
 		return err
 	})
 	if err == nil {
-		h.answered.Store(hosts, true)
+		h.reachable.Store(hosts, true)
 	}
 	if isUnreachable(err) {
 		return nil, nil
@@ -85,7 +85,7 @@ func limitResponseTime(question *pb.Transfer) {
 	if chosen || !place.SchemeOf(source.GetUrl()).TakesHTTPOptions() {
 		return
 	}
-	limit := &pb.Network{FirstByteTimeout: durationpb.New(hurriedResponse)}
+	limit := &pb.Network{FirstByteTimeout: durationpb.New(quickResponseTimeout)}
 	if question.GetNetwork() != nil || len(question.GetHeaders()) > 0 { // the node rejects requests that set both
 		proto.Merge(question, &pb.Transfer{Network: limit})
 	} else {

@@ -27,7 +27,7 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 		}
 	}
 	retries := isTemporary
-	handsOver := r.handsOver()
+	handsOver := r.outlivesCommand()
 	if handsOver {
 		retries = func(*client.Error) bool { return false }
 	}
@@ -64,18 +64,18 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 
 // outlivesCommand reports whether the transfers continue after the command exits. In that case, the command should succeed even
 // if the repository server is unavailable.
-func (r *Runner) handsOver() bool { return r.Detached() || r.NoStart }
+func (r *Runner) outlivesCommand() bool { return r.Detached() || r.NoStart }
 
 // chooseCommit returns the commit to download files from. If some files were already downloaded and will be kept, it returns
 // their commit. It returns "" if all files exist, or after an error that the transfers will report anyway.
 func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, retries func(*client.Error) bool) (string, error) {
-	if !r.AsksServers && !overwrites(files[0].Options) {
+	if !r.CheckRemote && !overwrites(files[0].Options) {
 		isMissing := func(file *Request) bool {
 			_, err := os.Lstat(localFile(s, file.Message()))
 			return err != nil
 		}
 		// Avoid querying the server if all files exist, even if their commit is unknown.
-		commit, err := begunCommit(ctx, s, repository, files)
+		commit, err := previousCommit(ctx, s, repository, files)
 		if commit != "" || err != nil || (!r.ContinueFile && !slices.ContainsFunc(files, isMissing)) {
 			return commit, err
 		}
@@ -89,7 +89,7 @@ func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repositor
 		})
 		if code := errcode.Code(client.CodeOf(err)); err == nil || code == errcode.HubNotFound || code == errcode.HubDenied {
 			return commitIn(found.GetResponse().GetHeaders()), nil
-		} else if code.Retryable() || (r.handsOver() && isUnreachable(err)) || ctx.Err() != nil {
+		} else if code.Retryable() || (r.outlivesCommand() && isUnreachable(err)) || ctx.Err() != nil {
 			return "", err
 		}
 	}
@@ -98,7 +98,7 @@ func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repositor
 
 // previousCommit returns the commit used by an earlier download of these files, or "" if there is none. Completed downloads are
 // considered only if their files still exist.
-func begunCommit(ctx context.Context, s *session.Session, repository string, files []*Request) (commit string, _ error) {
+func previousCommit(ctx context.Context, s *session.Session, repository string, files []*Request) (commit string, _ error) {
 	listed := map[string]bool{}
 	for _, want := range files {
 		listed[want.ID()] = true

@@ -26,7 +26,7 @@ const (
 	maxNameRequests     = 128
 	maxHostNameRequests = 16
 	// blockingRetries is the number of retries for a lookup that blocks the whole list. It does not apply to throttling errors.
-	hurriedRetries = 2
+	blockingRetries = 2
 )
 
 // NameAsker looks up file names by querying servers.
@@ -116,7 +116,7 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 	policy := retryPolicy(want, func(e *client.Error) bool {
 		failure := n.failure.Load()
 		givenUp := failure != nil && failure.Busy == e.Busy
-		mayWait := a.longRetry || (want.GetRefusePage() && attempts <= hurriedRetries)
+		mayWait := a.longRetry || (want.GetRefusePage() && attempts <= blockingRetries)
 		mayRecover := isTemporary(e) && !isSilent(e) && want.GetMethod() == ""
 		return !givenUp && (e.Busy || (mayWait && mayRecover))
 	})

@@ -21,7 +21,7 @@ const (
 // skipsServer reports whether an existing download is kept without checking the server for changes.
 func (r *Runner) skipsServer(want *pb.Transfer) bool {
 	fromServer := want.GetDirection() != pb.Transfer_UPLOAD && place.SchemeOf(want.GetSource().GetUrl()).HasHost()
-	asks := r.AsksServers || r.OnlyNewer || (overwrites(want) && !r.CustomID)
+	asks := r.CheckRemote || r.OnlyNewer || (overwrites(want) && !r.CustomID)
 	return fromServer && !asks && !declaresChecksum(want)
 }
 

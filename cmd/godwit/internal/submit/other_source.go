@@ -93,7 +93,7 @@ func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err er
 // withNameConflictRetry is like whileBusy, but also handles file name conflicts. With --if-newer, it overwrites a file that was
 // downloaded from a different URL, since the URLs may differ only in a timestamp or session ID. This is disabled for URL lists,
 // where one entry could overwrite the file of another.
-func (q *acquirer) takeName(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (*pb.Transfer, error) {
+func (q *acquirer) withNameConflictRetry(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (*pb.Transfer, error) {
 	t, err := q.whileBusy(ctx, want, call)
 	isListed := want.GetRefusePage()
 	if client.CodeOf(err) != string(errcode.NameCollision) || !q.onlyNewer || isListed {
@@ -105,7 +105,7 @@ func (q *acquirer) takeName(ctx context.Context, want *pb.Transfer, call func() 
 
 // createTransfer creates a transfer and prints a message if the node canceled a conflicting one.
 func (q *acquirer) createTransfer(ctx context.Context, want *pb.Transfer) (*pb.Transfer, error) {
-	t, err := q.takeName(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
+	t, err := q.withNameConflictRetry(ctx, want, func() (*pb.Transfer, error) { return q.session.Create(ctx, want, q.start) })
 	if earlier := t.GetDisplaced(); earlier != "" {
 		q.note(fmt.Sprintf("%s: canceled unfinished transfer %s to the same destination", progress.Name(t), cli.Printable(earlier)))
 	}

@@ -88,7 +88,7 @@ func (q *acquirer) cancelOutdated(ctx context.Context, t *pb.Transfer) error {
 	case !q.derivedID:
 		refusal.Advice = "Choose another --id."
 		return refusal
-	case mayFinish, interruptsUnrepeatable(t):
+	case mayFinish, unsafeToInterrupt(t):
 		refusal.Advice = fmt.Sprintf("Wait for it with 'godwit transfer watch %s', then run this command again.", cli.Quote(t.GetId()))
 		return refusal
 	}

@@ -64,7 +64,7 @@ func (r *Request) notes() Notes {
 	return *r.Notes
 }
 
-func (r *Request) more() details {
+func (r *Request) copyDetails() details {
 	if r.details == nil {
 		return details{}
 	}
@@ -75,18 +75,18 @@ func (r *Request) more() details {
 func (r *Request) ID() string { return r.Message().GetId() }
 
 // Destination returns the destination URL.
-func (r *Request) Destination() string { return r.more().folder + r.name }
+func (r *Request) Destination() string { return r.copyDetails().folder + r.name }
 
 // Rename sets the destination URL and the ID.
 func (r *Request) Rename(destination, id string) {
-	d := r.more()
+	d := r.copyDetails()
 	r.name = destination
 	r.details = &details{id: id, expectedSize: d.expectedSize, checksums: d.checksums, body: d.body}
 }
 
 // ExpectedSize returns the expected file size in bytes, or 0 if it is not set.
 func (r *Request) ExpectedSize() int64 {
-	if size := r.more().expectedSize; size != nil {
+	if size := r.copyDetails().expectedSize; size != nil {
 		return *size
 	}
 	return 0
@@ -94,7 +94,7 @@ func (r *Request) ExpectedSize() int64 {
 
 // SetExpectedSize sets the expected file size in bytes.
 func (r *Request) SetExpectedSize(size int64) {
-	r.details = new(r.more())
+	r.details = new(r.copyDetails())
 	r.details.expectedSize = &size
 }
 
@@ -132,7 +132,7 @@ func (r *Request) isDownload() bool {
 // Message returns the request as a new protobuf message. Only the body is shared with r.
 func (r *Request) Message() *pb.Transfer {
 	t := proto.CloneOf(r.Options)
-	d := r.more()
+	d := r.copyDetails()
 	t.Id = d.id
 	if t.Source != nil {
 		t.Source.Url = r.Source

@@ -30,7 +30,7 @@ func retryPolicy(want *pb.Transfer, retries func(*client.Error) bool) retry.Poli
 }
 
 // withRetries calls fn and retries it on failure, printing a message before each retry.
-func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries func(*client.Error) bool, ask func() error) error {
+func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries func(*client.Error) bool, fn func() error) error {
 	why := ""
 	policy := retryPolicy(want, retries)
 	policy.Waiting = func(cause error, delay time.Duration) {
@@ -38,7 +38,7 @@ func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries f
 		why = cli.Printable(refusal.GetMessage()) + " [" + refusal.GetCode() + "]"
 		q.note(fmt.Sprintf("%s: %s, retrying in %s", progress.Name(want), why, cli.ShortDuration(delay)))
 	}
-	err := retry.Do(ctx, policy, ask)
+	err := retry.Do(ctx, policy, fn)
 	if policy.Retryable(err) && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}

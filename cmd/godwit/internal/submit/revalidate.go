@@ -41,7 +41,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	// IDs are derived from the source and destination, so a matching ID implies the same URL.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId()) || numberInSeries(last.GetId(), q.laterID) > 0
 	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
-	if sameURL && !otherUser && !q.asksSource(last, want) {
+	if sameURL && !otherUser && !q.shouldCheckSource(last, want) {
 		return acquired{transfer: last, done: true}, nil
 	}
 	found, err := q.findResult(ctx, last, want)
@@ -60,7 +60,7 @@ func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer)
 	}
 	// If the download was skipped, there is no saved version to compare the source against.
 	unrecorded := done.GetSkipped() && (keptWhatExisted(done) || !hasStoredSource(want))
-	if unrecorded || !q.asksSource(done, want) {
+	if unrecorded || !q.shouldCheckSource(done, want) {
 		return acquired{transfer: done, done: true}, nil
 	}
 	found, err := q.findResult(ctx, done, want)
@@ -70,12 +70,12 @@ func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer)
 
 // shouldCheckSource reports whether to check the source for changes when overwriting is disabled. Requests with a custom method
 // or a body are never sent again just for this check.
-func (q *acquirer) asksSource(last, want *pb.Transfer) bool {
+func (q *acquirer) shouldCheckSource(last, want *pb.Transfer) bool {
 	onlyReads := want.GetMethod() == "" && len(want.GetBody()) == 0 && want.GetBodySource() == nil
 	had := commitIn(last.GetResponse().GetHeaders())
 	wanted := commitIn(want.GetHeaders())
 	otherCommit := had != "" && wanted != "" && had != wanted
-	return hasStoredSource(want) || otherCommit || (q.asksServers && onlyReads && !keptWhatExisted(last))
+	return hasStoredSource(want) || otherCommit || (q.checkRemote && onlyReads && !keptWhatExisted(last))
 }
 
 func hasStoredSource(t *pb.Transfer) bool { return place.SchemeOf(t.GetSource().GetUrl()).IsStore() }
@@ -83,7 +83,7 @@ func hasStoredSource(t *pb.Transfer) bool { return place.SchemeOf(t.GetSource().
 // checkRecognized returns an error if the source is newer than the existing file. It is needed when the download was skipped
 // without contacting the source, because the file was downloaded before.
 func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Transfer) error {
-	if !recognized.GetSkipped() || hasStoredSource(want) || !q.asksSource(recognized, want) {
+	if !recognized.GetSkipped() || hasStoredSource(want) || !q.shouldCheckSource(recognized, want) {
 		return nil
 	}
 	adopting := *q
@@ -124,10 +124,10 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (acq
 	}
 	var t *pb.Transfer
 	var err error
-	refusedIfUnproven := q.asksServers && !overwrites(want) && !hasStoredSource(want) && numberInSeries(last.GetId(), want.GetId()) > 0
+	refusedIfUnproven := q.checkRemote && !overwrites(want) && !hasStoredSource(want) && numberInSeries(last.GetId(), want.GetId()) > 0
 	switch {
-	case q.mayHurry(last, want):
-		t, err = q.findInHurry(ctx, next)
+	case q.maySkipCheck(last, want):
+		t, err = q.findQuickly(ctx, next)
 	case (q.onlyNewer && q.session.Embedded()) || refusedIfUnproven:
 		// Retry so that a brief source outage does not cause a new download or an error.
 		err = q.withRetries(ctx, next, isTemporary, func() (err error) {
@@ -155,7 +155,7 @@ func localFile(s *session.Session, t *pb.Transfer) string {
 }
 
 // resolveAbsoluteLink resolves the destination if it is an absolute symlink, since transfers do not follow those.
-func throughAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
+func resolveAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
 	link := localFile(s, t)
 	if target, err := os.Readlink(link); err != nil || !filepath.IsAbs(target) {
 		return t

@@ -34,7 +34,7 @@ type Runner struct {
 	// OnlyNewer keeps an existing file if it is up to date, even if there is no record of downloading it.
 	OnlyNewer bool
 	// CheckRemote enables checking the server for changes before reusing a completed download.
-	AsksServers bool
+	CheckRemote bool
 	// ContinueFile resumes a download from a partial file left by another program.
 	ContinueFile bool
 	// NoStart creates transfers without starting them.
@@ -88,10 +88,10 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		note:         r.note,
 		start:        !r.NoStart,
 		detached:     r.Detached(),
-		hurry:        r.newHurry(),
+		quickCheck:   r.newQuickCheck(),
 		derivedID:    !r.CustomID,
 		onlyNewer:    r.OnlyNewer,
-		asksServers:  r.AsksServers,
+		checkRemote:  r.CheckRemote,
 		continueFile: r.ContinueFile,
 		laterID:      r.LaterID,
 	}
@@ -142,7 +142,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 }
 
 // DisableDetachIf turns off --detach if startsNothing is true and no server is used. It is intended for dry runs.
-func (r *Runner) StayIf(startsNothing bool) {
+func (r *Runner) DisableDetachIf(startsNothing bool) {
 	if startsNothing && len(r.Target.Servers) == 0 {
 		if r.Target.Detach.HasThen() {
 			r.App.Warn(session.ThenDoesNotRun)
@@ -273,7 +273,7 @@ func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, l
 	switch {
 	case kept[t.GetId()]:
 		fmt.Fprintf(r.App.Stderr, "The transfer continues in the background. To stop it: %s\n", cli.QuoteAll(r.command("pause", t.GetId())))
-	case s.Embedded() && interruptsUnrepeatable(t):
+	case s.Embedded() && unsafeToInterrupt(t):
 		fmt.Fprintln(r.App.Stderr, "The request was interrupted and will not be retried. Check whether the server processed it.")
 	case !s.Embedded() && t != nil && t.GetStatus() == pb.Transfer_STATUS_UNSPECIFIED: // t is still the request
 		fmt.Fprintf(r.App.Stderr, "The server may not have received the transfer. To continue: %s\n", cli.SameCommand(r.App.Args))

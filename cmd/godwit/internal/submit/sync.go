@@ -33,7 +33,7 @@ const (
 // RunSync creates or updates a sync, starts a run, waits for it unless the command is detached, and prints the
 // result. The returned error determines the exit code.
 func RunSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
-	if err := r.checkSourceBeforeLeaving(ctx, s, want); err != nil {
+	if err := r.checkSourceExists(ctx, s, want); err != nil {
 		return err
 	}
 	return runSync(ctx, r, s, want, false, nil)
@@ -44,10 +44,10 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 	if hook := want.GetWebhook(); hook != nil && hook.GetSecret() == "" {
 		hadWebhook = syncsWithWebhook(ctx, s)
 	}
-	f := syncFollower{Runner: r, session: s, works: true, once: once, strict: want.GetRequireListed(), again: cli.SameCommand(r.App.Args)}
-	f.removed = removed
+	f := syncFollower{Runner: r, session: s, executes: true, once: once, strict: want.GetRequireListed(), rerunCommand: cli.SameCommand(r.App.Args)}
+	f.previous = removed
 	if want.GetTemplate().GetRetryFor().AsDuration() > 0 {
-		f.waiting = func(Result) {} // the progress display already shows the reason
+		f.onRetrying = func(Result) {} // the progress display already shows the reason
 	}
 	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
 	if err != nil {
@@ -82,7 +82,7 @@ func syncsWithWebhook(ctx context.Context, s *session.Session) (names []string) 
 // RunSyncOnce is like [RunSync], but deletes the sync afterwards. The sync is kept if it can be resumed, if --detach is set, or
 // if it has a warning that the user has not seen yet.
 func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync) error {
-	if err := r.checkSourceBeforeLeaving(ctx, s, want); err != nil {
+	if err := r.checkSourceExists(ctx, s, want); err != nil {
 		return err
 	}
 	want.RequireListed = len(want.GetFilter().GetFiles()) > 0 && r.App.Command.Name() != "get"
@@ -117,7 +117,7 @@ func repeatsSeenWarning(m, earlier *pb.Sync) bool {
 }
 
 // removeFinishedSync deletes a temporary sync if it has finished and shouldRemove returns true.
-func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, name string, unwanted func(*pb.Sync) bool) {
+func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, name string, shouldRemove func(*pb.Sync) bool) {
 	if ctx.Err() != nil || s.InBackground().Syncs[name] { // a background worker would treat a deleted sync as canceled
 		return
 	}
@@ -125,7 +125,7 @@ func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, nam
 	neverBegan := m.GetStatus() == pb.Sync_FAILED && m.GetRun() == 1 && m.GetProgress().GetFilesTotal() == 0
 	onlyLacks := m.GetStatus() == pb.Sync_INCOMPLETE && syncProblems(m) == ""
 	finished := m.GetStatus() == pb.Sync_COMPLETED || neverBegan || onlyLacks
-	if err != nil || !finished || !unwanted(m) {
+	if err != nil || !finished || !shouldRemove(m) {
 		return
 	}
 	if err := s.DeleteSync(ctx, name); err != nil {
@@ -144,7 +144,7 @@ var ErrEmptyServer = cli.Usagef("--server must not be empty when removing files;
 
 // SyncCommand sets up cmd to call start and then display the sync's progress. executes is true if start starts or resumes the
 // sync, rather than just looking it up.
-func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
+func SyncCommand(r *Runner, cmd *cobra.Command, executes bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
 	a := r.App
 	r.AddFlags(cmd)
 	cmd.Flags().BoolVarP(&r.Verbose, "verbose", "v", false, VerboseUsage)
@@ -156,15 +156,15 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := r.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
 			dryRun, _ := cmd.Flags().GetBool("dry-run") // only "sync run" has this flag
-			r.StayIf(dryRun || (!works && r.Detached()))
+			r.DisableDetachIf(dryRun || (!executes && r.Detached()))
 			return r.Target.With(ctx, a, func(s *session.Session) error {
 				begin := func(ctx context.Context, name string) (*pb.Sync, error) {
-					if works && cmd.Flags().Changed("server") && len(r.Target.Servers) == 0 {
+					if executes && cmd.Flags().Changed("server") && len(r.Target.Servers) == 0 {
 						if m, _ := s.Sync(ctx, name); m.GetRemoveSource() || m.GetDelete() != 0 { // start reports the error if the sync does not exist
 							return nil, ErrEmptyServer
 						}
 					}
-					if works && s.Embedded() && !dryRun {
+					if executes && s.Embedded() && !dryRun {
 						s.RenewSyncProxy(ctx, a, name, cmd.Name() == "resume")
 					}
 					return start(s, ctx, name)
@@ -188,7 +188,7 @@ func SyncCommand(r *Runner, cmd *cobra.Command, works bool, start func(*session.
 					return progress.PrintSync(a, m)
 				}
 				given := cmd.Flags().Changed
-				return syncFollower{Runner: r, session: s, works: works, listsFiles: given("files-from"), onlyFailed: given("failed")}.finish(ctx, m)
+				return syncFollower{Runner: r, session: s, executes: executes, listsFiles: given("files-from"), onlyFailed: given("failed")}.finish(ctx, m)
 			})
 		})
 		if cmd.Name() == "approve" { // having nothing to approve is a normal conflict
@@ -217,9 +217,9 @@ type syncFollower struct {
 	*Runner
 	session *session.Session
 	// executes is true if this command runs the sync itself when there is no server, rather than just watching it.
-	works bool
+	executes bool
 	// rerunCommand is the command to suggest for resuming the sync. It defaults to "sync resume".
-	again string
+	rerunCommand string
 	// listsFiles is true if the files were selected with --files-from.
 	listsFiles bool
 	// strict requires every listed path to exist in the source.
@@ -227,13 +227,13 @@ type syncFollower struct {
 	// once is true if the sync and its report are deleted after the run completes.
 	once bool
 	// previous is the deleted sync from the previous invocation of the same command, or nil.
-	removed *pb.Sync
+	previous *pb.Sync
 	// onlyFailed is true if the run retries only the files that failed.
 	onlyFailed bool
 	// stopOnPause makes the command stop waiting if the user pauses the sync.
-	leavesPaused bool
+	stopOnPause bool
 	// onRetrying is called for each update while the sync is retrying during an outage. If it is nil, the command stops waiting.
-	waiting func(Result)
+	onRetrying func(Result)
 }
 
 // finish waits for the sync run to finish and prints the result.
@@ -251,7 +251,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 		return err
 	}
 	f.awaitAllEvents(ctx, append(earlier, last))
-	if f.session.Embedded() && f.works && (m.GetSilent() || last.GetSilent() || m.GetOutbox()) {
+	if f.session.Embedded() && f.executes && (m.GetSilent() || last.GetSilent() || m.GetOutbox()) {
 		f.awaitOpenTasks(ctx, m, last.GetTask())
 	}
 	if n := len(earlier); n > 0 && !earlier[n-1].GetDryRun() { // the counts include the earlier run
@@ -377,15 +377,15 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 
 // orphaned reports whether the sync was paused because the process running it exited, so this command should take over.
 func (f syncFollower) orphaned(m *pb.Sync) bool {
-	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.session.Embedded() && f.works
+	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.session.Embedded() && f.executes
 }
 
 // endsAtPause reports whether the command should stop waiting for a paused run.
 func (f syncFollower) endsAtPause(ctx context.Context, m *pb.Sync) bool {
 	switch {
-	case m.GetError() != nil, f.orphaned(m), f.leavesPaused:
+	case m.GetError() != nil, f.orphaned(m), f.stopOnPause:
 		return true
-	case f.works || !f.session.Embedded():
+	case f.executes || !f.session.Embedded():
 		return false
 	}
 	return m.GetPaused() || !f.session.ResumeBackground(ctx).Syncs[m.GetName()]
@@ -421,10 +421,10 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 			continue
 		}
 		if progress.AwaitsReturn(m) {
-			if f.waiting == nil {
+			if f.onRetrying == nil {
 				break
 			}
-			f.waiting(f.RunResult(m))
+			f.onRetrying(f.RunResult(m))
 		}
 		if !warned && plan.IsRetryReason(m.GetReason()) {
 			warned = true
@@ -445,7 +445,7 @@ func (f syncFollower) leave(ctx context.Context, name string) {
 	hint := "The sync is still running. To watch it: " + f.command("watch", name)
 	if f.session.InBackground().Syncs[name] {
 		hint = "The sync continues in the background. To stop it: " + f.command("pause", name)
-	} else if f.session.Embedded() && f.works {
+	} else if f.session.Embedded() && f.executes {
 		hint = "The sync is paused. To resume: " + f.resumeCommand(name)
 		f.session.PauseInterrupted(ctx, name)
 	}
@@ -455,8 +455,8 @@ func (f syncFollower) leave(ctx context.Context, name string) {
 }
 
 func (f syncFollower) resumeCommand(name string) string {
-	if f.again != "" {
-		return f.again
+	if f.rerunCommand != "" {
+		return f.rerunCommand
 	}
 	return f.command("resume", name)
 }
@@ -475,7 +475,7 @@ func (f syncFollower) outcome(m *pb.Sync) error {
 	case pb.Sync_COMPLETED:
 		return nil
 	case pb.Sync_RUNNING:
-		if f.works && f.session.Embedded() && !f.session.InBackground().Syncs[name] {
+		if f.executes && f.session.Embedded() && !f.session.InBackground().Syncs[name] {
 			return LeftWaiting(m.GetAttention(), f.command("resume", name, "--detach"))
 		}
 		return stillWaiting(m.GetAttention(), f.command("cancel", name))

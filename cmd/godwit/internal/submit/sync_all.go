@@ -74,7 +74,7 @@ func (r *Runner) resumeAll(ctx context.Context, s *session.Session, resume func(
 	for _, m := range resumed {
 		var err error
 		if client.SyncActive(m) {
-			err = syncFollower{Runner: r, session: s, works: true}.finish(ctx, m)
+			err = syncFollower{Runner: r, session: s, executes: true}.finish(ctx, m)
 		} else {
 			err = progress.PrintSync(r.App, m)
 		}

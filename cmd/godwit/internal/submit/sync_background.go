@@ -17,7 +17,7 @@ import (
 
 // checkSourceExists returns an error if --detach is set and the local source does not exist, so that the command fails
 // immediately. The check is skipped for unfinished syncs, since a move may have already renamed the source.
-func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Session, want *pb.Sync) error {
+func (r *Runner) checkSourceExists(ctx context.Context, s *session.Session, want *pb.Sync) error {
 	path, isFile := place.FilePath(want.GetTemplate().GetSource().GetUrl())
 	if !r.Detached() || !s.Embedded() || !isFile {
 		return nil
@@ -37,7 +37,7 @@ func (r *Runner) checkSourceBeforeLeaving(ctx context.Context, s *session.Sessio
 func KeepSyncGoing(
 	ctx context.Context, r *Runner, s *session.Session, run background.SyncRun, inherited bool, waiting func(Result),
 ) (*pb.Sync, error) {
-	f := syncFollower{Runner: r, session: s, works: true, leavesPaused: true, strict: run.Strict, waiting: waiting}
+	f := syncFollower{Runner: r, session: s, executes: true, stopOnPause: true, strict: run.Strict, onRetrying: waiting}
 	var result *pb.Sync
 	m, err := CurrentRun(ctx, s, run.Name, run.Run)
 	for err == nil {

@@ -16,7 +16,7 @@ import (
 const maxExamined = 20
 
 // missingPaths returns the number of explicitly requested paths that were not found in the source.
-func (f syncFollower) lackedPaths(m *pb.Sync) int32 {
+func (f syncFollower) missingPaths(m *pb.Sync) int32 {
 	if f.listsFiles || m.GetFilter().GetFileCount() > 0 || m.GetAttention().GetCode() == string(errcode.ListedMissing) {
 		return m.GetCounts().GetVanished()
 	}
@@ -26,7 +26,7 @@ func (f syncFollower) lackedPaths(m *pb.Sync) int32 {
 // reportMissing warns about listed paths that are missing from the source. It returns an error if they make the
 // run incomplete.
 func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
-	n := f.lackedPaths(m)
+	n := f.missingPaths(m)
 	if n == 0 && m.GetReason() != syncs.NoListedPath {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 // needed for syncs created by version 0.6.0.
 func (f syncFollower) requireListed(m *pb.Sync) {
 	mayBeIdle := (m.GetRemoveSource() || m.GetOutbox()) && m.GetRun() > 1
-	lacked := f.lackedPaths(m)
+	lacked := f.missingPaths(m)
 	if f.strict && lacked > 0 && !mayBeIdle && m.GetStatus() == pb.Sync_COMPLETED {
 		m.Status = pb.Sync_INCOMPLETE
 		m.Reason = syncs.SomeListedMissing(int64(lacked))

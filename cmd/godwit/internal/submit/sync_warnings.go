@@ -31,8 +31,8 @@ func (f syncFollower) printRunWarnings(ctx context.Context, m *pb.Sync) {
 // same source also count, since a script that copies to a dated folder creates a new sync each day. Dry runs
 // are ignored, since they print no warning.
 func (f syncFollower) knownLinks(ctx context.Context, m *pb.Sync) int32 {
-	if f.removed != nil && !f.removed.GetDryRun() && m.GetRun() == 1 {
-		return f.removed.GetCounts().GetSkippedLinks()
+	if f.previous != nil && !f.previous.GetDryRun() && m.GetRun() == 1 {
+		return f.previous.GetCounts().GetSkippedLinks()
 	}
 	for number := m.GetRun() - 1; number > max(m.GetRun()-syncs.MaxRuns, 0); number-- {
 		for before, err := range f.session.WatchSync(ctx, m.GetName(), number) {

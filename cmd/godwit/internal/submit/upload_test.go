@@ -36,8 +36,8 @@ func TestInterruptsUnrepeatable(t *testing.T) {
 		"a download":      {&pb.Transfer{Status: pb.Transfer_RUNNING, Method: "POST"}, false},
 		"a list":          {nil, false},
 	} {
-		if got := interruptsUnrepeatable(tc.t); got != tc.want {
-			t.Errorf("%s: interruptsUnrepeatable = %v, want %v", name, got, tc.want)
+		if got := unsafeToInterrupt(tc.t); got != tc.want {
+			t.Errorf("%s: unsafeToInterrupt = %v, want %v", name, got, tc.want)
 		}
 	}
 }
