@@ -52,6 +52,8 @@ const (
 	codeJSON = "request.json"
 	// The server's version cannot execute the request.
 	codeOutdated = "node.outdated"
+	// The request exceeds a size limit.
+	codeTooLarge = "request.too_large"
 )
 
 // Error is the type of all errors that the calls of this package return.

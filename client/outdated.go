@@ -242,9 +242,13 @@ func (s *server) strictUnary(ctx context.Context, req proto.Message) (*connect.R
 
 // outdated returns the refusal that the server cannot give itself.
 func (s *server) outdated(feature string) error {
-	cause := fmt.Errorf("server %s is too old to support %s", s.base, feature)
+	return localRefusal(codeOutdated, fmt.Errorf("server %s is too old to support %s", s.base, feature))
+}
+
+// localRefusal returns an error in the form in which a server would send it.
+func localRefusal(code string, cause error) error {
 	refusal := connect.NewError(connect.CodeFailedPrecondition, cause)
-	if detail, err := connect.NewErrorDetail(&pb.Error{Code: codeOutdated, Message: cause.Error()}); err == nil {
+	if detail, err := connect.NewErrorDetail(&pb.Error{Code: code, Message: cause.Error()}); err == nil {
 		refusal.AddDetail(detail)
 	}
 	return refusal

@@ -137,10 +137,13 @@ def _read_exactly(response: http.client.HTTPResponse, size: int) -> bytes:
 def _check_status(response: http.client.HTTPResponse) -> None:
     if response.status in (200, 202):
         return
+    text = response.read(_MAX_ERROR_SIZE)
     try:
-        body = json.loads(response.read(_MAX_ERROR_SIZE))
+        body = json.loads(text)
     except ValueError:
         body = None
+    if body is None and (response.status == 431 or (response.status == 400 and b"too large" in text.lower())):
+        raise Error("request.too_large", "API token is too large for the server or its proxy; raise the header limit")
     raise _refusal(response.status, body)
 
 

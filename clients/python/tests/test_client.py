@@ -268,6 +268,10 @@ class Cases:
         for error in self.raises("http.status", client.wait, id), self.raises("transfer.not_found", client.get, "x"):
             self.assertEqual(pickle.loads(pickle.dumps(error)).reason, "example")
 
+    def test_proxy_rejects_a_large_token(self):
+        self.raises("request.too_large", self.connect(self.relay(431).url).get, "x")
+        self.raises("server.incompatible", self.connect(self.relay(400).url).get, "x")
+
     def test_interrupted_upload(self):
         limited = self.connect(self.relay(None, None, 413).url)
         self.raises("request.too_large", limited.upload, b"a", self.url + "/refused")
