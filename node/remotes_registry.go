@@ -151,6 +151,8 @@ func (g *remoteRegistry) Create(ctx context.Context, wanted remote.Remote) (remo
 		same := wanted
 		same.Created = r.Created
 		same.Updated = r.Updated
+		same.CreatedBy = r.CreatedBy
+		same.CreatedByUser = r.CreatedByUser
 		switch {
 		case *r == same:
 			return errSameRemote
@@ -165,6 +167,8 @@ func (g *remoteRegistry) Create(ctx context.Context, wanted remote.Remote) (remo
 		*r = wanted
 		r.Created = time.Now().UTC()
 		r.Updated = r.Created
+		r.CreatedBy = caller.Name(ctx)
+		r.CreatedByUser = caller.User(ctx)
 		return g.CheckMove(ctx, r) // syncs may be left from a removed remote of this name
 	})
 	if errors.Is(err, errSameRemote) {

@@ -33,8 +33,9 @@ func Difference(a, b *request.Spec) string {
 	there.ReplaceOtherURL = a.ReplaceOtherURL
 	there.RetryFor = a.RetryFor   // a command without --detach may join background work
 	there.CreatedBy = a.CreatedBy // a colleague may repeat the request
-	there.Previous = a.Previous   // earlier versions do not set it
-	there.Listed = a.Listed       // a list may join a download of another command or version
+	there.CreatedByUser = a.CreatedByUser
+	there.Previous = a.Previous // earlier versions do not set it
+	there.Listed = a.Listed     // a list may join a download of another command or version
 	there.ListID = a.ListID
 	if !usesFileServer(a) {
 		// Ignore these proxies: commands add them from the environment, but commands of earlier

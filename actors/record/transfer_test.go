@@ -156,7 +156,7 @@ var anyState = rapid.Custom(func(t *rapid.T) transfer.State {
 		Response:          content.Response{ActualURL: anyWord.Draw(t, "actual"), StatusCode: anyInt.Draw(t, "status"), Headers: anyHeaders.Draw(t, "response")},
 		SHA256:            anyWord.Draw(t, "sha256"), Skipped: rapid.Bool().Draw(t, "skipped"),
 		Garbage:    rapid.SliceOfN(anyUpload, 0, 3).Draw(t, "garbage"),
-		CanceledBy: anyWord.Draw(t, "by"), CancelReason: anyWord.Draw(t, "reason"),
+		CanceledBy: anyWord.Draw(t, "by"), CanceledByUser: anyWord.Draw(t, "user"), CancelReason: anyWord.Draw(t, "reason"),
 		Created: anyTime.Draw(t, "created"), Updated: anyTime.Draw(t, "updated"), Finished: anyTime.Draw(t, "finished"),
 		Queued: anyTime.Draw(t, "queued"), Started: anyTime.Draw(t, "started"),
 	}

@@ -83,7 +83,7 @@ func EncodeCommand(id, etag string, ev transfer.Event, sealer Sealer) (*clusterp
 	case transfer.Retry:
 		c.Command = &clusterpb.CommandCall_Retry{Retry: &clusterpb.Retry{KeepOrder: ev.KeepOrder}}
 	case transfer.Cancel:
-		c.Command = &clusterpb.CommandCall_Cancel{Cancel: &clusterpb.Cancel{By: ev.By, Reason: ev.Reason, IfStalled: ev.IfStalled}}
+		c.Command = &clusterpb.CommandCall_Cancel{Cancel: &clusterpb.Cancel{By: ev.By, ByUser: ev.ByUser, Reason: ev.Reason, IfStalled: ev.IfStalled}}
 	case transfer.Update:
 		update, err := wireUpdate(id, &ev, sealer)
 		if err != nil {
@@ -161,7 +161,8 @@ func DecodeCommand(c *clusterpb.CommandCall, sealer Sealer) (transfer.Event, err
 	case *clusterpb.CommandCall_Retry:
 		return transfer.Retry{KeepOrder: cmd.Retry.GetKeepOrder()}, nil
 	case *clusterpb.CommandCall_Cancel:
-		return transfer.Cancel{By: cmd.Cancel.GetBy(), Reason: cmd.Cancel.GetReason(), IfStalled: cmd.Cancel.GetIfStalled()}, nil
+		cancel := cmd.Cancel
+		return transfer.Cancel{By: cancel.GetBy(), ByUser: cancel.GetByUser(), Reason: cancel.GetReason(), IfStalled: cancel.GetIfStalled()}, nil
 	case *clusterpb.CommandCall_Update:
 		return updateEvent(c.GetId(), cmd.Update, sealer)
 	}

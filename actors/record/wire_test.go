@@ -34,7 +34,7 @@ func TestCommandsTravel(t *testing.T) {
 		transfer.Retry{},
 		transfer.Acknowledge{},
 		transfer.Purge{},
-		transfer.Cancel{By: "me", Reason: "enough"},
+		transfer.Cancel{By: "me", ByUser: "ann", Reason: "enough"},
 		transfer.Update{RateLimit: &rate, Priority: &low},
 		transfer.Update{RateSchedule: "08:00,1M"},
 		transfer.Update{Source: &source},

@@ -213,6 +213,7 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 			Disks:    record.DecodeDisks(call.GetDisks()),
 			Takeover: record.DecodeSourceChange(call.GetTakeover()),
 			By:       call.GetCaller(),
+			ByUser:   call.GetCallerUser(),
 		}, failure
 	case message.OpRun:
 		return syncs.RequestRun{
@@ -232,7 +233,12 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 	case message.OpCancel:
 		return syncs.Cancel{}, nil
 	case message.OpApprove:
-		return syncs.Approve{Run: call.GetApprovedRun(), By: call.GetCaller(), OnlyDeletions: call.GetOnlyDeletions()}, nil
+		return syncs.Approve{
+			Run:           call.GetApprovedRun(),
+			By:            call.GetCaller(),
+			ByUser:        call.GetCallerUser(),
+			OnlyDeletions: call.GetOnlyDeletions(),
+		}, nil
 	case message.OpAcknowledge:
 		return syncs.Acknowledge{Run: call.GetAcknowledgedRun()}, nil
 	case message.OpDelete:

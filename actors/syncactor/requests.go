@@ -154,6 +154,7 @@ func (s *Requests) call(ctx context.Context, name, op string, call *recordpb.Syn
 		}
 	}
 	call.Caller = caller.Name(ctx)
+	call.CallerUser = caller.User(ctx)
 	res := &recordpb.Sync{}
 	err := entity.Ask(ctx, s.Router, syncAt(name), op, call, res)
 	if err != nil || res.GetId() == "" {

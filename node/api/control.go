@@ -59,7 +59,7 @@ func cancelFor(ctx context.Context, reason string) (transfer.Event, error) {
 	if len(reason) > maxReason || !utf8.ValidString(reason) {
 		return nil, errcode.FieldErrorf(errcode.TooLarge, "reason", "reason must be at most %d bytes", maxReason)
 	}
-	return transfer.Cancel{By: cmp.Or(caller.Name(ctx), auth.Anonymous), Reason: reason}, nil
+	return transfer.Cancel{By: cmp.Or(caller.Name(ctx), auth.Anonymous), ByUser: caller.User(ctx), Reason: reason}, nil
 }
 
 func (s *service) UpdateTransfer(ctx context.Context, req *connect.Request[pb.UpdateTransferRequest]) (*connect.Response[pb.Transfer], error) {

@@ -143,6 +143,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		return nil, e
 	}
 	spec.CreatedBy = caller.Name(ctx)
+	spec.CreatedByUser = caller.User(ctx)
 	if s.traces {
 		spec.Traceparent = actors.NormalizeTraceparent(header.Get("Traceparent"))
 	}

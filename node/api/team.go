@@ -48,6 +48,9 @@ func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCal
 		Methods:    access.Methods(),
 		ExpireTime: record.Timestamp(access.Expires),
 	}
+	if access.User != "" {
+		m.User = new(access.User)
+	}
 	if t.clusterID != nil {
 		m.ClusterId = t.clusterID()
 	}

@@ -134,6 +134,9 @@ func readText(key string, value *yaml.Node, field reflect.Value) bool {
 	if list, ok := field.Addr().Interface().(*[]string); ok {
 		return readList(key, value, list)
 	}
+	if list, ok := field.Addr().Interface().(*Audiences); ok && value.Kind == yaml.SequenceNode {
+		return readList(key, value, (*[]string)(list))
+	}
 	if value.Kind != yaml.ScalarNode {
 		return false
 	}
@@ -141,6 +144,8 @@ func readText(key string, value *yaml.Node, field reflect.Value) bool {
 	switch to := field.Addr().Interface().(type) {
 	case *string:
 		*to = value.Value
+	case *Audiences:
+		*to = Audiences{value.Value}
 	case *ByteSize:
 		*to, err = ParseByteSize(value.Value)
 	case *time.Duration:
@@ -180,6 +185,8 @@ func expected(field reflect.Value) string {
 	switch field.Interface().(type) {
 	case []string:
 		return "a list"
+	case Audiences:
+		return "a string or a list of strings"
 	case ByteSize:
 		return strings.TrimPrefix(content.ErrSize.Error(), "must be ")
 	case time.Duration:

@@ -16,15 +16,18 @@ type Issuer struct {
 	// KeysFile has them as a JSON Web Key Set.
 	URL      string `yaml:"url"`
 	KeysFile string `yaml:"keys-file"`
-	// Audience must be in the claim "aud".
-	Audience string `yaml:"audience"`
-	// GroupsClaim is the claim with the subject's groups, "groups" by default.
+	// Audience lists the accepted values of the claim "aud". A token needs one of them.
+	Audience Audiences `yaml:"audience"`
+	// GroupsClaim is the claim with the subject's groups, "groups" by default. Dots select a nested claim.
 	GroupsClaim string `yaml:"groups-claim"`
 	// CAFile has the CA certificates for discovery in place of the system's. TokenFile has a bearer
 	// token for discovery, which Kubernetes requires.
 	CAFile    string `yaml:"ca-file"`
 	TokenFile string `yaml:"token-file"`
 }
+
+// Audiences is written as a list or as a single string, which may contain commas.
+type Audiences []string
 
 // IsProtectedURL reports whether the responses from a URL are safe from tampering on the network,
 // which is true for https URLs and for http URLs of this machine.
@@ -52,7 +55,7 @@ func (c *Config) checkIssuers() error {
 			return Errorf(key+".url", "must be an https URL unless keys-file is set")
 		case names[issuer.URL] != "":
 			return Errorf(key+".url", "is already used by issuer %s", names[issuer.URL])
-		case issuer.Audience == "":
+		case len(issuer.Audience) == 0 || slices.Contains(issuer.Audience, ""):
 			return Errorf(key+".audience", "is required to reject tokens issued for other services")
 		case issuer.KeysFile != "" && issuer.CAFile+issuer.TokenFile != "":
 			return Errorf(key+".keys-file", "cannot be used with ca-file or token-file")

@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"slices"
 	"testing"
 )
 
@@ -29,6 +30,27 @@ func TestIssuers(t *testing.T) {
 		}
 		if got != key {
 			t.Errorf("%s: the error is about %q, want %q", issuers, got, key)
+		}
+	}
+}
+
+func TestAudienceIsAStringOrAList(t *testing.T) {
+	for text, want := range map[string]Audiences{
+		"godwit":     {"godwit"},
+		"'CN=a,O=b'": {"CN=a,O=b"},
+		"[web, 012]": {"web", "012"},
+		"[]":         nil,
+		"''":         nil,
+		"[web, '']":  nil,
+		"[[web]]":    nil,
+		"{web: cli}": nil,
+	} {
+		cfg, err := parseConfig([]byte("api-token-file: /t\nissuers: {a: {url: 'https://a.example', audience: " + text + "}}"))
+		if err == nil {
+			err = cfg.checkIssuers()
+		}
+		if got := cfg.Issuers["a"].Audience; (err != nil) != (want == nil) || (err == nil && !slices.Equal(got, want)) {
+			t.Errorf("audience %s = %q, %v; want %q", text, got, err, want)
 		}
 	}
 }

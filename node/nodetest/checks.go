@@ -87,9 +87,9 @@ func NamesIn(t testing.TB, root string) (names []string) {
 
 // AuditLine is a line of the audit log.
 type AuditLine struct {
-	Kind, Caller, Role, Namespace, Action, Result, Cause, From string
-	Targets                                                    []string
-	Details                                                    map[string]string
+	Kind, Caller, User, Role, Namespace, Action, Result, Cause, From string
+	Targets                                                          []string
+	Details                                                          map[string]string
 }
 
 // ReadAudit returns the lines of an audit log, and its text.

@@ -77,7 +77,7 @@ func startDescribed(t *testing.T) *describedNode {
 	t.Cleanup(issuer.Close)
 	d.badNode = startBad(t, func(c *config.Config) {
 		*c = nodetest.WithRootToken(t, *c)
-		c.Issuers = map[string]config.Issuer{"sso": {URL: issuer.URL, Audience: "godwit"}}
+		c.Issuers = map[string]config.Issuer{"sso": {URL: issuer.URL, Audience: config.Audiences{"godwit"}}}
 		c.Links = map[string]config.Link{"satellite": {Rate: "1G"}}
 	})
 	return d

@@ -157,7 +157,7 @@ func TestOIDC(t *testing.T) {
 	}
 	log := filepath.Join(t.TempDir(), "audit")
 	t.Run("calls", func(t *testing.T) { // the log is complete when the node has stopped
-		n := startNode(t, nodetest.WithRootToken(t, config.Config{AuditLog: log, Issuers: map[string]config.Issuer{"sso": {URL: issuer.Issuer(), Audience: issuer.ClientID}}}))
+		n := startNode(t, nodetest.WithRootToken(t, config.Config{AuditLog: log, Issuers: map[string]config.Issuer{"sso": {URL: issuer.Issuer(), Audience: config.Audiences{issuer.ClientID}}}}))
 		addNamespaces(t, n, &pb.Namespace{Name: "ml"})
 		root := nodetest.ClientAs(t, n, nodetest.RootToken, "ml")
 		binding, err := root.CreateBinding(t.Context(), &pb.Binding{Issuer: "sso", Group: "research", Role: "writer"})

@@ -85,6 +85,7 @@ serviceAccountTokens:
   enabled: false
   # The field "issuer" of: kubectl get --raw /.well-known/openid-configuration
   issuer: https://kubernetes.default.svc.cluster.local
+  # A string or a list.
   audience: godwit
   # The API server serves the keys, and needs its CA and a token. Set it to false
   # for a public issuer, as with EKS, GKE and AKS.

@@ -38,6 +38,7 @@ func (g Guard) Authenticate(next http.Handler) http.Handler {
 		}
 		who, err := g.identify(r.Context(), bearer(r.Header))
 		audit.From(r.Context()).SetCaller(who.Name, "", "")
+		audit.From(r.Context()).SetUser(who.User)
 		if err != nil {
 			refuseCall(w, r, err)
 			return
@@ -64,6 +65,7 @@ func (g Guard) Authorize(route string, next http.Handler) http.Handler {
 			return
 		}
 		ctx = caller.WithNamespace(context.WithValue(ctx, accessKey{}, access), access.Namespace)
+		ctx = caller.WithUser(ctx, who.User)
 		if g.Tokens == nil {
 			next.ServeHTTP(w, r.WithContext(ctx))
 			return
@@ -124,13 +126,13 @@ func (g Guard) identifyOIDC(ctx context.Context, token string) (auth.Identity, e
 	if err != nil {
 		return auth.Identity{}, err
 	}
-	who := auth.Identity{Name: claims.Issuer + ":" + claims.Subject, Expires: claims.Expires}
+	who := auth.Identity{Name: claims.Issuer + ":" + claims.Subject, User: claims.User, Expires: claims.Expires}
 	found, err := g.find(ctx, func(s *auth.Snapshot) bool {
-		who.Grants = s.Grants(claims.Issuer, claims.Subject, claims.Groups)
+		who.Grants = claims.Grants(s)
 		return len(who.Grants) > 0
 	})
 	if err == nil && !found {
-		err = errcode.Errorf(errcode.Denied, "no role binding for issuer %s matches subject %q or its groups", claims.Issuer, claims.Subject)
+		err = claims.Denial()
 	}
 	return who, err
 }

@@ -37,6 +37,7 @@ type line struct {
 	Node      string    `json:"node"`
 	Kind      Kind      `json:"kind"`
 	Caller    string    `json:"caller,omitempty"`
+	User      string    `json:"user,omitempty"`
 	Role      string    `json:"role,omitempty"`
 	Namespace string    `json:"namespace,omitempty"`
 	From      string    `json:"from,omitempty"`
@@ -88,6 +89,9 @@ func (e *Event) SetCaller(name, role, namespace string) {
 		l.Namespace = shorten(namespace)
 	})
 }
+
+// SetUser records the user name of the caller.
+func (e *Event) SetUser(user string) { e.update(func(l *line) { l.User = shorten(user) }) }
 
 // SetAction records what the request asks for. The kind may be empty.
 func (e *Event) SetAction(action string, kind Kind) {

@@ -63,6 +63,7 @@ func (l *Log) SyncDeleted(end *syncs.RunEnd) {
 		Node:      l.node,
 		Kind:      Change,
 		Caller:    shorten(run.ConfiguredBy),
+		User:      shorten(run.ConfiguredByUser),
 		Namespace: ns,
 		Action:    "SyncDeletedFiles",
 		Targets:   []string{name},
@@ -80,5 +81,6 @@ func (l *Log) SyncDeleted(end *syncs.RunEnd) {
 		addNonzero(&line, "renamedFolders", run.RenamedFolders)
 	}
 	line.addDetail("approvedBy", run.ApprovedBy)
+	line.addDetail("approvedByUser", run.ApprovedByUser)
 	l.write(context.Background(), line)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -38,14 +39,6 @@ type issuer struct {
 	verifier *oidc.IDTokenVerifier
 }
 
-// Claims are the claims of a valid token.
-type Claims struct {
-	// Issuer is the name of the issuer in the configuration.
-	Issuer, Subject string
-	Groups          []string
-	Expires         time.Time
-}
-
 // NewIssuers takes a validated configuration. It reads the files that the configuration names, but contacts
 // no issuer. Errors are of type *[config.Error].
 func NewIssuers(configured map[string]config.Issuer, log *slog.Logger) (Issuers, error) {
@@ -61,7 +54,7 @@ func NewIssuers(configured map[string]config.Issuer, log *slog.Logger) (Issuers,
 			return Issuers{}, &config.Error{Key: "issuers." + name, Message: "invalid issuer configuration", Err: err}
 		}
 		verifier := oidc.NewVerifier(cfg.URL, keys, &oidc.Config{
-			ClientID:             cfg.Audience,
+			SkipClientIDCheck:    true, // Verify checks the audience
 			SupportedSigningAlgs: accepted,
 		})
 		s.issuers = append(s.issuers, &issuer{name, cfg, keys, verifier})
@@ -102,16 +95,17 @@ func (s Issuers) Verify(ctx context.Context, raw string) (Claims, error) {
 	if err != nil {
 		return Claims{}, refusedToken("%.300s", strings.TrimPrefix(err.Error(), "oidc: "))
 	}
-	var claims map[string]json.RawMessage
+	if !slices.ContainsFunc(token.Audience, func(audience string) bool { return slices.Contains(i.cfg.Audience, audience) }) {
+		return Claims{}, refusedToken("expected audience %q, got %.200s", i.cfg.Audience, fmt.Sprintf("%q", token.Audience))
+	}
+	var claims claimSet
 	if token.Subject == "" || len(token.Subject) > maxSubject || token.Claims(&claims) != nil {
 		return Claims{}, refusedToken("subject must be 1 to %d bytes long", maxSubject)
 	}
-	return Claims{
-		Issuer:  i.name,
-		Subject: token.Subject,
-		Groups:  groupsOf(claims[i.cfg.GroupsClaim]),
-		Expires: token.Expiry,
-	}, nil
+	valid := claims.read(token.Subject, i.cfg.GroupsClaim)
+	valid.Issuer = i.name
+	valid.Expires = token.Expiry
+	return valid, nil
 }
 
 // issuerOf returns the issuer that a token claims to come from.
@@ -136,17 +130,4 @@ func (s Issuers) issuerOf(raw string) (*issuer, error) {
 
 func refusedToken(format string, args ...any) error {
 	return errcode.Errorf(errcode.Auth, "invalid OIDC token: "+format, args...)
-}
-
-// groupsOf reads a list of strings or a single string. Any other value has no groups.
-func groupsOf(claim json.RawMessage) []string {
-	var groups []string
-	if json.Unmarshal(claim, &groups) == nil {
-		return groups
-	}
-	var group string
-	if json.Unmarshal(claim, &group) == nil {
-		return []string{group}
-	}
-	return nil
 }

@@ -52,7 +52,7 @@ func write(t testing.TB, content []byte) string {
 }
 
 func newSet(cfg config.Issuer) Issuers {
-	cfg.Audience = "godwit"
+	cfg.Audience = config.Audiences{"godwit"}
 	return must(NewIssuers(map[string]config.Issuer{"k8s": cfg}, slog.New(slog.DiscardHandler)))
 }
 

@@ -39,7 +39,9 @@ type Grant struct {
 
 // Identity is an authenticated caller.
 type Identity struct {
-	Name   string
+	Name string
+	// User is the user name in an OIDC token, or "". It is for display only.
+	User   string
 	Grants []Grant
 	// Expires is zero for a credential that does not expire.
 	Expires time.Time

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"godwit/internal/caller"
 	recordpb "godwit/protos/godwit/record/v1"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -52,12 +53,13 @@ func (r *Registry) CreateToken(ctx context.Context, ns, creator string, req *pb.
 	secret := TokenPrefix + rand.Text()
 	now := time.Now()
 	token := &recordpb.Token{
-		Name:      req.GetName(),
-		Namespace: grant.Namespace,
-		Role:      string(grant.Role),
-		CreatedBy: creator,
-		Created:   timestamppb.New(now),
-		Hash:      hash(secret),
+		Name:          req.GetName(),
+		Namespace:     grant.Namespace,
+		Role:          string(grant.Role),
+		CreatedBy:     creator,
+		CreatedByUser: caller.User(ctx),
+		Created:       timestamppb.New(now),
+		Hash:          hash(secret),
 	}
 	if ttl := req.GetTtl(); ttl != nil {
 		if !ttl.IsValid() || ttl.AsDuration() < time.Second {
@@ -128,7 +130,7 @@ func (s *Snapshot) Tokens(scope Scope) []*pb.Token {
 }
 
 func showToken(t *recordpb.Token) *pb.Token {
-	return &pb.Token{
+	shown := &pb.Token{
 		Name:       t.GetName(),
 		Namespace:  t.GetNamespace(),
 		Role:       t.GetRole(),
@@ -136,4 +138,8 @@ func showToken(t *recordpb.Token) *pb.Token {
 		CreateTime: t.GetCreated(),
 		ExpireTime: t.GetExpires(),
 	}
+	if user := t.GetCreatedByUser(); user != "" {
+		shown.CreatedByUser = &user
+	}
+	return shown
 }

@@ -63,6 +63,7 @@ func fillOptional(m *pb.Transfer, view *record.View) {
 	m.Group = namespace.Plain(spec.Group)
 	m.CompletionGroup = namespace.Plain(spec.CompletionGroup)
 	m.CanceledBy = namespace.PlainText(ns, st.CanceledBy)
+	m.CanceledByUser = nonzero(st.CanceledByUser)
 	m.CancelReason = namespace.PlainText(ns, st.CancelReason)
 	m.Stalled = nonzero(st.IsStalled(time.Now()))
 	if view.Displaced != "" {

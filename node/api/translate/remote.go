@@ -57,6 +57,8 @@ func FromRemote(r remote.Remote) *pb.Remote {
 	m.SecretKind = r.Secret.Kind()
 	m.CreateTime = moment(r.Created)
 	m.UpdateTime = moment(r.Updated)
+	m.CreatedBy = nonzero(r.CreatedBy)
+	m.CreatedByUser = nonzero(r.CreatedByUser)
 	m.Error = ErrorMessage(r.SecretErr)
 	return m
 }

@@ -52,6 +52,7 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 		ListID:        m.GetListId(),
 	}
 	transferFields.Decode(&spec, m)
+	spec.CreatedByUser = "" // output only, but older clients do not clear it in a copy
 	spec.IfExists = cmp.Or(spec.IfExists, request.IfExistsFail)
 	spec.Priority = cmp.Or(spec.Priority, request.PriorityDefault)
 	spec.Cost = cmp.Or(spec.Cost, request.CostDefault)

@@ -57,6 +57,7 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.Paused = s.Paused
 	m.Node = s.Node
 	m.ConfiguredBy = s.ConfiguredBy
+	m.ConfiguredByUser = nonzero(s.ConfiguredByUser)
 	m.Counts = &pb.SyncCounts{}
 	if run == nil {
 		return m
@@ -72,6 +73,7 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	m.UnlistedFolders = int32(run.FolderErrorCount)
 	m.IndexLost = run.IndexLost
 	m.ApprovedBy = run.ApprovedBy
+	m.ApprovedByUser = nonzero(run.ApprovedByUser)
 	m.AcknowledgeTime = moment(run.Acknowledged)
 	m.AttentionDeadline = moment(s.GivesUpAt(run))
 	m.Partial = nonzero(run.Partial)

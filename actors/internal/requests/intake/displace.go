@@ -102,7 +102,7 @@ func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.St
 	earlier := &view.State
 	_, ofSync := syncid.SyncOf(id)
 	standalone := requested && !ofSync && !warm.IsRunID(earlier.Spec.CompletionGroup)
-	cancel := transfer.Cancel{By: later.Spec.CreatedBy}
+	cancel := transfer.Cancel{By: later.Spec.CreatedBy, ByUser: later.Spec.CreatedByUser}
 	// Without the ETag, the command would also cancel a transfer that has just been resumed or got its content.
 	etag := view.ETag
 	switch why := earlier.DisplacementBy(later, standalone); {

@@ -16,7 +16,7 @@ config:
     ops: {webhook: https://ops.example.com/godwit}
   audit-log: "-"
   issuers:
-    sso: {url: https://login.example.com, audience: godwit}
+    sso: {url: https://login.example.com, audience: [godwit, godwit-web]}
 knownHosts: |
   sftp.example ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA
 caBundle: {existingSecret: internal-ca, key: bundle.pem}
