@@ -145,6 +145,7 @@ func New(cfg Config) http.Handler {
 	open.Handle("/", guarded)
 	if cfg.Page != nil {
 		open.Handle("GET "+ui.Path, cfg.Page)
+		open.HandleFunc("GET /ui", ui.RedirectToPage)
 		open.Handle("GET /{$}", ui.Redirect(guarded))
 	}
 	audited := cfg.Audit.Handler(apigate.EndAfterChunks(apigate.GuardBrowser(cfg.LoopbackHosts, open)))

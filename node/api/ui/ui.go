@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -101,11 +102,17 @@ func acceptsGzip(r *http.Request) bool {
 func Redirect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html") {
-			// The location is relative, because a proxy may serve the node below a prefix.
-			w.Header().Set("Location", strings.TrimPrefix(Path, "/"))
-			w.WriteHeader(http.StatusFound)
+			RedirectToPage(w, r)
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// RedirectToPage redirects a top-level path to [Path], keeping the query. The location is relative, because a
+// proxy may serve the node below a prefix.
+func RedirectToPage(w http.ResponseWriter, r *http.Request) {
+	location := url.URL{Path: strings.TrimPrefix(Path, "/"), RawQuery: r.URL.RawQuery}
+	w.Header().Set("Location", location.String())
+	w.WriteHeader(http.StatusFound)
 }

@@ -3,7 +3,7 @@
 import { onSignIn, token } from './lib/api.js';
 import { ask, closeDialogs, field } from './lib/dialog.js';
 import { $, h, render } from './lib/dom.js';
-import { decoded } from './lib/format.js';
+import { callerText, decoded } from './lib/format.js';
 import { bird, icon } from './lib/icons.js';
 import { handleKey, showShortcuts } from './lib/keys.js';
 import { healthBadge, loadNodes } from './lib/nodes.js';
@@ -39,6 +39,7 @@ const sections = {
   add: { entry: 'activity', dialog: './new/dialog.js' },
 };
 const themes = [['', 'Auto'], ['light', 'Light'], ['dark', 'Dark']];
+const anonymous = 'api'; // the caller's name on a server without authentication
 const themeKey = 'godwit-theme';
 const healthInterval = 3000; // ms
 const hiddenTimeout = 10_000; // ms until a hidden page stops its requests
@@ -127,15 +128,17 @@ function identity() {
   const options = namespaces.map((name) => [name, name]);
   const several = namespaces.length > 1;
   return h('div', { key: 'identity', class: 'identity' },
+    facts([['Signed in as', caller.name !== anonymous && callerText(caller.name, caller.user)]]),
     several && field({ name: 'namespace', label: 'Namespace', value: namespace, options, onchange }),
     facts([['Namespace', !several && namespace], ['Role', role]]));
 }
 
 function accountMenu() {
   const theme = document.documentElement.dataset.theme;
+  const label = [caller?.namespace, caller?.user].filter(Boolean).join(' · ');
   return [
-    h('button', { key: 'account', class: 'quiet account', popovertarget: 'account', 'aria-label': `Account: ${caller?.namespace ?? ''}` },
-      h('bdi', {}, caller?.namespace), icon('down', 's')),
+    h('button', { key: 'account', class: 'quiet account', popovertarget: 'account', 'aria-label': `Account: ${label}` },
+      h('bdi', {}, label), icon('down', 's')),
     h('div', { key: 'menu', id: 'account', class: 'card pad', popover: true },
       caller && identity(),
       field({ name: 'theme', label: 'Theme', value: theme, options: themes, onchange: (event) => useTheme(event.target.value) }),

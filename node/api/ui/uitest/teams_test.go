@@ -146,3 +146,26 @@ func TestRoleDecidesWhatIsOffered(t *testing.T) {
 	p.shows("main", "slots in use")
 	p.wantControls("main")
 }
+
+func TestOperatorSeesAllNamespaces(t *testing.T) {
+	t.Parallel()
+	s, ml := newTeamServer(t)
+	ml.holdDeletions(t, "mirror", "a", "b")
+	p := visit(t, s, "")
+	p.signIn(s.token(t, "operator"))
+	p.shows(".namespaces", "ml\n2 need attention")
+	p.shows(".namespaces", "default\n1 needs attention")
+	p.picture("namespaces")
+	p.toggleAccount()
+	p.shows(".identity", "Signed in as\noperator")
+	p.toggleAccount()
+	p.do(chromedp.EmulateViewport(320, 640))
+	p.fits()
+	p.pressAndLoad("ml")
+	p.shows("tbody", "model.bin")
+	if value[bool](p, `document.querySelector('.namespaces') !== null`) {
+		t.Error("the overview is still shown after selecting a namespace")
+	}
+	p.goTo("#/syncs/mirror")
+	p.shows("main", "Configured by\nroot")
+}

@@ -7,6 +7,7 @@ import { Failure, call, connectionLost, read, watch } from '../lib/api.js';
 import { loadModule } from '../lib/page.js';
 import { observe } from '../lib/rate.js';
 import { may } from '../lib/session.js';
+import { namespaceSource, showsNamespaces } from './namespaces.js';
 import { listsOf } from './query.js';
 
 const tick = 200; // ms between two looks at whether a list is due
@@ -42,6 +43,7 @@ export async function follow(page) {
   const tasks = [followSummary(page, messages), ...sources.map((source) => keepCurrent(page, source, done))];
   // Large reports take long to read, so the other results do not wait for them.
   if (page.query.search) tasks.push(keepCurrent(page, fileSource, () => page.changed()));
+  if (showsNamespaces()) tasks.push(keepCurrent(page, namespaceSource, () => page.changed()));
   await Promise.race(tasks);
 }
 

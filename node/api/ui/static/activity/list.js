@@ -5,6 +5,7 @@ import { nodes } from '../lib/nodes.js';
 import { may, need } from '../lib/session.js';
 import { empty } from '../lib/widgets.js';
 import { follow } from './feed.js';
+import { namespacesView, showsNamespaces } from './namespaces.js';
 import { changed, kinds, pageSize, parseQuery } from './query.js';
 import { arrange, workRows } from './rows.js';
 import { Selection } from './selection.js';
@@ -44,6 +45,7 @@ export function view(page) {
   page.selection.offer(parts);
   return h('div', { key: 'activity', class: 'activity' },
     h('h1', { class: 'unseen' }, 'Activity'),
+    showsNamespaces() && namespacesView(),
     !unused && summaryView(page, attention),
     h('section', { key: 'list', class: 'card' },
       toolsView(page, attention),

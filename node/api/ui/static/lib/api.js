@@ -53,12 +53,12 @@ let signIn = () => Promise.reject(new Error('no sign-in'));
 export const onSignIn = (ask) => { signIn = ask; };
 
 // send returns a successful response or throws a Failure.
-export async function send(path, { type = 'application/json', ...init }) {
+export async function send(path, { type = 'application/json', inNamespace = namespace, ...init }) {
   for (;;) {
     const used = token.get();
     const headers = { 'Content-Type': type };
     if (used) headers.Authorization = `Bearer ${used}`;
-    if (namespace) headers['Godwit-Namespace'] = encodeURIComponent(namespace);
+    if (inNamespace) headers['Godwit-Namespace'] = encodeURIComponent(inNamespace);
     let response;
     try {
       response = await fetch(apiURL(path), { ...init, headers, cache: 'no-store' });
@@ -85,8 +85,8 @@ async function failureOf(response) {
 }
 
 // call sends one request: call('TransferService/GetTransfer', { id }).
-export async function call(method, request = {}, signal) {
-  return bodyOf(await send(`godwit.v1.${method}`, { method: 'POST', body: JSON.stringify(request), signal }), signal);
+export async function call(method, request = {}, signal, inNamespace) {
+  return bodyOf(await send(`godwit.v1.${method}`, { method: 'POST', body: JSON.stringify(request), signal, inNamespace }), signal);
 }
 
 // read requests a GET route, without its empty parameters.

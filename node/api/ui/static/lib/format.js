@@ -66,6 +66,9 @@ export const tally = (counts) => Object.entries(counts)
 export const lower = (value) => String(value ?? '').toLowerCase().replaceAll('_', ' ');
 export const capitalized = (value) => lower(value).replace(/^./, (first) => first.toUpperCase());
 
+// callerText returns the name of a caller, preceded by the user name if there is one.
+export const callerText = (name, user) => (user ? `${user} (${name})` : name);
+
 // decoded removes percent-encoding, unless it is malformed.
 export function decoded(part) {
   try {

@@ -3,7 +3,7 @@
 import { deliveryStep, notificationSteps, redeliverButton, taskStep } from '../groups/steps.js';
 import { card, dateText, steps } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { bytes, count, duration, listText, relative, speed } from '../lib/format.js';
+import { bytes, callerText, count, duration, listText, relative, speed } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { placeOf } from '../lib/places.js';
 import { dayNames, localZone, partsOf, scheduleText, week, zoneOf, zoneText } from '../lib/schedule.js';
@@ -122,7 +122,11 @@ export function rulesCard(sync) {
     rule('shield', approvalRule(sync)),
     rule('folder', backupRule(sync)),
     rule('pulse', rateRule(sync.template)));
-  return card(isCopy(sync) ? 'What it does' : 'What each run does', rules, facts([['ID', isCopy(sync) && h('code', {}, sync.name)]]));
+  return card(isCopy(sync) ? 'What it does' : 'What each run does', rules, facts([
+    ['Configured by', callerText(sync.configuredBy, sync.configuredByUser)],
+    ['Approved by', callerText(sync.approvedBy, sync.approvedByUser)],
+    ['ID', isCopy(sync) && h('code', {}, sync.name)],
+  ]));
 }
 
 export function afterCard(page) {

@@ -6,7 +6,7 @@ import { Failure, call, watch } from '../lib/api.js';
 import { speedChart } from '../lib/chart.js';
 import { card, dateText, figures, head, labelsText, panel, remarks, split, step, steps, timeText } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
-import { bytes, capitalized, duration, lower, secondsBetween, speed } from '../lib/format.js';
+import { bytes, callerText, capitalized, duration, lower, secondsBetween, speed } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { nodes } from '../lib/nodes.js';
 import { folderOf, placeOf } from '../lib/places.js';
@@ -197,7 +197,7 @@ function details(t, withNodes) {
     ['Shared limit', t.totalRate],
     ['Labels', labelsText(t.labels)],
     ['Error code', t.error?.code],
-    ['Created', dateText(t.createTime) + (t.createdBy && ` by ${t.createdBy}`)],
+    ['Created', dateText(t.createTime) + (t.createdBy && ` by ${callerText(t.createdBy, t.createdByUser)}`)],
     ['ID', h('code', {}, t.id)],
   ]);
   return card('Details', entries, lastResponse(t));

@@ -1,7 +1,7 @@
 // What has happened to a transfer, derived from its last attempts.
 
 import { h } from '../lib/dom.js';
-import { bytes, capitalized, moment } from '../lib/format.js';
+import { bytes, callerText, capitalized, moment } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { statusIcon, table } from '../lib/widgets.js';
 import { done } from './describe.js';
@@ -76,7 +76,7 @@ function eventsOf(t) {
 function endText(t) {
   const known = t.error?.code === t.attemptHistory.at(-1)?.error?.code;
   const cause = t.status === 'FAILED' ? !known && t.error?.message : t.cancelReason;
-  return [capitalized(t.status) + (t.canceledBy && ` by ${t.canceledBy}`), cause].filter(Boolean).join(': ');
+  return [capitalized(t.status) + (t.canceledBy && ` by ${callerText(t.canceledBy, t.canceledByUser)}`), cause].filter(Boolean).join(': ');
 }
 
 export function historyTable(t, withNodes) {
