@@ -100,7 +100,11 @@ func newTokenLs(a *cli.App) *cobra.Command {
 				if t.GetExpireTime() != nil && t.GetExpireTime().AsTime().Before(time.Now()) {
 					expires = "expired"
 				}
-				table.Add(cmp.Or(t.GetNamespace(), wholeCluster), t.GetName(), t.GetRole(), expires, t.GetCreatedBy())
+				creator := t.GetCreatedBy()
+				if cli.IsTerminal(w) {
+					creator = cli.CallerText(creator, t.GetCreatedByUser())
+				}
+				table.Add(cmp.Or(t.GetNamespace(), wholeCluster), t.GetName(), t.GetRole(), expires, creator)
 			}
 			table.Print(w)
 		})
@@ -126,6 +130,7 @@ func NewWhoami(a *cli.App) *cobra.Command {
 		return a.Print(caller, func(w io.Writer) {
 			cli.PrintProperties(w, [][2]string{
 				{"name", caller.GetName()},
+				{"user", caller.GetUser()},
 				{"role", caller.GetRole()},
 				{"namespace", caller.GetNamespace()},
 				{"may select", all},

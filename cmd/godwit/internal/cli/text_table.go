@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -46,6 +47,26 @@ func (t *TextTable) Add(cells ...string) {
 func (t *TextTable) AddTitles(titles ...string) {
 	t.titled = true
 	t.Add(titles...)
+}
+
+// AddCallers appends a column of callers, one for each row, to a list on a terminal. It does nothing if no caller is
+// known, or if w is a pipe, because scripts rely on the columns.
+func (t *TextTable) AddCallers(w io.Writer, title string, callers []string) {
+	if !IsTerminal(w) || cmp.Or(callers...) == "" {
+		return
+	}
+	t.rows[0] = append(t.rows[0], title)
+	for i, caller := range callers {
+		t.rows[i+1] = append(t.rows[i+1], Printable(OrDash(caller)))
+	}
+}
+
+// CallerText returns the name of a caller, preceded by the user name if there is one.
+func CallerText(name, user string) string {
+	if user == "" {
+		return name
+	}
+	return user + " (" + name + ")"
 }
 
 // Print writes the aligned rows. On a terminal, the columns of a list that do not fit follow below

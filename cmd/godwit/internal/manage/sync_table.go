@@ -33,6 +33,7 @@ func syncSchedule(m *pb.Sync) string {
 func syncTable(a *cli.App, w io.Writer, found []*pb.Sync, all allNamespaces, now time.Time) {
 	table := all.newTable(a, w, syncColors)
 	table.AddTitles(all.row("NAMESPACE", "NAME", "STATUS", "LAST SUCCESS", "SCHEDULE", "SOURCE", "DESTINATION")...)
+	var callers []string
 	for _, m := range found {
 		source, destination := progress.SyncEnds(m)
 		success := cli.OrDash(cli.Age(m.GetSuccessTime(), now))
@@ -43,7 +44,9 @@ func syncTable(a *cli.App, w io.Writer, found []*pb.Sync, all allNamespaces, now
 			status += " (needs attention)"
 		}
 		table.Add(all.row(m.GetNamespace(), m.GetName(), status, success, cli.OrDash(syncSchedule(m)), source, destination)...)
+		callers = append(callers, cli.CallerText(m.GetConfiguredBy(), m.GetConfiguredByUser()))
 	}
+	table.AddCallers(w, "CONFIGURED BY", callers)
 	table.Print(w)
 }
 
@@ -67,7 +70,7 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 		{"destination at", accountText(m.GetTemplate().GetDestination())},
 		{"options", strings.Join(progress.SyncOptions(m), " ")},
 		{"schedule", syncSchedule(m)},
-		{"configured by", m.GetConfiguredBy()},
+		{"configured by", cli.CallerText(m.GetConfiguredBy(), m.GetConfiguredByUser())},
 		{"next run", cli.Stamp(m.GetNextRunTime())},
 		{"last success", cli.Stamp(m.GetSuccessTime())},
 		{"last arrival", cli.Stamp(m.GetArrivalTime())},
@@ -87,7 +90,7 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 			{"progress", progress.SyncAmount(m.GetProgress())},
 			{"files", progress.SyncCounts(m.GetCounts()) + progress.OtherSyncCounts(m)},
 			{"to delete", countedIf(m.GetPendingDeletions(), "file")},
-			{"approved by", m.GetApprovedBy()},
+			{"approved by", cli.CallerText(m.GetApprovedBy(), m.GetApprovedByUser())},
 			{"not listed", countedIf(m.GetUnlistedFolders(), "folder")},
 			{"reason", m.GetReason()},
 			{"error", progress.ErrorText(m.GetError())},

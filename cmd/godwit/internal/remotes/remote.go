@@ -126,13 +126,16 @@ func newRemoteLs(a *cli.App) *cobra.Command {
 		return a.Print(&pb.ListRemotesResponse{Remotes: all}, func(w io.Writer) {
 			table := &cli.TextTable{}
 			table.AddTitles("NAME", "URL", "ENDPOINT", "SECRET", "ACCESS")
+			var callers []string
 			for _, r := range all {
 				secret := cli.OrDash(r.GetSecretKind())
 				if r.GetError() != nil {
 					secret = "unreadable"
 				}
 				table.Add(r.GetName(), r.GetUrl(), cli.OrDash(r.GetS3().GetEndpoint()), secret, remoteAccess(r))
+				callers = append(callers, cli.CallerText(r.GetCreatedBy(), r.GetCreatedByUser()))
 			}
+			table.AddCallers(w, "CREATED BY", callers)
 			table.Print(w)
 		})
 	})
@@ -179,6 +182,7 @@ func printRemote(a *cli.App, r *pb.Remote) error {
 			{"CA certificates", certificates},
 			{"secret", r.GetSecretKind()},
 			{"error", progress.ErrorText(r.GetError())},
+			{"created by", cli.CallerText(r.GetCreatedBy(), r.GetCreatedByUser())},
 			{"changed", cli.Stamp(r.GetUpdateTime())},
 		})
 	})
