@@ -14,6 +14,7 @@ readonly axe_version=4.14.1
 readonly go_packages=("golangci-lint=$golangci_version" "kubernetes-helm=$helm_version" actionlint=1.7.12)
 readonly python_packages=(python=3.11 ruff=0.16.9 mypy=2.3.0 setuptools=84.0.0 pip)
 readonly s3_packages=(minio-server=2025.01.20.14.49.07 seaweedfs=4.18)
+readonly proxy_packages=(oauth2-proxy=7.15.1)
 readonly nodejs_packages=(nodejs=22) # Debian's is too old for Azurite
 readonly kubernetes_packages=("kubernetes-server=$kubernetes_version" "kubernetes-client=$kubernetes_version" etcd=3.4.16)
 readonly airflow_packages=(python=3.12 apache-airflow=3.1.8 sqlalchemy=2.0) # Airflow fails with SQLAlchemy 2.1
@@ -31,6 +32,7 @@ gobin=${gobin:-$(go env GOPATH)/bin}
 go_tools=$(conda_dir "${go_packages[@]}")/bin
 python_tools=$(conda_dir "${python_packages[@]}")/bin
 s3_tools=$(conda_dir "${s3_packages[@]}")/bin
+proxy_tools=$(conda_dir "${proxy_packages[@]}")/bin
 nodejs_tools=$(conda_dir "${nodejs_packages[@]}")/bin
 kubernetes_tools=$(conda_dir "${kubernetes_packages[@]}")/bin
 airflow_tools=$(conda_dir "${airflow_packages[@]}")/bin
@@ -112,6 +114,9 @@ install_object_stores() {
 	install_from_conda "${s3_packages[@]}"
 	[[ -x $azurite_dir/bin/azurite-blob ]] || install_from_npm "$azurite_dir" "azurite@$azurite_version"
 }
+
+# install_sign_in_proxy installs oauth2-proxy, which only .ci/run all needs.
+install_sign_in_proxy() { install_from_conda "${proxy_packages[@]}"; }
 
 # install_fake_gcs builds the emulator of Google Cloud Storage, which only .ci/run all needs.
 install_fake_gcs() { install_from_source github.com/fsouza/fake-gcs-server "$fake_gcs_version"; }

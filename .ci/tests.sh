@@ -65,6 +65,7 @@ race() { go_test_race -p 3 "${race_packages[@]}"; }
 servers() {
 	local list packages
 	install_object_stores
+	install_sign_in_proxy
 	list=$(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
 	mapfile -t packages <<<"$list"
 	long_tier go_test -tags integration -p 4 -count 1 -run '_Long$|^TestSuite$/rclone' -skip '^Test(ManyHistories|ManyTransfers|Cluster)_Long$' \
@@ -187,7 +188,7 @@ go_test_race() {
 # long_tier runs a command with the long tests enabled. The seed is fixed, because one of thousands of new cases might
 # fail for a reason that is unrelated to the change.
 long_tier() {
-	PATH=$azurite_dir/bin:$nodejs_tools:$PATH:$s3_tools GODWIT_TEST_LONG=1 GODWIT_TEST_SEED=${GODWIT_TEST_SEED:-1} "$@"
+	PATH=$azurite_dir/bin:$nodejs_tools:$PATH:$s3_tools:$proxy_tools GODWIT_TEST_LONG=1 GODWIT_TEST_SEED=${GODWIT_TEST_SEED:-1} "$@"
 }
 
 # many_cases runs the long form of tests with thousands of small cases.

@@ -34,7 +34,7 @@ func manualProxy(t *testing.T) (recommended, defaults string) {
 	if err != nil || block == nil {
 		t.Fatalf("the manual has no configuration for nginx: %v", err)
 	}
-	setting := regexp.MustCompile(`(?m)^ *(proxy_(http|request|buffering|read)|client_).*$`)
+	setting := regexp.MustCompile(`(?m)^ *(proxy_(http|request|buffering|read)|client_|large_).*$`)
 	return string(block[1]), setting.ReplaceAllString(string(block[1]), "")
 }
 
@@ -92,10 +92,28 @@ func TestBehindNginx(t *testing.T) {
 			if p.client, err = client.New(client.Config{Servers: []string{p.url}}); err != nil {
 				t.Fatal(err)
 			}
+			p.pageKeepsItsPrefix()
+			p.largeTokenGets(map[string]string{"defaults": "request.too_large"}[name])
 			p.cutFilesFail()
 			p.watchesAreNotHeldBack()
 			p.largeUploadGets(map[string]int{"manual": http.StatusAccepted, "defaults": http.StatusRequestEntityTooLarge}[name])
 		})
+	}
+}
+
+func (p proxied) pageKeepsItsPrefix() {
+	for _, path := range []string{"", "/", "/ui", "/ui/"} {
+		res := p.do(http.MethodGet, path+"?namespace=ml", nil, "Accept", "text/html")
+		if got, want := res.Request.URL.String(), p.url+"/ui/?namespace=ml"; got != want || res.StatusCode != http.StatusOK {
+			p.t.Errorf("GET %q ended at %s with %s, want the page at %s", path, got, res.Status, want)
+		}
+	}
+}
+
+func (p proxied) largeTokenGets(code string) {
+	c := nodetest.Must(client.New(client.Config{Servers: []string{p.url}, Token: strings.Repeat("x", 30<<10)}))(p.t)
+	if _, err := c.Caller(p.t.Context()); client.CodeOf(err) != code {
+		p.t.Errorf("call with a token of 30 KiB: %v, want code %q", err, code)
 	}
 }
 
