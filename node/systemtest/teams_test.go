@@ -146,11 +146,11 @@ func TestOIDC(t *testing.T) {
 	}
 	other := with("sub", "bob")
 	refused := map[string]string{ // by a part of the cause
-		"is not configured": with("iss", issuer.Issuer()+"/other"),
+		"unknown issuer":    with("iss", issuer.Issuer()+"/other"),
 		"expected audience": with("aud", "another-service"),
-		"it expired at":     with("exp", time.Now().Add(-time.Minute).Unix()),
+		"expired at":        with("exp", time.Now().Add(-time.Minute).Unix()),
 		"not before":        with("nbf", time.Now().Add(time.Hour).Unix()),
-		"no binding":        with("groups", []string{"sales"}),
+		"no role binding":   with("groups", []string{"sales"}),
 		`algorithm "HS256"`: sign(jwt.SigningMethodHS256, issuer.Keypair.PublicKey.N.Bytes(), nil),
 		`algorithm "none"`:  sign(jwt.SigningMethodNone, jwt.UnsafeAllowNoneSignatureType, nil),
 		"verify signature":  other[:strings.LastIndex(other, ".")] + valid[strings.LastIndex(valid, "."):],
