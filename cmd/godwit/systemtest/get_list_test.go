@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -79,7 +80,7 @@ func TestListOnBusyServer(t *testing.T) {
 	if exit, out := runCommand(t, append(args, "--retries", "0")...); exit != 1 {
 		t.Errorf("without retries: exit code %d: %s", exit, out)
 	}
-	if exit, out := runCommand(t, args...); exit != 0 || !strings.Contains(out, "list.txt waits") || strings.Contains(out, "SECRET") {
+	if exit, out := runCommand(t, args...); exit != 0 || !regexp.MustCompile(`list.txt: .*, retrying in `).MatchString(out) || strings.Contains(out, "SECRET") {
 		t.Errorf("exit code %d: %s", exit, out)
 	}
 }

@@ -216,7 +216,7 @@ func TestUploadLogsTheTemporaryFileThatStays(t *testing.T) {
 	}))
 	defer server.Close()
 	exit, out := runCommand(t, "put", "--log-level", "warn", l.source+"/file", "webdav://"+server.Listener.Addr().String()+"/")
-	if exit != 0 || !strings.Contains(out, "could not be removed") || !strings.Contains(out, `"file":"`+l.delayed) {
+	if exit != 0 || !strings.Contains(out, "failed to remove temporary file") || !strings.Contains(out, `"file":"`+l.delayed) {
 		t.Errorf("exit code %d: %s", exit, out)
 	}
 }

@@ -87,8 +87,8 @@ func TestSSHConfiguration(t *testing.T) {
 	}
 	h.run("ls safe:served/", 3, "locked requires a passphrase")
 	h.run("ls safe:served/ --pass-file passphrase", 0, " a\n")
-	h.run("ls safe:served/ --key .ssh/locked", 2, "requires a passphrase")
-	h.run("ls box:served/ --ssh-option ProxyCommand=nc", 2, "does not run")
+	h.run("ls safe:served/ --key .ssh/locked", 2, "passphrase-protected")
+	h.run("ls box:served/ --ssh-option ProxyCommand=nc", 2, "ProxyCommand is not supported")
 	h.run("ls sftp://bob@"+server.Addr+"/~/ --ssh-config none", 3, "no key to try")
 	h.write(".ssh/config", "Include config\n")
 	h.run("ls sftp://bob@"+server.Addr+"/~/", 2, "may include itself")

@@ -168,7 +168,7 @@ func TestReportsTellOddNamesApart(t *testing.T) {
 	source := filepath.Join(t.TempDir(), "from\xe9\n")
 	writeFiles(t, source, map[string]string{"a\xe8": "", "a\xe9": "", "b\n": "", `b\n`: "", "c\r": ""})
 	out := w.godwit(t, 0, "sync", source, filepath.Join(t.TempDir(), "to\xe9"), "--exclude", "c\r")
-	if refusal := w.godwit(t, 2, "sync", source, t.TempDir(), "--exclude", "a\xe9"); !strings.Contains(refusal, "not UTF-8") {
+	if refusal := w.godwit(t, 2, "sync", source, t.TempDir(), "--exclude", "a\xe9"); !strings.Contains(refusal, "not valid UTF-8") {
 		t.Errorf("no cause is given:\n%s", refusal)
 	}
 	name := out[strings.LastIndex(out, "sync-"):][:len("sync-0123456789abcdef")]

@@ -85,7 +85,7 @@ func TestLongWaitIsShown(t *testing.T) {
 	} {
 		w.throttle(op, 1, 1, "2")
 		out := w.godwit(t, 0, strings.Fields(command)...)
-		if want := "[store.unavailable], next try in 2s"; !strings.Contains(out, want) {
+		if want := "[store.unavailable], retrying in 2s"; !strings.Contains(out, want) {
 			t.Errorf("%s: got %q, want %q", command, out, want)
 		}
 	}

@@ -83,7 +83,7 @@ func (a *App) movesFolder() bool {
 // offer that flag.
 var adviceWithout = map[errcode.Code]struct{ flag, advice string }{
 	errcode.DestExists:     {"if-exists", "Choose a different destination, or move the existing file."},
-	errcode.DestChanged:    {"compare", "To overwrite the modified file, use 'godwit sync --compare checksum'."},
+	errcode.DestChanged:    {"compare", "To replace the modified file, use 'godwit sync --compare checksum'."},
 	errcode.TLSVerify:      {"cacert", "Check that the server certificate is valid and signed by a trusted CA."},
 	errcode.ProxyAuth:      {"proxy", "Check the credentials in the proxy URL: http://USER:PASSWORD@HOST:PORT."},
 	errcode.SSHAlgorithm:   {"ssh-option", "Enable a supported algorithm on the server."},
