@@ -214,7 +214,7 @@ func TestRequestedRunWaitsOnceForStableFiles(t *testing.T) {
 		entitytest.Settle(59 * time.Second)
 		f.put(f.from, tree{"growing": "12"})
 		f.want(f.read(f.from), nil)
-		if run := f.awaitRun(syncs.StatusIncomplete); !strings.Contains(run.Reason, "unstable") {
+		if run := f.awaitRun(syncs.StatusIncomplete); !strings.Contains(run.Reason, "files changed during the run") {
 			f.Errorf("the reason is %q", run.Reason)
 		}
 		f.want(f.read(f.from), tree{"done": "1"})

@@ -441,14 +441,14 @@ func TestClusterCordoned(t *testing.T) {
 		c.cordon("n2", true)
 		c.Create(c.Any(0), c.Spec("b"), true)
 		Settle(time.Second)
-		c.waits(c.Any(0), "b", transfer.PauseSystemPolicy, "the node n2 is cordoned")
+		c.waits(c.Any(0), "b", transfer.PauseSystemPolicy, "node n2 is cordoned")
 		c.Completed(c.Any(0), "a")
 		if n := c.Meter.Count("received"); n != 8*PartSize {
 			c.Errorf("%d bytes received", n)
 		}
 		c.Command(c.Any(0), "b", transfer.Resume{})
 		Settle(time.Second)
-		c.waits(c.Any(1), "b", transfer.PauseSystemPolicy, "the node n2 is cordoned")
+		c.waits(c.Any(1), "b", transfer.PauseSystemPolicy, "node n2 is cordoned")
 		c.cordon("n1", false)
 		Settle(2 * time.Second)
 		if s := c.Get(c.Any(0), "b"); s.Node != "n1" {
@@ -459,7 +459,7 @@ func TestClusterCordoned(t *testing.T) {
 		c.cordon("n1", true)
 		c.Create(c.Any(0), c.Spec("c"), true)
 		Settle(time.Second)
-		c.waits(c.Any(0), "c", transfer.PauseSystemPolicy, "the node n1 is cordoned")
+		c.waits(c.Any(0), "c", transfer.PauseSystemPolicy, "node n1 is cordoned")
 		c.Kill("n2", true)
 		c.cordon("n1", false)
 		c.Completed(c.Any(0), "c")

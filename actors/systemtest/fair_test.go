@@ -279,7 +279,7 @@ func TestScheduleOfTotalRatePausesTransfers(t *testing.T) {
 		schedule := now.Format("15:04") + ",0 " + now.Add(time.Hour).Format("15:04") + ",off"
 		b.Create(sys, b.Spec("a", func(s *request.Spec) { s.TotalRate = schedule }), true)
 		Settle(59 * time.Minute)
-		if why := b.Want(sys, "a", transfer.PhasePaused).State.WaitReason; !strings.Contains(why, "--total-rate is 0 until") {
+		if why := b.Want(sys, "a", transfer.PhasePaused).State.WaitReason; !strings.Contains(why, "paused by the --total-rate schedule until") {
 			b.Errorf("it waits because %q", why)
 		}
 		b.Completed(sys, "a")

@@ -236,7 +236,7 @@ func TestGroupPaused(t *testing.T) {
 		Settle(1500 * time.Millisecond)
 		yes := true
 		no := false
-		c.explains(ids[3], "runs 2 at a time")
+		c.explains(ids[3], "limit: 2 at a time")
 		c.Change("q", group.Change{Paused: &yes})
 		Settle(2 * time.Second)
 		c.explains(ids[3], "is paused")

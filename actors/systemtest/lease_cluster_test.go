@@ -32,7 +32,7 @@ func (c *Cluster) misjudge(name string, refused bool) {
 // revocations counts the leases that nodes have revoked.
 func (c *Cluster) revocations() (n int) {
 	for _, line := range c.log.all() {
-		if strings.Contains(line, "lease revoked") {
+		if strings.Contains(line, "lease revoked") && !strings.Contains(line, "failed to renew") { // skip the report by the lease holder
 			n++
 		}
 	}

@@ -63,7 +63,7 @@ func TestWindow(t *testing.T) {
 				began := time.Now()
 				b.Create(sys, b.Spec("a"), true)
 				Settle(time.Hour)
-				s := b.waits(sys, "a", transfer.PauseSystemPolicy, "the link lte is closed, until 02:00 UTC")
+				s := b.waits(sys, "a", transfer.PauseSystemPolicy, "network link lte is closed, until 02:00 UTC")
 				if s.OnWire < 100<<10 || s.OnWire > 140<<10 {
 					b.Errorf("%d bytes in a minute at 2 KiB/s", s.OnWire)
 				}

@@ -58,7 +58,7 @@ func TestWhatLimitsADownload(t *testing.T) {
 		},
 		"link": {
 			func(b *Bubble) { b.withLink(link.Link{}, "00:00,64K") }, nil,
-			[]string{" KiB/s over 1 connection,", "limited by the link lte"},
+			[]string{" KiB/s over 1 connection,", "limited by network link lte"},
 		},
 		"store": {
 			func(b *Bubble) {
@@ -105,7 +105,7 @@ func TestWhatLimitsAnUpload(t *testing.T) {
 				sys := b.Node()
 				b.Create(sys, UploadSpec("a", func(s *request.Spec) { s.RateLimit = tc.own }), true)
 				Settle(10 * time.Second)
-				b.explained(sys, "a", "with the protocol tus", "/s over 1 connection, about ", tc.want)
+				b.explained(sys, "a", "with protocol tus", "/s over 1 connection, about ", tc.want)
 			})
 		})
 	}

@@ -77,8 +77,8 @@ func TestShare(t *testing.T) {
 				sys := b.Node()
 				b.share(sys, 5, func(s *request.Spec) { s.WantSHA256 = true })
 				_, reasons, err := sys.Explain(b.Context(), "s3")
-				if text := strings.Join(reasons, "\n"); err != nil || !strings.Contains(text, "transfer s0 downloads") {
-					b.Errorf(`Explain(s3) = %q, %v; want "transfer s0 downloads" in it, nil`, text, err)
+				if text := strings.Join(reasons, "\n"); err != nil || !strings.Contains(text, "copying data from transfer s0") {
+					b.Errorf(`Explain(s3) = %q, %v; want "copying data from transfer s0" in it, nil`, text, err)
 				}
 				for i := range 5 {
 					if view := b.Completed(sys, fmt.Sprint("s", i)); view.State.SHA256 != b.digest() {

@@ -119,7 +119,7 @@ func TestRefusedFollowUpDoesNotStopTheOthers(t *testing.T) {
 		if len(got.Submitted) != 3 || got.Err == nil || got.Err.Code != errcode.DestExists || !strings.Contains(got.Err.Message, "member g-001") {
 			c.Fatalf("the task has created %v and reports %v; want three transfers, and dest.exists for g-001", got.Submitted, got.Err)
 		}
-		if output := got.History[0].Output; !strings.HasPrefix(output, "3 transfers created, 1 refused\ng-001: ") {
+		if output := got.History[0].Output; !strings.HasPrefix(output, "3 transfers created, 1 rejected\ng-001: ") {
 			c.Errorf("the output is %q, want the counts and the refused member", output)
 		}
 	})

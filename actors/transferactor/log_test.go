@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
+	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/copying/ends"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -19,7 +20,7 @@ import (
 func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
 	for site, want := range map[string]bool{"": true, "http://here?": false} {
 		var log bytes.Buffer
-		a := &transferActor{cfg: &Config{
+		a := &transferActor{Actor: &owner.Actor{}, cfg: &Config{
 			Meter: noMeter{}, Logger: slog.New(slog.NewTextHandler(&log, nil)),
 			Stores: ends.Stores{Backends: actorstest.Backends(nil, map[string]backend.PartWriter{"s3": atSite{site: "http://here?"}})},
 		}}

@@ -135,8 +135,8 @@ func TestDecide(t *testing.T) {
 			}
 		}
 	}
-	if got := closed.Decide(Query{Now: noon}).Message; got != "the link lte is closed, until 20:00 CEST" {
-		t.Errorf(`Decide on a closed link says %q, want "the link lte is closed, until 20:00 CEST"`, got)
+	if got := closed.Decide(Query{Now: noon}).Message; got != "network link lte is closed, until 20:00 CEST" {
+		t.Errorf(`Decide on a closed link says %q, want "network link lte is closed, until 20:00 CEST"`, got)
 	}
 	if got := closed.RatesAt(noon, false).Up; got != 0 {
 		t.Errorf("%d bytes a second through a closed link", got)
