@@ -166,10 +166,10 @@ func (d *doctor) secretsKey(cfg config.Config) {
 	const area = "data dir"
 	sealer, err := secret.FindSealer(cfg.SecretsKeyFile, cfg.DataDir)
 	if sealer == nil && err == nil {
-		d.add(area, "key will be created on first start", SeverityOK, "the key will be created at the first start")
+		d.add(area, "secrets key", SeverityOK, "key will be created on first start")
 		return
 	}
-	d.note(area, "key is valid; back it up, as stored secrets cannot be decrypted without it", err, "the key is valid; keep a copy, because the secrets in records cannot be read without it")
+	d.note(area, "secrets key", err, "key is valid; back it up, as stored secrets cannot be decrypted without it")
 }
 
 // files reads the other files that a node reads when it starts.
