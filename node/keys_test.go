@@ -177,7 +177,7 @@ func TestKeyChangesWhileNodesWork(t *testing.T) {
 			s.Fatalf("a new first key on one node: %v", err)
 		}
 		s.Check(s.reload(ips[1], newKey, oldKey))
-		if _, err := s.rekey(ips[0], newKey, oldKey); !errors.Is(err, statestore.ErrOtherKey) || !strings.Contains(err.Error(), "node 10.0.0.1 seals") {
+		if _, err := s.rekey(ips[0], newKey, oldKey); !errors.Is(err, statestore.ErrOtherKey) || !strings.Contains(err.Error(), "node 10.0.0.1 encrypts") {
 			s.Fatalf("rekey beside a node with the old key: %v", err)
 		}
 		s.Check(s.Nodes[ips[0]].Reload())

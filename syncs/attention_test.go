@@ -123,7 +123,7 @@ func TestFailureOutlastsTheKeptRuns(t *testing.T) {
 		w.apply(syncs.RequestRun{Files: []string{"a"}})
 		w.wantLast(syncs.StatusSucceeded)
 	}
-	if e := w.record.Attention(w.record.Last(), w.now); e == nil || strings.Count(e.Message, "run 1,") != 1 {
+	if e := w.record.Attention(w.record.Last(), w.now); e == nil || strings.Count(e.Message, "run 1:") != 1 {
 		t.Errorf("the attention is %v, want the failure of run 1", e)
 	}
 }

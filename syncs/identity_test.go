@@ -32,11 +32,11 @@ var identityFields = map[string]func(*plan.Spec){
 
 // optionFields has the other fields, by the struct that contains them.
 var optionFields = map[string]string{
-	"": "Name Compare IfExists Delete MaxDelete BackupDir Perms StableFor DryRun Checksums LongList Every Cron ExpectEvery Task Notifications Binding Order",
+	"": "Name Compare IfExists Delete MaxDelete BackupDir Perms StableFor DryRun Checksums LongList Every Cron ExpectEvery Task Notifications Binding Submission",
 	"Options.": `KeepRuns Update EmptyDirs BackupSuffix DeleteExcluded IgnoreErrors SkipArchived SortFirst AnyIndex ArchiveDir
 		RemoveSourceDirs Outbox RequireListed`,
 	"Template.": `ID Direction Mirrors Method Body ContinueFrom Previous Settings SHA256 Declared WantSHA256 RemoteTime RandomAccess
-		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove ParentWaited ParentScheduled Stream ObjectHeaders Size IfExists Priority Cost PartSize
+		NoShare IgnoreSize NoMetadata RemoveSource ReplaceETag OfMove ParentDelayed ParentScheduled Stream ObjectHeaders Size IfExists Priority Cost PartSize
 		Connections RateLimit RateSchedule TotalRate TotalRateKey Start WhileAttached Retries RetryFor Recoverable Labels Group
 		CompletionGroup Resolver MaxSize MaxTime Listed ListID AttentionTTL BodySource BodyPin Notifications Webhook Outgoing Traceparent CreatedBy
 		CreatedByUser SourceMount DestinationMount SourceUUID DestinationUUID NameLater ReplaceOtherURL ListedSize`,

@@ -163,7 +163,7 @@ func TestParseKeys(t *testing.T) {
 		}
 	}
 	for content, want := range map[string]string{
-		"# none\n":                "must hold 32 bytes",
+		"# none\n":                "must contain a 32-byte key",
 		hexA + base64B:            "key 1 ",
 		hexA + "\n" + base64B[1:]: "key 2 ",
 		string(a) + "\n" + hexA:   "raw key",

@@ -47,7 +47,7 @@ func TestUpdateEqualsCreation(t *testing.T) {
 		{old: `"archiveDir":"sftp://a.test/done/"`, field: "remove_source", want: `"ifExists":"FAIL"`},
 		{old: `"archiveDir":"sftp://a.test/done/"`, field: "archive_dir", refusal: "would be deleted"},
 		{field: "template.source.network", refusal: "cannot be updated individually"},
-		{field: "keep_runs", values: `"keepRuns":1001`, refusal: "1 to 1000"},
+		{field: "keep_runs", values: `"keepRuns":1001`, refusal: "between 1 and 1000"},
 	} {
 		old := created(c.old)
 		got, e := Names{}.UpdateSyncSpec(old, WithFoldersOf(old, parse(c.values)), []string{c.field})

@@ -385,7 +385,7 @@ func TestCanceledDryRunIsNoResult(t *testing.T) {
 	p.until(`window.draft`)
 	_, err := s.CancelSync(t.Context(), value[string](p, `window.draft`))
 	check(t, err)
-	p.shows("dialog [role=alert]", "stopped before its end")
+	p.shows("dialog [role=alert]", "stopped before it finished")
 	p.hasNoPreview()
 }
 
@@ -526,7 +526,7 @@ func TestSortAndFilterAFolder(t *testing.T) {
 	p.pictures("sorted")
 	p.fill("fromFilter", "SCAN-1")
 	p.wantNames("scan-1000", "Scan-10")
-	p.shows(".bulk", "also what the filter hides")
+	p.shows(".bulk", "including filtered items")
 	p.press("Select these 2")
 	p.press("Copy …")
 	p.press("Copy now")
