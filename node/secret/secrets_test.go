@@ -164,8 +164,8 @@ func TestParseKeys(t *testing.T) {
 	}
 	for content, want := range map[string]string{
 		"# none\n":                "must contain a 32-byte key",
-		hexA + base64B:            "key 1 ",
-		hexA + "\n" + base64B[1:]: "key 2 ",
+		hexA + base64B:            "key 1:",
+		hexA + "\n" + base64B[1:]: "key 2:",
 		string(a) + "\n" + hexA:   "raw key",
 	} {
 		if _, err := parseKeys([]byte(content)); err == nil || !strings.Contains(err.Error(), want) {
