@@ -154,8 +154,7 @@ func (c *Cluster) spread() {
 	for _, other := range others[:min(len(others), spreadTo)] {
 		c.wg.Go(func() { c.ping(other) })
 	}
-	// Ping nodes that were just declared dead twice. If one is still alive, the second response refutes its death before the
-	// topology is updated.
+	// These nodes may have been declared dead by mistake. The first ping tells a live one so, and its second reply refutes it.
 	for _, other := range givenUp {
 		c.wg.Go(func() {
 			if c.ping(other) {

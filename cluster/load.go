@@ -46,8 +46,7 @@ func (c *Cluster) SetLoad(load placement.Load) {
 	c.sendLoad(c.gossip.loads.recipients(c.id, c.instances.others(c.id), isPartner))
 }
 
-// recipients returns the peers that should receive the next load report. Peers are selected round-robin, but those for which
-// isPartner returns true are always included. It returns nil once all peers are up to date. others must be sorted by ID.
+// recipients returns the peers that should receive the next load report, chosen round-robin. others must be sorted by ID.
 func (t *loadTable) recipients(self string, others []instance, isPartner func(instance, placement.Load) bool) (to []instance) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -92,7 +91,7 @@ func (c *Cluster) Loads() map[string]placement.Load {
 	return loads
 }
 
-// setOwn updates this node's load. It returns the name of the node that this node was previously taking jobs from.
+// setOwn updates this node's load and returns the node that it had offered to take jobs from, if any.
 func (t *loadTable) setOwn(id string, load placement.Load) (helped string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

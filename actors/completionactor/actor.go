@@ -61,7 +61,7 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 // Restore decodes the group's record. body is nil if the group does not exist.
 func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 	entity.StopTimers(a.timer, a.checkTimer)
-	// The result of any running check is discarded on restart, so reset these flags to allow a new check to start.
+	// A restart discards the result of any check in progress. If these flags stayed set, no further check would ever start.
 	a.checking = false
 	a.adopting = false
 	a.body = &recordpb.CompletionGroup{}
@@ -94,7 +94,7 @@ func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 	return nil
 }
 
-// HandleRequest handles a request from a client, a member's shard or the group's task.
+// HandleRequest executes a request addressed to the completion group.
 func (a *aggregator) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if !a.exists && r.Op != message.OpCreate && r.Op != message.OpCreateAgain {
 		return completionNotFound(a.At.ID)
@@ -263,11 +263,11 @@ func (a *aggregator) Idle() (bool, time.Time) {
 	return true, a.expiry()
 }
 
-// expiry returns the time at which a finished group is deleted. Failed groups that have request.KeepLabel set are retained longer
-// so that they can be retried.
+// expiry returns the time at which a finished group is deleted.
 func (a *aggregator) expiry() time.Time {
 	due := a.ExpiresAt(a.state.Finished)
 	last := a.state.Finished.Add(request.MaxKeep)
+	// Keep a failed group longer on request, so that it can still be retried.
 	if a.state.Failed > 0 && a.state.Spec.Labels[request.KeepLabel] == "true" && last.After(due) {
 		return last
 	}

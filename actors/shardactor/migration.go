@@ -39,10 +39,10 @@ func (r *registry) onTopology(ctx actor.Context, topology *placement.Topology) {
 	r.load(ctx)
 }
 
-// mayWait reports whether this node is healthy enough to let running jobs finish before a handoff. State store outages are
-// ignored, because no handoff is possible during one and a long outage revokes the node's lease anyway.
+// mayWait reports whether this node is healthy enough to let running jobs finish before a handoff.
 func (r *registry) mayWait() bool {
 	self := r.topology.Member(r.self.Node)
+	// Ignore state store outages: no handoff is possible during one, and a long one revokes the node's lease anyway.
 	return self != nil && (self.Impairment == "" || self.Impairment == placement.NoStore || self.Impairment == placement.NoRootAnywhere)
 }
 
@@ -148,8 +148,7 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 	r.startShards(ctx, o.Begin)
 }
 
-// startShards loads newly acquired shards. If a shard is being handed off, it cancels the handoff or restarts the shard
-// afterwards.
+// startShards starts the shards that this node has acquired.
 func (r *registry) startShards(ctx actor.Context, shards []int) {
 	if r.leaving {
 		return
@@ -206,8 +205,7 @@ func (r *registry) onShardStopped(ctx actor.Context, n int, run *shardRow) {
 	}
 }
 
-// prioritizeInterrupted looks up the transfers that were running on nodes that just left the cluster, so that they are resumed
-// first.
+// prioritizeInterrupted arranges for the transfers of nodes that just left the cluster to be resumed first.
 func (r *registry) prioritizeInterrupted(ctx actor.Context, before *placement.Topology) {
 	for _, old := range before.Others(r.self.Node) {
 		if now := r.topology.Member(old.Name); now != nil && now.Serves() && now.Incarnation == old.Incarnation {

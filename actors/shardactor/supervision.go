@@ -62,9 +62,9 @@ func (s *shard) superviseTransfer(sys *actor.ActorSystem, sup actor.Supervisor, 
 	}))
 }
 
-// countCrash increments and returns the crash count. The count is reset only after CrashWindow passes without a crash, since a
-// transfer may be requeued between crashes.
+// countCrash increments and returns the number of recent crashes.
 func (t *transferRow) countCrash(now time.Time) int {
+	// A restart may only requeue the transfer and proves nothing, so reset the count only after a period without crashes.
 	if t.crashed != nil && now.Sub(*t.crashed) > owner.CrashWindow {
 		t.crashes = 0
 	}
@@ -111,7 +111,7 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 	}
 	state := rec.State()
 	if !state.Phase.Terminal() {
-		// The effects can be ignored, because they are recomputed when the transfer is next loaded.
+		// Discard the follow-up actions that Apply returns. They are recomputed when the transfer is next loaded.
 		_, _ = state.Apply(transfer.Quarantine{Err: fault}, transfer.Context{Now: time.Now(), Node: s.cfg.Self.Node})
 		if err := s.write(ctx, rec, state, rec.Envelope.GetEpoch()); err != nil {
 			return nil, err
@@ -128,7 +128,7 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 	}, nil
 }
 
-// onQuarantined updates the index after the failure was saved, which allows the transfer to be retried.
+// onQuarantined marks a repeatedly crashing transfer as failed in the index, so that the user can retry it.
 func (s *shard) onQuarantined(msg *quarantinedRecord) {
 	t, ok := s.transfers[msg.id]
 	if !ok || msg.err != nil {

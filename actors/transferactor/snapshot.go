@@ -94,7 +94,7 @@ func (t *transferActor) Load(ctx actor.Context) {
 	})
 }
 
-// onLoaded restores the state from the loaded record. If it was written by another process, this process takes ownership.
+// onLoaded restores the transfer from its record, taking it over from the previous owner if necessary.
 func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if msg.err != nil {
 		refusal := msg.err
@@ -126,7 +126,7 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if !mine {
 		t.stored.epoch++
 	}
-	// If the saved state has I/O in progress, that I/O was aborted when the previous actor stopped.
+	// The previous actor stopped in the middle of an operation, which this one has to restart.
 	abandoned := !t.state.Phase.Terminal() && !t.state.Dormant()
 	// There is no need to take ownership of a finished transfer until it is modified.
 	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.args.Recovered || abandoned) {
@@ -185,14 +185,13 @@ func (t *transferActor) writePriority(releasing bool) storage.Priority {
 	return storage.PriorityNormal
 }
 
-// onlyProgressed reports whether the next write is just a progress checkpoint that nothing is waiting for.
+// onlyProgressed reports whether the next write only saves progress, and is therefore not urgent.
 func (t *transferActor) onlyProgressed() bool {
 	running := t.state.Phase == transfer.PhaseRunning && t.stored.phase == transfer.PhaseRunning
 	return running && t.stored.rec.Envelope.GetEpoch() == t.stored.epoch && len(t.Pending) == 0
 }
 
-// syncParts returns a function that flushes downloaded parts to disk. It must run before the progress is saved. If parts were
-// lost, it notifies the actor so that they are checked again.
+// syncParts returns a function that flushes downloaded parts to disk. Call it before saving the progress.
 func (t *transferActor) syncParts(ctx actor.Context) func(context.Context) {
 	up := t.state.Gen.Upload
 	if !t.io.partsKnown || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {

@@ -16,12 +16,9 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// Eligible returns the members that can be assigned shards, in their original order: those that are
-// not dead, draining, held, degraded or cordoned. A member suspected of having failed remains
-// eligible and keeps its shards.
-//
-// If no member qualifies, Eligible falls back to the best-ranked ones, since some node must serve
-// the existing records. As a result, no shards move if all members are degraded in the same way.
+// Eligible returns the members that can be assigned shards, in their original order. If no member is fully healthy, it returns the
+// least impaired ones, since some node must serve the existing records. A member that is only suspected of
+// having failed remains eligible.
 func Eligible(members []Member) []Member {
 	eligible := make([]Member, 0, len(members))
 	best := math.MaxInt

@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// Package godwit uses only in-memory journals on these systems.
+// lock is unsupported on this platform, where journals are kept only in memory.
 
 func lock(string, int) (*os.File, error) { return nil, errors.ErrUnsupported }
 

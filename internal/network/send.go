@@ -51,8 +51,7 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		if !t.forwards {
 			return nil, errcode.Errorf(errcode.Internal, "%s:// URLs require an HTTP proxy for this request", r.URL.Scheme)
 		}
-		// Package net/http sends only http:// URLs to a proxy, but it sends the opaque part of a
-		// URL unchanged, so put the real URL there.
+		// net/http proxies only http:// URLs. To send another scheme, pass the real URL in Opaque, which is written unchanged.
 		r.URL = &url.URL{Scheme: "http", Host: r.URL.Host, Opaque: r.URL.String()}
 	}
 	x.isHEAD.Store(r.Method == http.MethodHead)

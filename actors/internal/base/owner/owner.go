@@ -57,8 +57,8 @@ type (
 		scope *Scope
 		cause *panics.Error
 	}
-	// Reply is a response that is sent once all previously queued effects have run. If Through is set, the response is routed
-	// through that actor, so that it processes any earlier messages before the caller gets the response.
+	// Reply is a queued response to a request. If Through is set, that actor forwards it, so the caller sees the response only after
+	// that actor has handled its earlier messages.
 	Reply struct {
 		To, Through *actor.PID
 		Make        func() *message.Result
@@ -109,14 +109,14 @@ func (a *Actor) Reload(ctx actor.Context) {
 	a.logic.Load(ctx)
 }
 
-// supervised propagates panics from the scope's goroutines to the actor. The scope is canceled first, so that the actor does not
-// handle the panic as an ordinary error.
+// supervised propagates panics from the scope's goroutines to the actor.
 func supervised(ctx actor.Context, s *Scope) *Scope {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root
 	log := ctx.ActorSystem().Logger()
 	s.Context = panics.WithSupervisor(s.Context, func(e *panics.Error) {
 		e.Log(log, "actor panicked", slog.String("actor", self.Id)) // log here, since the actor may have stopped
+		// Cancel the scope first, or the actor would handle the panic as an ordinary error.
 		s.Stop()
 		root.Send(self, &crashed{scope: s, cause: e})
 	})
@@ -140,15 +140,14 @@ func (a *Actor) Own(ctx actor.Context) {
 // Owns reports whether the record is loaded and belongs to this node.
 func (a *Actor) Owns() bool { return a.owns }
 
-// Lose is called when the record cannot be read or is owned by another node. It cancels all goroutines and fails pending
-// requests. Later requests are buffered.
+// Lose gives up ownership of the record, canceling all goroutines and failing pending requests with err.
 func (a *Actor) Lose(ctx actor.Context, err *errcode.Error) {
 	a.owns = false
 	a.Scope.Stop()
 	a.Refuse(ctx, err)
 }
 
-// Close is like Lose, but later requests fail with err until [Actor.Reload].
+// Close gives up ownership of the record and rejects all requests with err until [Actor.Reload] is called.
 func (a *Actor) Close(ctx actor.Context, err *errcode.Error) {
 	a.refusal = err
 	a.Lose(ctx, err)

@@ -27,8 +27,7 @@ const (
 	// minStay is how long a node keeps a shard it received through load balancing, so that it has time to measure the new
 	// throughput.
 	minStay = 5 * time.Second
-	// A node that just took on extra load keeps jobs with less than nearlyDoneTime left. Moving them would only tie up another
-	// node.
+	// nearlyDoneTime is the remaining run time below which moving a job may not be worth tying up another node.
 	nearlyDoneTime = 10 * time.Second
 	// returnAfter is how long a shard moved here by load balancing may be idle before it is returned to its default owner.
 	returnAfter = 30 * time.Second
@@ -93,7 +92,7 @@ type balancer struct {
 	// straggler is the slower node that this node offers to take jobs from. anyBusy is true if any node has running jobs.
 	straggler string
 	anyBusy   bool
-	// lastHelpedAt is when this node last saw a slower node offload shards.
+	// lastHelpedAt is when the straggler was last seen handing off shards.
 	lastHelpedAt time.Time
 	// previousLoads holds the node loads from the previous tick if they were unbalanced, and is nil otherwise.
 	previousLoads map[string]placement.Load
@@ -129,7 +128,7 @@ func newBalancer() *balancer {
 	}
 }
 
-// active reports whether load balancing is in progress, in which case the load must be checked more often.
+// active reports whether load balancing is in progress.
 func (b *balancer) active(now time.Time) bool {
 	return b.anyBusy || b.straggler != "" || len(b.leaving) > 0 || b.freed != [turnoverTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
 }
@@ -173,7 +172,7 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	s.startMoves(ctx, shardMoves, now)
 }
 
-// offerHelp adds the measured throughput to this node's load report and picks a slower node to take jobs from. It updates loads.
+// offerHelp picks a slower node to take jobs from, and returns this node's load report with that offer.
 func (s *slots) offerHelp(load placement.Load, loads map[string]placement.Load, now time.Time) placement.Load {
 	b := s.balancer
 	if loads[b.straggler].Moving {
@@ -218,10 +217,10 @@ func (s *slots) updateDegraded(loads map[string]placement.Load, now time.Time) {
 	}
 }
 
-// renewIfImbalanced renews the connection leases early if any node has both waiting jobs and free slots. Moving connections
-// between nodes takes three renewals, which would be too slow at the normal interval.
+// renewIfImbalanced renews the connection leases early if the load is unbalanced.
 func (s *slots) renewIfImbalanced(ctx actor.Context, loads map[string]placement.Load) {
 	for _, l := range loads {
+		// A node with both waiting jobs and free slots is short of connections. Moving them takes three renewals, so do not wait.
 		if len(loads) > 1 && (l.Moving || (l.Waiting > 0 && l.Free() > 0)) {
 			s.renew(ctx)
 			return
@@ -229,9 +228,7 @@ func (s *slots) renewIfImbalanced(ctx actor.Context, loads map[string]placement.
 	}
 }
 
-// planMoves returns the shard moves that would put idle capacity on other nodes to use. To avoid flapping, the imbalance must
-// last for two ticks, and no plan is started while another node is moving shards. If a node starts moving shards between the
-// ticks, its earlier load is used, so that nodes that planned concurrently do not block each other.
+// planMoves returns the shard moves that would put idle capacity on other nodes to use.
 func (b *balancer) planMoves(self string, own placement.Load, loads map[string]placement.Load, work []placement.Work) []placement.Move {
 	before := b.previousLoads
 	b.previousLoads = nil
@@ -239,6 +236,7 @@ func (b *balancer) planMoves(self string, own placement.Load, loads map[string]p
 		return nil
 	}
 	for name, l := range loads {
+		// A node that is moving shards has no reliable load. Use its previous one, or nodes that plan at once would block each other.
 		if earlier, ok := before[name]; l.Moving && ok {
 			loads[name] = earlier
 		} else if l.Moving {
@@ -246,6 +244,7 @@ func (b *balancer) planMoves(self string, own placement.Load, loads map[string]p
 		}
 	}
 	moves := placement.Balance(self, loads, work)
+	// To avoid flapping, act only on an imbalance that lasts for two ticks.
 	if before == nil && len(moves) > 0 {
 		b.previousLoads = loads
 		return nil
@@ -270,9 +269,7 @@ func (s *slots) peerLoads() map[string]placement.Load {
 	return loads
 }
 
-// trackOwnership tracks arriving and departing shards. It reports whether ownership is stable, meaning that all owners are known
-// and no other node is waiting for one of this node's shards. Requests older than moveTimeout are ignored, because they are
-// waiting for non-resumable jobs, which can take hours.
+// trackOwnership tracks arriving and departing shards, and reports whether shard ownership is stable.
 func (s *slots) trackOwnership(table ownership.Table, running map[int][]string, now time.Time) (stable bool) {
 	b := s.balancer
 	requested := false
@@ -307,6 +304,7 @@ func (s *slots) trackOwnership(table ownership.Table, running map[int][]string, 
 	if !requested {
 		b.noRequestsAt = now
 	}
+	// A handoff that takes longer than moveTimeout is waiting for a non-resumable job. That can take hours, so ignore it.
 	return table != nil && (!requested || now.Sub(b.noRequestsAt) > moveTimeout)
 }
 
@@ -316,7 +314,7 @@ func (s *slots) endMove(shard int) {
 	s.scheduler.resumeShard(shard)
 }
 
-// mayMove reports whether load balancing may move a shard. Shards that arrived recently or must run on this node are kept.
+// mayMove reports whether load balancing may move a shard to another node.
 func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	if _, refused := b.refused[w.Shard]; refused || b.rerouted[w.Shard] != nil {
 		return false
@@ -328,14 +326,14 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	return st == nil || now.Sub(st.arrived) >= minStay
 }
 
-// idleShardMoves returns the moves that send idle shards back to their default owners. To save writes, shards that will be due
-// soon are moved in the same batch.
+// idleShardMoves returns the moves that send idle shards back to their default owners.
 func (s *slots) idleShardMoves(now time.Time) (moves []placement.Move) {
 	due := false
 	for shard, st := range s.balancer.borrowed {
 		_, leaving := s.balancer.leaving[shard]
 		_, refused := s.balancer.refused[shard]
 		home := s.coordinator.topology.Member(s.proposed[shard])
+		// Include shards that are only halfway to the idle timeout, so that one write moves them all.
 		if idle := now.Sub(st.used); idle >= returnAfter/2 && !leaving && !refused && home != nil && home.Name != s.cfg.Node && home.State == placement.Alive {
 			moves = append(moves, placement.Move{Shard: shard, To: home.Name})
 			due = due || idle >= returnAfter

@@ -23,8 +23,7 @@ type bandwidthAccount struct {
 }
 
 const (
-	// minReservation and maxReservation bound the reservation size. The size doubles if a reservation is used up
-	// within growWithin, and halves if it lasts longer than shrinkAfter.
+	// minReservation and maxReservation bound the number of bytes reserved from a data budget at a time.
 	minReservation = 64 << 10
 	maxReservation = 256 << 20
 	growWithin     = time.Second
@@ -49,7 +48,7 @@ func (a *bandwidthAccount) empty() bool {
 	return a.reserved <= 0
 }
 
-// adaptReservation adjusts the reservation size to between 1/64 and 1/8 of left, the remaining budget.
+// adaptReservation sizes the next reservation according to how quickly the previous one was used up.
 func (a *bandwidthAccount) adaptReservation(left int64) {
 	switch since := time.Since(a.reservedAt); {
 	case since < growWithin:
@@ -60,8 +59,7 @@ func (a *bandwidthAccount) adaptReservation(left int64) {
 	a.reservation = max(minReservation, min(max(a.reservation, left/64), left/8, maxReservation))
 }
 
-// adjustment returns the number of bytes to reserve from the budget, or a negative number to give bytes back. The last parameter
-// is true during shutdown.
+// adjustment returns the number of bytes to reserve from the budget, or a negative number to give unused bytes back.
 func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64, last bool) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -81,7 +79,7 @@ func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64
 	return max(-a.reserved, min(a.reservation-a.reserved, b.Bytes-used))
 }
 
-// update adds n bytes to the reservation and caches the cluster-wide state. It reports whether a manual override changed.
+// update records the result of a budget update, and reports whether the user's manual override changed.
 func (a *bandwidthAccount) update(n int64, shared link.Shared) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -35,8 +35,7 @@ func (f *tokenBucket) count(n int64) {
 	f.tokens -= float64(n)
 }
 
-// refill adds tokens for the elapsed time and returns how long to wait before transferring more bytes. Unused tokens accumulate
-// for at most the duration saved.
+// refill adds tokens for the elapsed time and returns how long to wait before transferring more bytes.
 func (f *tokenBucket) refill(now time.Time, rate int64, saved time.Duration) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()

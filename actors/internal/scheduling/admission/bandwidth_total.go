@@ -79,7 +79,7 @@ func (l *Links) totalRateLink(name string) *linkState {
 	return r.linkState
 }
 
-// decideTotal pauses a transfer while its --total-rate schedule sets the rate to 0.
+// decideTotal reports whether a transfer's --total-rate schedule pauses it, and until when.
 func (l *Links) decideTotal(spec *request.Spec) link.Decision {
 	total := l.totalRateLink(totalName(spec))
 	if total == nil {

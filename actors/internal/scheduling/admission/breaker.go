@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	// failureThreshold is the number of consecutive failures that open a circuit breaker. One download's retries cannot reach it.
+	// failureThreshold is the number of consecutive failures that open a circuit breaker. It exceeds one download's retries.
 	failureThreshold = 12
 	// An unresponsive host is given up on after abandonAfter, unless its jobs retry indefinitely. The shorter abandonUnknownAfter
 	// applies if the host has never responded while other hosts have sent at least minResponses responses.
 	abandonUnknownAfter = 210 * time.Second
 	abandonAfter        = 10 * time.Minute
 	minResponses        = 5
-	// forgetAfter is how long a host must be unused before its past failures are forgotten, so that a later command starts afresh.
+	// forgetAfter is how long the failures of an unused host are remembered. It is short so that the next command starts afresh.
 	forgetAfter = 4 * time.Second
 	// noRoutePause is the maximum time a download waits before retrying when there is no route to its host.
 	noRoutePause = 70 * time.Second
@@ -61,10 +61,10 @@ type breakers struct {
 	byKey map[breakerKey]*breaker
 	// lastFailure maps a job ID to the host that failed its last attempt, which may be a redirect target.
 	lastFailure map[string]hostFailure
-	// wakeups lists the breakers whose delayed jobs must be rescheduled. If the value is true, the jobs also skip their backoff.
+	// wakeups holds the breakers that no longer delay jobs. The value reports whether those jobs should retry immediately.
 	wakeups map[breakerKey]bool
 	swept   time.Time
-	// abandonsHosts enables giving up on unresponsive hosts. Responses are tracked only if it is set.
+	// abandonsHosts enables giving up on unresponsive hosts.
 	abandonsHosts bool
 	hasResponded  map[string]bool
 	responses     int
@@ -92,15 +92,16 @@ func (b *breaker) open(now time.Time) {
 	b.lastProbe = now
 }
 
-// abandon gives up on the host. Its downloads skip their backoff and fail with the last error.
+// abandon gives up on the host, so that its downloads fail instead of retrying.
 func (bs *breakers) abandon(b *breaker) {
 	b.state = breakerAbandoned
 	bs.wakeups[b.breakerKey] = true
 }
 
-// close removes a circuit breaker. After a short outage, jobs keep their backoff so that broken URLs are not all retried at once.
+// close removes a host's circuit breaker.
 func (bs *breakers) close(key breakerKey, now time.Time) {
 	if b := bs.byKey[key]; b != nil && b.state != breakerClosed {
+		// Only a long outage cuts the jobs' backoff short. Otherwise every success would retry all broken URLs at once.
 		bs.wakeups[key] = now.Sub(b.since) >= errcode.LaterPause
 	}
 	delete(bs.byKey, key)
@@ -119,8 +120,7 @@ func (bs *breakers) get(key breakerKey, now time.Time) *breaker {
 	return b
 }
 
-// record updates the circuit breakers with the result of an attempt. listWaits is true if the job's URL list has had no success
-// yet.
+// record updates the circuit breakers with the result of an attempt.
 func (bs *breakers) record(a *Attempt, listWaits bool, now time.Time) {
 	if a.Responded {
 		bs.recordResponse(a.ID, a.Host, now)
@@ -178,20 +178,20 @@ func (bs *breakers) recordFailure(b *breaker, a *Attempt, listWaits bool, now ti
 	}
 }
 
-// abandonIfOverdue starts timing a host that did not respond, and gives up on the host once its deadline has passed.
+// abandonIfOverdue gives up on a host that has been unresponsive for too long.
 func (bs *breakers) abandonIfOverdue(b *breaker, listWaits bool, now time.Time) {
 	noRoute := b.err.Code == errcode.Offline
 	if b.unresponsiveSince.IsZero() && (!b.longRetry || noRoute || (bs.neverResponded(b.host) && !listWaits)) {
 		b.unresponsiveSince = now
 	}
-	// Blame the host for a missing route only if other hosts have responded since.
+	// "No route to host" may mean that this machine is offline. Blame the host only if other hosts are still responding.
 	online := !noRoute || (bs.lastResponse.Sub(b.unresponsiveSince) > responseLag && bs.lastResponse.After(bs.lastOutage))
 	if deadline := bs.deadline(b); online && !listWaits && !deadline.IsZero() && !now.Before(deadline) {
 		bs.abandon(b)
 	}
 }
 
-// deadline returns the time after which another failure causes the host to be abandoned, or zero.
+// deadline returns the time at which to give up on an unresponsive host, or zero if there is no limit.
 func (bs *breakers) deadline(b *breaker) time.Time {
 	switch {
 	case b.unresponsiveSince.IsZero():
@@ -208,7 +208,7 @@ func (bs *breakers) neverResponded(host string) bool {
 	return !bs.hasResponded[host] && bs.responses >= minResponses
 }
 
-// mayBeOffline reports whether a failure may be due to a local network problem. It also updates lastOutage.
+// mayBeOffline reports whether a failure may be due to a local network problem.
 func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	code := a.Err.Code
 	if code != errcode.Offline && code != errcode.Timeout && code != errcode.DNS && code != errcode.DNSTemporary {
@@ -224,7 +224,7 @@ func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	case errcode.DNS: // the resolver responded, but names also disappear when a VPN drops
 		return lost
 	}
-	// A timeout is the host's fault only if other hosts are responding. A host that is already being timed is an exception, because
-	// it may be the only one left at the end of a URL list.
+	// If no other host responded either, the local network is probably down. But the last host of a URL list has no others to compare
+	// with, so keep blaming a host that was already known to be unresponsive.
 	return !bs.lastResponse.After(a.Began) && (lost || b.unresponsiveSince.IsZero())
 }

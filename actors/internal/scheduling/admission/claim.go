@@ -40,7 +40,7 @@ func divide(total int, claims []claim) (spare float64) {
 	return spare
 }
 
-// belowShare reports whether the namespace uses nothing, or at least one unit less than its fair share.
+// belowShare reports whether the namespace is using less than its fair share.
 func (c claim) belowShare() bool { return c.inUse < max(1, floorShare(c.share)) }
 
 // excess returns the amount by which the namespace exceeds its share.

@@ -80,8 +80,8 @@ func (c *coordinator) setTopology(topology *placement.Topology, now time.Time) {
 	}
 }
 
-// recordUnreachable records which nodes were unreachable before a topology change. Capacity must stay reserved for them, since a
-// node that reconnects keeps using its fallback limits until it gets a new lease.
+// recordUnreachable records when each node was last unreachable. A node that reconnects keeps using its default share until it
+// gets a new lease, so that share must stay reserved for a while.
 func (c *coordinator) recordUnreachable(now time.Time) {
 	last := map[string]time.Time{}
 	for _, m := range c.topology.Members {

@@ -16,7 +16,7 @@ type hostState struct {
 	capacityWaiter *waiter
 	// pauses holds the pauses requested by the host with Retry-After.
 	pauses pauses
-	// lease is the lease granted to this node by the coordinator, if any.
+	// lease is this node's share of the host's limits, if it has one.
 	lease hostLease
 	// leaseRequestedAt is when the pending lease request was sent, or zero if there is none.
 	leaseRequestedAt time.Time
@@ -57,7 +57,7 @@ func (set hostSet) put(h *hostState, belongs bool) {
 	}
 }
 
-// host returns the state of the named host. For an unknown host, it returns a new value without storing it.
+// host returns the state of the named host, or a new empty state if the host is unknown.
 func (s *scheduler) host(name string) *hostState {
 	if h := s.hosts[name]; h != nil {
 		return h

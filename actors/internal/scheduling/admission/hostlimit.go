@@ -21,7 +21,7 @@ const (
 
 // hostLimit tracks the connection leases for one host. Callers pass in the current time.
 type hostLimit struct {
-	// createdAt is when the first lease request arrived. Leases granted by a previous coordinator expire within leaseTTL of it.
+	// createdAt is when the first lease request arrived. A previous coordinator's leases may last up to leaseTTL longer.
 	createdAt time.Time
 	nodes     map[string]*nodeUse
 	// pauses holds the Retry-After delays that any node received from the host.
@@ -41,14 +41,13 @@ type leaseParams struct {
 	// nodes counts the nodes that accept jobs, members counts all nodes, and unreachable counts the unreachable ones without a
 	// lease.
 	nodes, members, unreachable int
-	// unknownLeases is true if leases from a previous coordinator may still be valid. While it is set, no node's
-	// share of a configured limit can grow.
+	// unknownLeases is true while leases granted by a previous coordinator may still be valid, so no share can safely grow.
 	unknownLeases bool
 	// unknownRates is true if requests made under a previous coordinator's leases may still count against the host's rate limit.
 	unknownRates bool
 }
 
-// reserved returns the portion of a configured limit that is set aside for unreachable nodes.
+// reserved returns the portion of limit that unreachable nodes may still be using.
 func (t leaseParams) reserved(limit int) int { return t.unreachable * (limit / t.members) }
 
 // nodeUse tracks one node's share of the connections to a host.
@@ -121,12 +120,12 @@ func (l *hostLimit) leaseConnections(node string, d demand, terms leaseParams, n
 	if d.configured.Connections > 0 && terms.unknownLeases {
 		connections = min(connections, d.connections)
 	}
-	// Shrinking a lease does not close the node's open connections, so they cannot be given to other nodes yet.
+	// The node may still have more connections open than its new lease allows. Count them until it has closed them.
 	l.nodes[node].connections = max(connections, d.connections)
 	return connections, surplus
 }
 
-// claims returns the claims of all nodes, summed by namespace.
+// claims returns each namespace's cluster-wide demand for connections to the host.
 func (l *hostLimit) claims() (sums []claim) {
 	for _, use := range l.nodes {
 		for _, c := range use.claims {
@@ -141,8 +140,7 @@ func (l *hostLimit) claims() (sums []claim) {
 	return sums
 }
 
-// weightedShare divides limit among the namespaces, then splits each namespace's share among the nodes in proportion to their
-// demand. It returns the node's share and the namespaces that exceed their fair share.
+// weightedShare returns a node's share of limit, weighted by namespace, and the namespaces that exceed their fair share.
 func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (connections int, surplus []string) {
 	claimed := float64(limit) - divide(limit, claims)
 	share := 0.0
@@ -163,9 +161,7 @@ func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (conne
 // quotaRotation is how often the leftover slots rotate between nodes when a quota does not divide evenly.
 const quotaRotation = 10 * time.Second
 
-// quotaShare returns a node's share of a quota. The shares of all nodes add up to the quota. Each node gets one slot,
-// and the rest are divided in proportion to the nodes' remaining jobs. If there are fewer slots than nodes, the slots
-// rotate between them.
+// quotaShare returns how many of a namespace's jobs a node may run under a cluster-wide quota.
 func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int {
 	total := l.jobs()
 	if total <= quota {
@@ -174,6 +170,7 @@ func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int
 	names := rotated(slices.Collect(maps.Keys(l.nodes)), quotaRotation, now)
 	shares := map[string]int{}
 	left := quota
+	// Give each node one slot and divide the rest by demand. Slots that do not divide evenly rotate between the nodes.
 	if rest := quota - len(names); rest >= 0 {
 		for _, name := range names {
 			shares[name] = 1 + rest*(l.nodes[name].jobs-1)/(total-len(names))

@@ -56,8 +56,8 @@ func (l *hostLimit) setRate(node string, rate float64, now time.Time) {
 	use.rate = rate
 }
 
-// detachReleasedRates prevents a node that lost its lease from immediately reusing the request rate it gave up. The node may have
-// restarted, in which case it no longer knows when it sent its last request.
+// detachReleasedRates keeps a node that lost its lease from reusing its old request rate right away. It may have restarted and
+// forgotten when it sent its last request.
 func (l *hostLimit) detachReleasedRates() {
 	for i, spent := range l.released {
 		if l.nodes[spent.node] == nil {
@@ -66,7 +66,7 @@ func (l *hostLimit) detachReleasedRates() {
 	}
 }
 
-// rateOfOthers returns the sum of the other nodes' peak rates during the last window.
+// rateOfOthers returns the combined request rate that other nodes may have used recently.
 func (l *hostLimit) rateOfOthers(node string) (sum float64) {
 	highest := map[string]float64{}
 	for name, use := range l.nodes {
@@ -82,7 +82,7 @@ func (l *hostLimit) rateOfOthers(node string) (sum float64) {
 	return sum
 }
 
-// rotationWindows is how often, in rate limit windows, the remainder of an uneven split is passed on to other nodes.
+// rotationWindows is the number of rate limit windows after which another node gets the remainder of an uneven split.
 const rotationWindows = 10
 
 // rateShare returns how many units of the request rate a node gets. nodes is the cluster size.
@@ -110,8 +110,7 @@ func (l *hostLimit) rateShare(node string, units, nodes int, now time.Time) int 
 	return share
 }
 
-// rateClaims returns each node's weighted demand for the request rate. A namespace's weight is split among the nodes running its
-// jobs.
+// rateClaims returns each node's demand for the request rate, weighted by the namespaces whose jobs it runs.
 func (l *hostLimit) rateClaims() (claims []claim) {
 	const precision = 1 << 16
 	nodesOf := map[string]int{}

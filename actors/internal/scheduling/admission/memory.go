@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// tinyBuffer is the size up to which a job's first buffer is granted without waiting. The job concurrency limit bounds the total.
+// tinyBuffer is the largest first buffer that a job gets without waiting. The limit on running jobs bounds their total.
 const tinyBuffer = 256 << 10
 
 // Memory shares the node's buffers among jobs that hold small files in memory.
@@ -115,9 +115,9 @@ func (m *Memory) withdraw(r *memoryRequest) {
 	m.grant()
 }
 
-// grant grants the pending requests that fit. Within a namespace, jobs that hold no memory go first. Each job's
-// requests are granted in order, so that small files do not starve a large one.
+// grant allocates memory to the waiting requests that fit.
 func (m *Memory) grant() {
+	// Serve jobs that hold no memory first.
 	blockedNamespaces := map[string]bool{}
 	m.waiting = slices.DeleteFunc(m.waiting, func(r *memoryRequest) bool {
 		if m.jobs[r.job] > 0 {
@@ -130,6 +130,7 @@ func (m *Memory) grant() {
 		m.lend(r)
 		return true
 	})
+	// Serve each job's requests in order, so that small files do not starve a large one.
 	blockedJobs := map[string]bool{}
 	m.waiting = slices.DeleteFunc(m.waiting, func(r *memoryRequest) bool {
 		if blockedNamespaces[r.namespace] || blockedJobs[r.job] || !m.fits(r) {

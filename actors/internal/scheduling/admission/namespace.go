@@ -32,8 +32,7 @@ type namespaceState struct {
 	overdue    bool
 }
 
-// namespaceCounts counts a namespace's jobs: total, queued (for a slot, a connection or the quota), running, and
-// running with high priority.
+// namespaceCounts holds a namespace's job counts.
 type namespaceCounts struct{ jobs, queued, running, runningHigh int }
 
 func newNamespaceState(name string) *namespaceState {
@@ -82,13 +81,13 @@ func (s *scheduler) removeFromNamespace(t *namespaceState) {
 	}
 }
 
-// recordStart records that one of the namespace's jobs was started. A new namespace inherits the lowest average usage of any
-// namespace, so that it does not get credit for the time before it had jobs.
+// recordStart records that one of the namespace's jobs was started.
 func (s *scheduler) recordStart(t *namespaceState) {
 	t.lastSample++
 	if t.hasRun {
 		return
 	}
+	// A new namespace would have an average of zero and win every tie for a while, so start it at the lowest existing average.
 	least := math.Inf(1)
 	for _, other := range s.byNamespace {
 		if other.hasRun {
@@ -136,8 +135,7 @@ func (t *namespaceState) countHost(host string, add hostUse) {
 	}
 }
 
-// describeSharing returns a message suffix saying that the namespace uses own out of all units of a shared resource, or "" if no
-// other namespace uses it. The text never reveals the names of other namespaces.
+// describeSharing describes the namespace's use of a shared resource, without revealing the names of other namespaces.
 func (t *namespaceState) describeSharing(own, all int) string {
 	if own >= all {
 		return ""

@@ -21,8 +21,7 @@ type quota struct {
 	wasCapped bool
 }
 
-// quotaPrefix is the prefix of the keys under which a coordinator stores quotas alongside hosts. The keys cannot
-// collide, because a host key never has a slash before its first colon or space.
+// quotaPrefix distinguishes quota keys from host keys, which never have a slash before their first colon or space.
 const quotaPrefix = "namespace/"
 
 func quotaKey(name string) string { return quotaPrefix + name }
@@ -63,8 +62,7 @@ func (s *scheduler) applyQuota(t *namespaceState, maxRunning int, now time.Time)
 	}
 }
 
-// checkQuotaChange re-examines the blocked jobs when a namespace reaches its quota or drops below it, because a free connection
-// may then go to a different namespace.
+// checkQuotaChange reschedules blocked jobs when a namespace reaches its quota or drops below it.
 func (s *scheduler) checkQuotaChange(t *namespaceState, now time.Time) {
 	if t.wasCapped != t.capped() {
 		t.wasCapped = t.capped()

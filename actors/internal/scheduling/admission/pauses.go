@@ -19,8 +19,7 @@ const (
 // statusUnavailable is the HTTP status for which Retry-After applies to the whole service (RFC 9110, section 10.2.3).
 const statusUnavailable = 503
 
-// maxPauses is the maximum number of credentials for which pauses are tracked per host. Beyond that, a job honors
-// only the Retry-After responses that it receives itself.
+// maxPauses limits the number of Retry-After delays, one per set of credentials, that are shared between jobs for a host.
 const maxPauses = 1000
 
 // hashCredentials returns a keyed hash that identifies the credentials across nodes. Without the key, it reveals nothing

@@ -81,19 +81,19 @@ func (p policy) equalShare(host string, stated hostlimit.Limits) allowance {
 	return allowance{connections: p.staticConnections(host, stated), rate: stated.RequestRate / float64(p.nodes)}
 }
 
-// initialShare returns the limits a node uses before its first lease. They assume that other nodes use all of any configured
-// limit.
+// initialShare returns the limits that a node uses until it gets its first lease.
 func (p policy) initialShare(host string, stated hostlimit.Limits) allowance {
 	switch {
 	case !p.clustered:
 		return p.equalShare(host, stated)
 	case stated.Connections > 0:
+		// Other nodes may already be using all of the configured connections.
 		return allowance{}
 	}
 	return allowance{connections: p.staticConnections(host, stated)}
 }
 
-// fallbackShare returns the limits a node may use while it cannot reach the coordinator, which keeps that much in reserve.
+// fallbackShare returns the limits that a node uses while it cannot reach the host's coordinator.
 func (p policy) fallbackShare(host string, stated hostlimit.Limits) allowance {
 	part := p.initialShare(host, stated)
 	if stated.Connections > 0 {

@@ -40,7 +40,7 @@ func (q *queue) pop(t *namespaceState, dominant bool) *waiter {
 	return e
 }
 
-// reorder restores the queue order after a job starts (granted is true) or stops running.
+// reorder restores the queue order after a job starts or stops running.
 func (q *queue) reorder(g *runningJob, granted bool) {
 	if jobs := q.of[g.ns]; jobs != nil {
 		jobs.reorder(g.path(), granted)
@@ -49,10 +49,8 @@ func (q *queue) reorder(g *runningJob, granted bool) {
 
 // These constants rank namespaces by their usage relative to their share. Lower values take precedence.
 const (
-	// farBelowShare is the rank of a namespace that is at least one unit below its fair share. It also applies to a namespace that
-	// has nothing running and is either new or has been waiting too long.
+	// farBelowShare applies to a namespace that is owed at least one whole slot or connection.
 	farBelowShare = iota
-	// slightlyBelowShare is the rank of a namespace that is less than one unit below its fair share.
 	slightlyBelowShare
 	atOrAboveShare
 )
@@ -65,12 +63,7 @@ type contender struct {
 	load float64
 }
 
-// choose returns the namespace that should get a free slot or connection, or nil if none can use it. The state
-// function returns how many units a namespace is using and whether it can use another.
-//
-// The namespace with the lowest usage relative to its weight goes first. Shares are rarely whole numbers, so the
-// leftover slot goes to the namespace with the lowest recent usage. For example, with weights 2 and 1, five slots
-// alternate between 3:2 and 4:1.
+// choose returns the namespace that should get a free slot or connection, or nil if none can use it.
 func (q *queue) choose(state func(*namespaceState) (inUse int, eligible bool)) *namespaceState {
 	contenders := make([]contender, 0, 8)
 	total := 1
@@ -88,8 +81,11 @@ func (q *queue) choose(state func(*namespaceState) (inUse int, eligible bool)) *
 		c.rank = atOrAboveShare
 		c.load = float64(c.inUse) / float64(c.weight)
 		switch {
+		// A namespace with nothing running also goes first if it is new or has waited too long.
 		case c.inUse < floorShare(share), c.inUse == 0 && (!c.hasRun || c.overdue):
 			c.rank = farBelowShare
+		// Shares are rarely whole numbers, so the leftover slot goes to the namespace with the lowest recent usage. For example, with
+		// weights 2 and 1, five slots alternate between 3:2 and 4:1.
 		case float64(c.inUse) < share:
 			c.rank = slightlyBelowShare
 			c.load = c.avgRunning / float64(c.weight)

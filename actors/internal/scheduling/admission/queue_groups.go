@@ -148,7 +148,7 @@ func (q *groupQueue) edit(b *branch, p path, level int, change func(leaf *branch
 	b.setFirst()
 }
 
-// reorder restores the heap order after a job with path p starts (granted is true) or stops running.
+// reorder restores the heap order after a job starts or stops running.
 func (q *groupQueue) reorder(p path, granted bool) {
 	q.reorderBranch(&q.high, p, 0, granted)
 	q.reorderBranch(&q.other, p, 0, granted)
@@ -179,16 +179,16 @@ func (b *branch) setFirst() {
 	}
 }
 
-// maxGroupsScanned limits how many groups are scanned when looking for one with no running jobs.
+// maxGroupsScanned bounds the linear search for a transfer group with no running jobs.
 const maxGroupsScanned = 32
 
-// next returns the next job of a non-empty queue. High-priority jobs normally come first. To prevent starvation, if they already
-// take up most of the capacity (dominant is true), a default-priority job from a group with no running jobs goes first.
+// next returns the job that should run next. The queue must not be empty.
 func (q *groupQueue) next(dominant bool) *waiter {
 	e := q.high.first
 	switch {
 	case e == nil:
 		e = q.other.first
+	// High-priority jobs already use most of the capacity, so let an idle group run a job to keep it from starving.
 	case dominant:
 		for _, b := range q.other.order[:min(len(q.other.order), maxGroupsScanned)] {
 			if b.inUse == 0 && b.first.request.Priority != request.PriorityLow {

@@ -22,8 +22,8 @@ const (
 )
 
 type (
-	// Stuck describes a job that needs a server that this node cannot reach but node To can. GiveUp is called if the job will not
-	// be moved. It must not block.
+	// Stuck reports a job whose server is unreachable from this node but reachable from node To. GiveUp, which must not block, is
+	// called if the job cannot be moved there.
 	Stuck struct {
 		ID, To string
 		GiveUp func()

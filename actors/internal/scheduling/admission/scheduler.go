@@ -124,9 +124,9 @@ func newScheduler(slots, hostConnections int) *scheduler {
 	}
 }
 
-// add queues a job, replacing any earlier request. A running job keeps its slot unless the request comes from a
-// different actor, which implies that the previous actor has stopped.
+// add queues a job, replacing any earlier request for it.
 func (s *scheduler) add(w Request) {
+	// Ignore a duplicate request. One from a different actor means that the job was restarted and needs a new slot.
 	if has, ok := s.running[w.ID]; ok && has.ReplyTo.Equal(w.ReplyTo) {
 		return
 	}
@@ -155,7 +155,7 @@ func (s *scheduler) requestedBy(id string, requester *actor.PID) bool {
 func (s *scheduler) remove(id string) bool {
 	if e, ok := s.byID[id]; ok {
 		s.drop(e)
-		// The job may have been unblocked to use a free connection. Offer that connection to another job.
+		// This job may have been next in line for a free connection, so offer that connection to another job.
 		s.unblock(e.host, time.Now())
 		s.maybeIdleHosts = append(s.maybeIdleHosts, e.request.Host)
 		s.forgetJob(e.host)
@@ -249,8 +249,8 @@ func (s *scheduler) block(e *waiter) {
 	e.host.blocked.push(e)
 }
 
-// unblock makes the first job waiting for a host runnable again if the host has a free connection. The other jobs stay blocked,
-// because their order may change once that job starts.
+// unblock requeues the first job that is waiting for a connection to the host, if one is free. It requeues only one, because
+// starting that job can change which should be next.
 func (s *scheduler) unblock(h *hostState, now time.Time) {
 	if h.blocked == nil || h.capacityWaiter != nil || h.connections >= s.limit(h, now) {
 		return
@@ -277,8 +277,7 @@ func (s *scheduler) highDominates(t *namespaceState) bool {
 	return 2*t.runningHigh >= min(t.limit, s.slots-(len(s.running)-t.running))
 }
 
-// unblockAll rechecks every host that has blocked jobs. It must be called after a lease expires or a job starts or stops, since
-// that can change which job is next.
+// unblockAll calls unblock for every host that has waiting jobs. Call it after a lease expires or a job starts or stops.
 func (s *scheduler) unblockAll(now time.Time) {
 	for _, h := range s.blockedHosts {
 		s.unblock(h, now)
@@ -428,7 +427,7 @@ func Delayed(until time.Time) string {
 	return "the transfer will be retried at " + until.UTC().Format(time.RFC3339)
 }
 
-// before orders waiters by rank. Previously started jobs go first, because their partial files take up storage.
+// before reports whether w should start before o.
 func (w *waiter) before(o *waiter) bool {
 	a := w.rank()
 	b := o.rank()
@@ -440,7 +439,7 @@ func (w *waiter) before(o *waiter) bool {
 
 func byTime(w, o *waiter) bool { return w.request.NotBefore.Before(o.request.NotBefore) }
 
-// startedBonus moves a previously started job ahead in the queue. It is large enough to outweigh a low priority.
+// startedBonus makes a partially transferred job start before others, whatever its priority, since its data takes up storage.
 const startedBonus = time.Hour
 
 func (w *waiter) rank() time.Time {

@@ -21,8 +21,7 @@ func (r *Request) breakerKey() breakerKey { return breakerKey{namespace.Of(r.ID)
 // dueAt returns when a job would start if nothing delayed it.
 func (w *waiter) dueAt() time.Time { return latest(w.retryAt, w.arrived) }
 
-// blockingBreaker returns the open circuit breaker that delays a job, or nil. A job that retries indefinitely is delayed only
-// after it has failed itself; otherwise broken URLs would hold up working URLs on the same host for minutes.
+// blockingBreaker returns the open circuit breaker that delays a job, or nil.
 func (s *scheduler) blockingBreaker(e *waiter) *breaker {
 	r := &e.request
 	if !r.LongRetry {
@@ -31,6 +30,8 @@ func (s *scheduler) blockingBreaker(e *waiter) *breaker {
 		}
 		return nil
 	}
+	// Delay this job only after it has failed itself, or a few broken URLs would hold up the whole host for minutes. Do not delay a
+	// job whose URL looks broken either: at one probe at a time, confirming many broken URLs would take days.
 	b := s.breakers.byKey[s.breakers.lastFailure[r.ID].key]
 	if b == nil || b.state == breakerClosed || e.retryAt.IsZero() || s.lists.looksBroken(r.ID) || s.abandonErr(r, false) != nil {
 		return nil
@@ -46,29 +47,28 @@ func (b *breaker) probeTime(e *waiter) time.Time {
 		longest = errcode.LongestPause(age)
 	}
 	next := b.lastProbe.Add(min(max(age/4, minProbeInterval), longest))
-	// Use sub-second offsets to order the jobs, so that a healthy host is not probed only with broken URLs. First
-	// attempts go first, in shard order (effectively random), followed by the job that has been waiting longest.
+	// The earliest job gets to probe the host. Always picking a broken URL would make a healthy host look down, so add small offsets
+	// that favor jobs not yet attempted, then the job that has waited longest.
 	if e.retryAt.IsZero() {
 		return next.Add(-300*time.Millisecond - time.Duration(e.shard)*100*time.Microsecond)
 	}
 	return next.Add(max(e.dueAt().Sub(b.lastProbe), -errcode.LaterPause) / 2000)
 }
 
-// breakerDelay returns the time until which a circuit breaker delays a job, or zero. For a job that retries indefinitely, the
-// delay is capped at [errcode.LaterPause], so that the job can report the host's last error.
+// breakerDelay returns the time until which a circuit breaker delays a job, or zero.
 func (s *scheduler) breakerDelay(e *waiter) time.Time {
 	b := s.blockingBreaker(e)
 	if b == nil {
 		return time.Time{}
 	}
+	// Wake the job periodically during a long outage, so that it can report the host's last error.
 	if limit := e.dueAt().Add(errcode.LaterPause); b.longRetry && limit.Before(b.probeTime(e)) {
 		return limit
 	}
 	return b.probeTime(e)
 }
 
-// startProbe lets a job probe an unreachable host. If it is too early for another probe, the job gets the host's last error
-// instead.
+// startProbe lets a job contact an unreachable host if a probe is due, and otherwise hands it the host's last error.
 func (s *scheduler) startProbe(e *waiter, now time.Time) {
 	switch b := s.blockingBreaker(e); {
 	case b == nil:
@@ -79,7 +79,7 @@ func (s *scheduler) startProbe(e *waiter, now time.Time) {
 	}
 }
 
-// abandonErr returns the error to fail a job with if its host has been given up on. Every job gets at least one attempt first.
+// abandonErr returns the error for a job that failed to reach an abandoned host, or nil if the job should continue.
 func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	b := s.breakers.byKey[r.breakerKey()]
 	attempted := inAttempt || s.breakers.lastFailure[r.ID].abandonable
@@ -91,7 +91,7 @@ func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	return &err
 }
 
-// capBackoff shortens a job's backoff so that it ends when its host would be given up on, instead of up to five minutes later.
+// capBackoff shortens a job's backoff so that it does not sleep past the point where its host is declared dead.
 func (s *scheduler) capBackoff(e *waiter, now time.Time) {
 	r := &e.request
 	b := s.breakers.byKey[r.breakerKey()]
@@ -108,7 +108,7 @@ func (s *scheduler) capBackoff(e *waiter, now time.Time) {
 	}
 }
 
-// applyWakeups reschedules the jobs that were delayed by breakers that are now closed or abandoned.
+// applyWakeups reschedules the jobs that are no longer delayed by a circuit breaker.
 func (s *scheduler) applyWakeups(now time.Time) {
 	if len(s.breakers.wakeups) == 0 {
 		return
@@ -126,8 +126,7 @@ func (s *scheduler) applyWakeups(now time.Time) {
 	clear(s.breakers.wakeups)
 }
 
-// abandonedJobs returns a cancellation message for each running job whose host has been given up on. It also gives up on hosts
-// that have never responded and have left a request pending for too long. Time spent in the rate limiter does not count.
+// abandonedJobs returns a cancellation message for each running job whose host is considered dead.
 func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 	for _, g := range s.running {
 		if g.hasResponse() || now.Sub(g.since) < abandonedTimeout {
@@ -135,6 +134,7 @@ func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 		}
 		if now.Sub(g.since) >= abandonUnknownAfter && s.breakers.neverResponded(g.Host) && !s.lists.hasNoSuccessYet(g.ID) {
 			b := s.breakers.get(g.breakerKey(), now)
+			// Blame the host only if the request was really sent, and is not just waiting in the rate limiter.
 			if gate := s.limiterUsage(g.Host); gate.InUse > 0 && gate.TotalRefusals == 0 && b.state != breakerAbandoned {
 				b.err = errcode.Errorf(errcode.Timeout, "no response from %s; pass --first-byte-timeout to wait longer", g.Host)
 				s.breakers.abandon(b)

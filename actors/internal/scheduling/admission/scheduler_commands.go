@@ -1,13 +1,12 @@
 package admission
 
-// command identifies one of the CLI commands that share a node. slots limits its running jobs; 0 means unlimited.
+// command identifies a CLI command and its concurrency limit (0 means unlimited).
 type command struct {
 	id    string
 	slots int
 }
 
-// isFull reports whether a command has reached its concurrency limit. Jobs waiting on a slow host count only if countAwaiting is
-// set.
+// isFull reports whether a command has reached its concurrency limit.
 func (s *scheduler) isFull(c command, countAwaiting bool) bool {
 	if c.slots == 0 {
 		return false

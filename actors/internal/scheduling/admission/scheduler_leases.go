@@ -14,8 +14,8 @@ import (
 // leaseRequestTimeout is how long to wait for a coordinator before using a host without a lease.
 const leaseRequestTimeout = time.Second
 
-// fallbackAfter is how long lease requests must fail before a node switches to its fallback limits. By then, the coordinator has
-// noticed that the node is unreachable and has reserved that capacity for it.
+// fallbackAfter is how long a node waits for an unreachable coordinator before using a default share of a host's limits. The delay
+// gives the coordinator time to set that share aside.
 const fallbackAfter = 8 * time.Second
 
 // allowance returns this node's share of a host's limits.
@@ -41,11 +41,11 @@ func (s *scheduler) allowance(h *hostState, now time.Time) allowance {
 
 func isConfigured(limits hostlimit.Limits) bool { return limits != hostlimit.Limits{} }
 
-// leasedShare returns the allowance under a valid lease. If the configured limits were lowered after the lease was
-// granted, it falls back to an equal share.
+// leasedShare returns the connections and request rate that a lease allows.
 func (s *scheduler) leasedShare(host string, l hostLease, stated hostlimit.Limits) allowance {
 	part := s.equalShare(host, stated)
 	strictest := l.configured.Lower(stated)
+	// If the user lowered a limit after the lease was granted, the lease may be too generous, so use at most an equal share.
 	switch {
 	case isPerNode(host, stated):
 	case l.configured.Connections == strictest.Connections:
@@ -88,8 +88,8 @@ func (s *scheduler) pendingLeases(now time.Time) int {
 	return n
 }
 
-// isDenied reports whether the coordinator granted nothing in response to a first lease request. It is worth retrying soon, since
-// the node that holds all the connections may be about to release them.
+// isDenied reports whether an initial lease request was granted nothing. Such a request is worth retrying soon, since another node
+// may be about to release its connections.
 func (s *scheduler) isDenied(l lease) bool {
 	h := s.host(l.host)
 	gotNothing := l.connections == 0 || (l.configured.RequestRate > 0 && l.rate == 0)
@@ -136,13 +136,13 @@ func (s *scheduler) setLease(h *hostState, l hostLease) {
 	s.reindex(h)
 }
 
-// demands returns a lease request for each host to which this node has or needs connections. It includes hosts that sent
-// Retry-After, so that their coordinators can notify the other nodes.
+// demands returns a lease request for each host that this node is using or waiting for.
 func (s *scheduler) demands(now time.Time) []demand {
 	out := s.quotaRenewals(now)
 	for _, h := range s.hosts {
 		s.expirePauses(h, now)
 		dropped := s.dropUnneededLease(h)
+		// Also include hosts that sent Retry-After, so that the coordinator can tell the other nodes.
 		isBusy := len(h.pauses) > 0 && h.queued == 0
 		if dropped || h.hasOrAwaitsLease() || h.running > 0 || isBusy {
 			out = append(out, s.demand(h, now))
@@ -151,8 +151,7 @@ func (s *scheduler) demands(now time.Time) []demand {
 	return out
 }
 
-// dropUnneededLease drops the host's lease if no job needs it, and reports whether it did. The caller must then notify the
-// coordinator, since other nodes may be waiting for the connections.
+// dropUnneededLease drops a lease that no job needs. If it returns true, the caller must notify the coordinator.
 func (s *scheduler) dropUnneededLease(h *hostState) bool {
 	if !h.hasOrAwaitsLease() || s.needsLease(h) {
 		return false
@@ -161,9 +160,9 @@ func (s *scheduler) dropUnneededLease(h *hostState) bool {
 	return true
 }
 
-// demand builds the lease request for a host. It updates the host's rate limiter first, so that the limiter cannot allow more
-// than is reported to the coordinator.
+// demand builds the lease request for a host.
 func (s *scheduler) demand(h *hostState, now time.Time) demand {
+	// Update the rate limiter first, so that it cannot allow more than is reported below.
 	enforced := s.updateLimiter(h, now)
 	d := demand{host: h.name, connections: h.connections, jobs: h.running + h.queued, configured: s.configuredLimits(h.name)}
 	if h.lease.expires.After(now) {

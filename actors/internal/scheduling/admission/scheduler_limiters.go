@@ -11,7 +11,7 @@ import (
 // A lease limits both how many jobs start and how many requests the per-host rate limiter allows. The limiter also covers
 // requests that the scheduler does not see, such as directory listings and writes to the destination of a copy.
 
-// limiterUsage returns the state of a host's limiter, or the zero value if the host had no recent requests.
+// limiterUsage returns the current state of a host's rate limiter.
 func (s *scheduler) limiterUsage(host string) hostgate.Usage {
 	return s.limiters.UsageOf(hostlimit.Key(host))
 }
@@ -30,8 +30,7 @@ func (s *scheduler) needsLease(h *hostState) bool {
 	return h.running > 0 || h.queued > 0 || (s.clustered && isActive(s.limiterUsage(h.name)))
 }
 
-// checkLimiters schedules an immediate lease request for each host whose rate limiter has no lease or was recently throttled by
-// the server. It reports whether any limiter is in use.
+// checkLimiters requests leases for the rate limiters that need one, and reports whether any limiter is in use.
 func (s *scheduler) checkLimiters(now time.Time) bool {
 	limiters := s.limiters.Usage()
 	for _, gate := range limiters {
@@ -47,8 +46,7 @@ func (s *scheduler) checkLimiters(now time.Time) bool {
 	return len(limiters) > 0
 }
 
-// updateLimiter applies this node's share of a host's limits to the host limiter and returns that share. It returns
-// zero if the limiter uses its default.
+// updateLimiter applies this node's share of a host's limits to its rate limiter, and returns that share.
 func (s *scheduler) updateLimiter(h *hostState, now time.Time) allowance {
 	if !s.clustered || !h.hasOrAwaitsLease() {
 		s.limiters.ClearShare(hostlimit.Key(h.name))
@@ -68,13 +66,12 @@ func (s *scheduler) resetLimiters() {
 	}
 }
 
-// addLimiterUsage adds the active and queued requests in the host's rate limiter to d. enforced holds the limiter's current
-// limits.
+// addLimiterUsage adds the requests in the host's rate limiter to the lease request d.
 func (s *scheduler) addLimiterUsage(d *demand, enforced allowance, now time.Time) {
 	gate := s.limiterUsage(d.host)
 	if d.configured.Connections > 0 && gate.Host != "" {
-		// Report only the connections that the limiter allows or that are really in use. Counting queued or stalled requests could
-		// cause a deadlock: another node may need this connection while holding the one that a local copy is waiting for.
+		// A copy between two hosts holds a connection to one while it waits for the other. If two nodes each kept the connection that
+		// the other needs, they would deadlock, so do not claim connections for queued or stalled requests.
 		d.connections = enforced.connections
 		if !gate.Stalled {
 			d.connections = max(d.connections, gate.InUse, gate.Open)

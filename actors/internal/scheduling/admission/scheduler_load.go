@@ -16,8 +16,7 @@ const (
 	maxSize       = 1 << 42
 )
 
-// load returns the scheduler's part of the node's load report, and a summary of each movable shard. A shard is movable if all of
-// its running jobs are resumable and mayMove returns true for it.
+// load returns the node's current load and a summary of each shard that can be moved to another node.
 func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []placement.Work) {
 	l := placement.Load{Slots: s.slots, Running: max(s.inClass[slotted], min(len(s.running), s.slots))}
 	work := map[int]placement.Work{}

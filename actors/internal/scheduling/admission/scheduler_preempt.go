@@ -48,7 +48,7 @@ func (s *scheduler) pickVictim(now time.Time, matches func(*runningJob) bool) []
 	return []*runningJob{best}
 }
 
-// markPreempted prevents a job from being preempted again before its next progress report.
+// markPreempted records that a job was asked to stop, so that it is not asked twice.
 func (g *runningJob) markPreempted(now time.Time) {
 	g.progress.Resumable = false
 	g.preempted = now
@@ -64,8 +64,7 @@ func (g *runningJob) urgency() int {
 	return 0
 }
 
-// preempt returns the jobs that must release their slots or connections for high-priority jobs. The caller must give
-// them time to do so before calling it again.
+// preempt returns the jobs to stop in favor of high-priority jobs. Give them time to stop before calling it again.
 func (s *scheduler) preempt(now time.Time) (victims []*runningJob) {
 	overdue := func(q *groupQueue) bool {
 		e := q.high.first
@@ -103,9 +102,9 @@ func (s *scheduler) preempt(now time.Time) (victims []*runningJob) {
 	return victims
 }
 
-// preemptForHost returns a job to preempt so that a host with no running jobs is not starved. This is unnecessary in elastic
-// mode, where such a host may exceed the concurrency limit.
+// preemptForHost returns a job to stop so that a host with no running jobs is not starved.
 func (s *scheduler) preemptForHost(now time.Time) []*runningJob {
+	// In elastic mode such a host may exceed the concurrency limit instead.
 	if s.elastic || s.hasSlot() || s.preemptionPending("", now) {
 		return nil
 	}
@@ -143,8 +142,7 @@ type shortfall struct {
 	claims []claim
 }
 
-// reclaim returns the jobs that must release their slots or connections for other namespaces. It returns at most one
-// job per resource, and none while a previously preempted job is still stopping.
+// reclaim returns the jobs to stop so that other namespaces get their fair share of slots and connections.
 func (s *scheduler) reclaim(now time.Time) (victims []*runningJob) {
 	shortfalls := slices.Concat(s.slotShortfalls(now), s.hostShortfalls(now))
 	for _, t := range s.byNamespace {
@@ -160,8 +158,7 @@ func (s *scheduler) reclaim(now time.Time) (victims []*runningJob) {
 			victims = append(victims, s.pickOverShareVictim(f, now)...)
 		}
 	}
-	// If this node is running more jobs than its lease allows, preempt one to free a connection for a namespace that
-	// is waiting on another node.
+	// The namespace that is short of connections may be on another node, in which case the coordinator shrinks this node's lease.
 	for _, h := range s.inUse {
 		l := h.lease
 		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && h.running > l.connections && !s.preemptionPending(h.name, now) {
@@ -188,7 +185,7 @@ func (s *scheduler) pickOverShareVictim(f shortfall, now time.Time) []*runningJo
 	slices.SortStableFunc(f.claims, func(a, b claim) int { return cmp.Compare(b.excess(), a.excess()) })
 	for _, c := range f.claims {
 		found := s.pickVictim(now, func(g *runningJob) bool {
-			// A namespace's only job gets a minimum run time, so that namespaces take turns when there are too few slots for all.
+			// Let a namespace's only job run for a while before stopping it. With more namespaces than slots, they then take turns.
 			turnIsOver := c.inUse > 1 || now.Sub(g.since) >= reclaimAfter
 			return g.ns.name == c.name && c.excess() > 0 && turnIsOver && g.interruptible() && (f.host == "" || g.Host == f.host)
 		})

@@ -73,7 +73,7 @@ func (s *scheduler) mayStart(e *waiter) bool {
 	return s.hasSlot() || s.mayStartSlotless(e) || s.mayExceedLimit(e.host)
 }
 
-// releaseWaitingSlots releases the slots of jobs that have been waiting too long for a response.
+// releaseWaitingSlots stops counting jobs against the concurrency limit while they wait for a slow host to respond.
 func (s *scheduler) releaseWaitingSlots(now time.Time) {
 	for _, g := range s.running {
 		switch waited := now.Sub(g.since); {
@@ -91,8 +91,7 @@ func (s *scheduler) releaseWaitingSlots(now time.Time) {
 
 func (g *runningJob) hasResponse() bool { return !g.responded.IsZero() }
 
-// setProgress stores a job's progress report. It reports whether this may allow another job to start or this job to
-// open more connections.
+// setProgress stores a job's progress report and reports whether scheduling should run again.
 func (s *scheduler) setProgress(p *Progress) bool {
 	g := s.running[p.ID]
 	if g == nil {

@@ -56,8 +56,7 @@ func (s *scheduler) allowMoreConnections(g *runningJob) {
 	}
 }
 
-// setIdle marks a running job as idle or active. A job that becomes active gets one connection immediately, even if
-// the host is at its limit.
+// setIdle records whether a running job currently needs no connection to its host.
 func (s *scheduler) setIdle(id string, idle bool) {
 	g := s.running[id]
 	if g == nil || g.idle == idle {
@@ -72,6 +71,7 @@ func (s *scheduler) setIdle(id string, idle bool) {
 	g.idle = false
 	g.announced = &ConnectionsChanged{}
 	s.countHost(g, 1)
+	// The job is already running, so give it one connection even if the host is at its limit.
 	s.setOpen(g, 1)
 	s.hostsToLease = append(s.hostsToLease, g.Host)
 }
@@ -119,18 +119,17 @@ func (s *scheduler) leaveHost(g *runningJob) {
 	s.maybeIdleHosts = append(s.maybeIdleHosts, g.Host)
 }
 
-// usableConnections returns how many connections to a host its running jobs may share. If the host has queued jobs, one
-// connection is kept free for them. Otherwise, every slot that becomes available would go to a job for another host.
+// usableConnections returns how many connections to a host its running jobs may share.
 func (s *scheduler) usableConnections(h *hostState, now time.Time) int {
 	limit := s.limit(h, now)
+	// Keep one connection free for this host's queued jobs, or every slot that opens up would go to a job for another host.
 	if !s.hasSlot() && h.queued > 0 && h.running < len(s.running) {
 		limit--
 	}
 	return limit
 }
 
-// connectionsPerJob returns how many connections each of a namespace's jobs may open to a host. The namespace's share is divided
-// among its running jobs and the jobs that are waiting only for a connection.
+// connectionsPerJob returns how many connections each of a namespace's jobs may open to a host.
 func (s *scheduler) connectionsPerJob(t *namespaceState, h *hostState, now time.Time) int {
 	jobs := t.hosts[h.name].jobs
 	part := s.usableConnections(h, now)
@@ -176,8 +175,7 @@ func (s *scheduler) contested(t *namespaceState, h *hostState) bool {
 	return use.jobs+use.queued < h.running+h.queued
 }
 
-// namespaceShare returns a namespace's share of the connections to a host. Spare connections are also divided by weight, because
-// jobs need them to find out whether more connections would be faster.
+// namespaceShare returns a namespace's share of the connections to a host.
 func (s *scheduler) namespaceShare(t *namespaceState, h *hostState, connections int) int {
 	claims := s.hostClaims(h, func(t *namespaceState) int { return min(t.hosts[h.name].queued, s.freeSlots()) })
 	spare := divide(connections, claims)
@@ -187,14 +185,14 @@ func (s *scheduler) namespaceShare(t *namespaceState, h *hostState, connections 
 	}
 	for _, c := range claims {
 		if c.name == t.name {
+			// Hand out unclaimed connections too, since a job cannot tell whether more would be faster without trying them.
 			return floorShare(c.share + spare*float64(c.weight)/float64(weights))
 		}
 	}
 	return 0
 }
 
-// hostClaims returns each namespace's demand for connections to a host. The waiting function returns how many of a namespace's
-// queued jobs to include.
+// hostClaims returns each namespace's demand for connections to a host.
 func (s *scheduler) hostClaims(h *hostState, waiting func(*namespaceState) int) (claims []claim) {
 	for _, t := range s.byNamespace {
 		if use, ok := t.hosts[h.name]; ok {
@@ -215,7 +213,7 @@ func (s *scheduler) connectionsOwed(t *namespaceState, h *hostState, now time.Ti
 	return max(0, min(use.wanted, use.jobs*s.connectionsPerJob(t, h, now))-use.open)
 }
 
-// hasConnection reports whether the host has a free connection that is not reserved for a namespace other than t.
+// hasConnection reports whether a connection to the host is available to the namespace.
 func (s *scheduler) hasConnection(t *namespaceState, h *hostState, now time.Time) bool {
 	free := s.limit(h, now) - h.connections
 	for _, other := range s.byNamespace {

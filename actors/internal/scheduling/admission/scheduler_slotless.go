@@ -17,7 +17,7 @@ const (
 	// The time limit prevents hundreds of small files from competing for a slow network link.
 	largeSize = 1 << 20
 	largeTime = 2 * time.Second
-	// Transfers faster than minSlotlessTime do not increase concurrency, since latency is not their bottleneck.
+	// minSlotlessTime is the shortest transfer time that suggests latency is the bottleneck, so that more concurrency would help.
 	minSlotlessTime = 20 * time.Millisecond
 	// slotlessAfter is how long a small transfer may wait for a response before it gives up its concurrency slot.
 	slotlessAfter = 500 * time.Millisecond
@@ -26,14 +26,14 @@ const (
 // isRemoteTransfer reports whether the job is a network transfer, as opposed to a sync batch or a local copy.
 func (r *Request) isRemoteTransfer() bool { return r.MaxConnections == 0 && r.Host != localDisks }
 
-// mayBeSlotless reports whether a job is expected to be small enough to run without a slot.
+// mayBeSlotless reports whether a job is probably small enough to be exempt from the concurrency limit.
 func (s *scheduler) mayBeSlotless(r *Request, h *hostState) bool {
 	return s.elastic && r.isRemoteTransfer() && !r.Started && h.large <= h.smallFileCredit
 }
 
-// hasSlotlessCapacity reports whether another small transfer may start without a concurrency slot. A transfer that turns out to
-// be large takes a slot even if none is free, so no more are started once twice the configured number of slots are in use.
+// hasSlotlessCapacity reports whether another small transfer may start outside the concurrency limit.
 func (s *scheduler) hasSlotlessCapacity() bool {
+	// Transfers that turn out to be large take a slot even if none is free, so stop at twice the configured number.
 	return s.inClass[slotless] < s.slotlessLimit && s.inClass[slotted] < 2*s.slots && len(s.running) < s.maxJobs()
 }
 
@@ -41,7 +41,7 @@ func (s *scheduler) mayStartSlotless(e *waiter) bool {
 	return s.hasSlotlessCapacity() && s.mayBeSlotless(&e.request, e.host)
 }
 
-// promoteIfLarge makes a transfer count against the concurrency limit once it is known to be large. It reports whether it did so.
+// promoteIfLarge counts a transfer against the concurrency limit if it turned out to be large, and reports whether it did.
 func (s *scheduler) promoteIfLarge(g *runningJob, now time.Time) bool {
 	small := g.progress.Size < largeSize && now.Sub(g.responded) < largeTime
 	if small || g.large || !s.elastic || !g.isRemoteTransfer() {
@@ -58,7 +58,7 @@ func (s *scheduler) promoteIfLarge(g *runningJob, now time.Time) bool {
 
 func (h *hostState) halveCredit() { h.smallFileCredit /= 2 }
 
-// recordCompletion updates the host's counters when a job finishes. Each small transfer allows one more to run concurrently.
+// recordCompletion updates the host's counters when a job finishes.
 func (s *scheduler) recordCompletion(g *runningJob, now time.Time) {
 	switch took := now.Sub(g.since); {
 	case !g.hasResponse():
@@ -73,12 +73,11 @@ func (s *scheduler) recordCompletion(g *runningJob, now time.Time) {
 	}
 }
 
-// trimSlotlessLimit shrinks unused capacity for small transfers, so that a later burst cannot start hundreds of large files at
-// once.
+// trimSlotlessLimit lowers the limit on small transfers when it is mostly unused. Otherwise a later burst of files that turn out
+// to be large could start hundreds of them at once.
 func (s *scheduler) trimSlotlessLimit() { s.slotlessLimit = min(s.slotlessLimit, 2*len(s.running)) }
 
-// excessLargeJobs returns the transfers to preempt when more large transfers are running than the concurrency limit allows. It
-// picks low-priority transfers first, then the newest transfers from the hosts with the most transfers.
+// excessLargeJobs returns the large transfers that must stop to bring the node back within its concurrency limit.
 func (s *scheduler) excessLargeJobs(now time.Time) []*runningJob {
 	var large []*runningJob
 	for _, g := range s.running {
@@ -98,10 +97,11 @@ func (s *scheduler) excessLargeJobs(now time.Time) []*runningJob {
 		position[g] = perHost[g.Host]
 	}
 	large = slices.DeleteFunc(large, func(g *runningJob) bool {
-		// Do not preempt a host's only transfer, since it would be restarted immediately.
+		// A host with no running transfer may exceed the limit, so its only transfer would just start again.
 		return !g.interruptible() || (position[g] == 1 && len(perHost) <= s.slots)
 	})
 	slices.SortFunc(large, func(a, b *runningJob) int {
+		// Stop low-priority transfers first, then the newest ones from the busiest hosts.
 		return cmp.Or(cmp.Compare(a.urgency(), b.urgency()), cmp.Compare(position[b], position[a]), b.since.Compare(a.since))
 	})
 	victims := large[:min(excess, len(large))]

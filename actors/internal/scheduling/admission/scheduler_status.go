@@ -42,14 +42,14 @@ func (s *scheduler) describeHosts(node string, now time.Time) (all []hostlimit.S
 	return all
 }
 
-// withJobLimits returns the host's status, followed by one status for each job that has its own limits for the host. A request
-// passes through both the job's and the host's limiter, but is reported only under the one that is blocking it.
+// withJobLimits returns the host's status, followed by the status of each job that has its own limits for that host.
 func withJobLimits(host hostlimit.Status, limiters []hostgate.Usage) []hostlimit.Status {
 	var works []hostlimit.Status
 	for _, gate := range limiters {
 		share := hostlimit.Limits{Connections: gate.Share.Connections, RequestRate: gate.Share.RequestRate}
 		work := statusOf(gate, gate.Own, share)
 		i := slices.IndexFunc(host.Waiting, func(w hostlimit.Waiting) bool { return gate.IsWorkOf(w.Namespace, host.Host) })
+		// A request passes through both the job's limiter and the host's. List it only under the one that is blocking it.
 		switch {
 		case i < 0 || gate.Waiting == 0 || !work.IsStricterThan(host):
 		case gate.Waiting >= host.Waiting[i].Requests: // the queued jobs are waiting behind these requests
@@ -65,7 +65,7 @@ func withJobLimits(host hostlimit.Status, limiters []hostgate.Usage) []hostlimit
 	return slices.Insert(works, 0, host)
 }
 
-// statusOf returns the status of a host limiter with the given share. It leaves the Waiting field empty.
+// statusOf converts the state of a host's rate limiter to a status report.
 func statusOf(gate hostgate.Usage, stated, share hostlimit.Limits) hostlimit.Status {
 	allowed := share
 	var pausedUntil time.Time
@@ -87,7 +87,7 @@ func statusOf(gate hostgate.Usage, stated, share hostlimit.Limits) hostlimit.Sta
 	}
 }
 
-// waitingFor counts the jobs and requests waiting for a host, excluding jobs that only need a slot.
+// waitingFor counts the jobs and requests that are waiting for a connection to a host, by namespace.
 func (s *scheduler) waitingFor(node string, h *hostState, gate hostgate.Usage, now time.Time) (all []hostlimit.Waiting) {
 	byNamespace := map[string]hostlimit.Waiting{}
 	for name, t := range s.byNamespace {

@@ -160,7 +160,7 @@ type (
 		ID    string
 		Needs bool
 	}
-	// NeedsFewer lowers [Request.MaxConnections] for a running job.
+	// NeedsFewer reports that a running job can no longer use as many connections as it requested.
 	NeedsFewer struct {
 		ID             string
 		MaxConnections int
@@ -437,7 +437,7 @@ func stop(t **time.Timer) {
 	}
 }
 
-// onAttempt records the result of a transfer attempt. Jobs that become runnable as a result start in the next scheduling pass.
+// onAttempt records the result of a transfer attempt.
 func (s *slots) onAttempt(ctx actor.Context, msg *Attempt) {
 	switch broken, canary := s.scheduler.lists.record(msg, time.Now()); {
 	case broken:

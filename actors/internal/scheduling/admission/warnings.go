@@ -17,7 +17,7 @@ type warning struct {
 	pause time.Duration
 }
 
-// warningsOf returns a warning for each set of credentials that is paused or whose limits were lowered since after.
+// warningsOf returns a warning for each set of credentials that the host has recently throttled.
 func warningsOf(gate hostgate.Usage, after, now time.Time) (warnings []warning) {
 	for _, login := range gate.Logins {
 		if pause := max(login.Asked.Sub(now), 0); pause > 0 || login.Alarmed.After(after) {
@@ -34,10 +34,10 @@ type postedWarning struct {
 	posted time.Time
 }
 
-// storeWarnings stores a node's throttling reports, replacing earlier ones for the same credentials. Other nodes' pauses are
-// kept.
+// storeWarnings records that the host is throttling a node's requests.
 func (l *hostLimit) storeWarnings(node string, warnings []warning, now time.Time) {
 	for _, w := range warnings {
+		// Replace older warnings for the same credentials, but keep pauses reported by other nodes, which may last longer.
 		l.warnings = slices.DeleteFunc(l.warnings, func(p postedWarning) bool { return p.login == w.login && (p.from == node || p.pause == 0) })
 		if len(l.warnings) < maxPauses {
 			l.warnings = append(l.warnings, postedWarning{warning: w, from: node, posted: now})

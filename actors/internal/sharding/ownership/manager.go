@@ -26,8 +26,7 @@ const (
 	leaseCheckInterval = 250 * time.Millisecond
 	// errorBackoff is the delay before retrying after a store error.
 	errorBackoff = 500 * time.Millisecond
-	// Write conflicts are normally retried immediately, since they mean that another node made progress. After every maxConflicts
-	// conflicts, the Manager sleeps for conflictBackoff.
+	// conflictBackoff is the pause after every maxConflicts write conflicts.
 	conflictBackoff = 20 * time.Millisecond
 	maxConflicts    = 5
 	// requestTimeout is the timeout for a single store request.
@@ -164,8 +163,7 @@ func (k *Manager) Run(ctx context.Context) {
 	}
 }
 
-// reconcile processes pending updates, starts or stops shards, and updates the ownership table if necessary. It returns the delay
-// until the next call.
+// reconcile brings the running shards in line with the ownership table, and returns the delay until the next call.
 func (k *Manager) reconcile(ctx context.Context) time.Duration {
 	topology, changed := k.takeUpdates()
 	if topology == nil {
@@ -196,7 +194,7 @@ func (k *Manager) reconcile(ctx context.Context) time.Duration {
 		}
 		k.applyTable(view)
 		k.hint(ctx, topology, before, view)
-		// Plan again, because this node may have just released a shard that it should own and needs to request it back.
+		// The write may have released a shard that now belongs on this node again, so check whether another write is needed.
 		_, wanted = k.shards.plan(k.table, view)
 	}
 	if !k.complete && (!k.expectsShards() || time.Since(k.startedAt) >= maxStartWait) {
@@ -230,7 +228,7 @@ func (k *Manager) takeUpdates() (topology *placement.Topology, changed bool) {
 	return topology, changed
 }
 
-// retryAfter handles a store error and returns the delay before the next attempt, which rereads the table.
+// retryAfter returns how long to wait after a store error before reading the table again.
 func (k *Manager) retryAfter(ctx context.Context, op string, err error) time.Duration {
 	k.updates.mu.Lock()
 	k.updates.tableChanged = true
@@ -239,6 +237,7 @@ func (k *Manager) retryAfter(ctx context.Context, op string, err error) time.Dur
 	case storage.ErrMismatch, storage.ErrExists, storage.ErrConflict, storage.ErrUnknown:
 		k.conflicts++
 		if k.conflicts%maxConflicts != 0 {
+			// A conflict means that another node made progress, so retry immediately.
 			return 0
 		}
 		return conflictBackoff
@@ -276,7 +275,7 @@ func (k *Manager) readTable(ctx context.Context) error {
 	return nil
 }
 
-// writeTable saves the new ownership table. If it is unclear whether the write succeeded, the next read will show it.
+// writeTable saves the new ownership table.
 func (k *Manager) writeTable(ctx context.Context, plan Table) error {
 	body, record, err := encode(plan, k.record)
 	if err != nil {

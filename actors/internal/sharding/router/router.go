@@ -98,11 +98,11 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 	}
 }
 
-// withRouteTimeout returns a context that expires after RouteTimeout. The timeout is doubled if a node has lost access to the
-// state store, to allow time for the failover. An idle node may not notice that its writes fail until this request arrives.
+// withRouteTimeout returns a context that expires after RouteTimeout.
 func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, expire := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(rt.cfg.RouteTimeout, panics.Guard(ctx, func() {
+		// A node has lost the state store, and if idle may only notice because of this request. Allow time for the failover.
 		if r := rt.routes.Load(); r != nil && len(r.storeLost) > 0 {
 			_ = retry.Sleep(ctx, rt.cfg.RouteTimeout)
 		}
@@ -145,9 +145,9 @@ func (rt *Router) fromStore(ctx context.Context, id string, why *errcode.Error) 
 	return &message.Result{View: rec.View(), Reasons: []string{why.Message}}, nil
 }
 
-// mayRetry reports whether a request can be retried after err. If a command may already have been executed, it is not safe to
-// retry when it is conditional on an ETag or appends headers.
+// mayRetry reports whether a request can safely be retried after err.
 func (rt *Router) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
+	// The command may already have run. Repeating it would then fail its ETag check or append the same headers twice.
 	if c, ok := msg.(*message.Command); ok && !errors.Is(err, record.ErrNotHere) {
 		update, _ := c.Event.(transfer.Update)
 		if c.ETag != "" || len(update.AppendHeaders) > 0 {
@@ -223,8 +223,7 @@ func (rt *Router) View(ctx context.Context, msg message.ForTransfer) (*record.Vi
 	return res.View, nil
 }
 
-// Explain returns a transfer and diagnostics that explain its status. If the transfer is on this node, it calls here to collect
-// them.
+// Explain returns a transfer along with diagnostics that explain its status.
 func (rt *Router) Explain(ctx context.Context, id string, here Explainer) (*message.Result, error) {
 	return rt.Request(ctx, &explainRequest{id: id, here: here})
 }

@@ -19,12 +19,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxSeries is the maximum number of numeric suffixes to try when looking for an unused ID. Reaching it suggests that the command
-// is being run in a loop.
+// maxSeries limits the search for an unused ID suffix, in case the command is being run in an endless loop.
 const maxSeries = 1000
 
-// busyRetries is the number of retries if another download is writing to the destination. Two are needed because an interrupted
-// download may try to finalize its file twice; see waitAndPause.
+// busyRetries is the number of retries when the destination is busy. An interrupted download may try twice to finalize its file.
 const busyRetries = 2
 
 // step is the action to take when a transfer with the requested ID already exists.
@@ -48,8 +46,7 @@ const (
 	stepRefuse
 )
 
-// nextStep decides what to do with an existing transfer. same is true if it has the requested options, and start is true if it
-// should be started.
+// nextStep decides what to do with an existing transfer that has the requested ID.
 func nextStep(t *pb.Transfer, same, start bool) step {
 	switch t.GetStatus() {
 	case pb.Transfer_COMPLETED:
@@ -100,7 +97,6 @@ type acquired struct {
 	restarts int32
 }
 
-// doneIf returns t marked as done if current is true, and the zero value otherwise.
 func doneIf(current bool, t *pb.Transfer) acquired {
 	if !current {
 		return acquired{}
@@ -138,9 +134,7 @@ type acquirer struct {
 	mustJoin bool
 }
 
-// acquire finds or creates the requested transfer and starts it. Downloads without an explicit ID are looked up by destination.
-// If an earlier transfer cannot be reused, a new one is created with a numeric suffix (ID-2, ID-3 and so on), since IDs must be
-// unique.
+// acquire finds or creates the requested transfer and starts it.
 func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	// Let in-flight calls finish after cancellation. Otherwise a transfer could be started without the command knowing about it,
 	// and would not be paused on exit.
@@ -157,15 +151,15 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	return found, err
 }
 
-// deferJoin tells the server not to add an existing transfer to the completion group automatically. Otherwise an old, canceled
-// transfer with the same ID would make the group fail.
+// deferJoin tells the server not to add a matching existing transfer to the completion group. That transfer may have been canceled
+// long ago, which would make the whole group fail.
 func deferJoin(want *pb.Transfer) {
 	if want.GetCompletionGroup() != "" {
 		want.DeferJoin = new(true)
 	}
 }
 
-// choose is like acquire, but does not add an existing transfer to the completion group.
+// choose returns an existing transfer that satisfies the request, or creates a new one.
 func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	if q.onlyNewer {
 		want = resolveAbsoluteLink(q.session, want)
@@ -195,6 +189,7 @@ func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, err
 	}
 	first := max(last, 1)
 	var replaced *pb.Transfer
+	// IDs must be unique, so when a transfer cannot be reused, try ID-2, ID-3 and so on.
 	for n := first; n < first+maxSeries; n++ {
 		if n > 1 {
 			want.Id = fmt.Sprintf("%s-%d", base, n)
@@ -235,8 +230,7 @@ func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, err
 	return acquired{}, tooManyTransfers()
 }
 
-// reuse continues an existing transfer that has the requested ID. same is true if it has the requested options, and isNew is true
-// if it was just created.
+// reuse continues an existing transfer that has the requested ID, if it still matches the request.
 func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew bool) (acquired, error) {
 	if !isNew {
 		switch outdated, err := q.isOutdated(ctx, t, want); {
@@ -262,8 +256,7 @@ func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew 
 	return q.revalidateNamed(ctx, t, want)
 }
 
-// lastInSeries returns the highest numeric suffix of any upload with the given base ID, or 0 if there is no such upload. Uploads
-// with lower suffixes may have been deleted.
+// lastInSeries returns the highest N for which an upload with the ID "base-N" exists, or 0 if there is none.
 func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 	if q.lastUploads != nil {
 		return q.lastUploads[base], nil
@@ -391,14 +384,14 @@ func conflictAdvice(id string) string {
 		"  or delete its partial data with 'godwit transfer cancel %s'.", id, id)
 }
 
-// resultInPlace reports whether a downloaded file still exists and has the expected size. The content is not verified. Local
-// files are checked with stat, and other files by reading their last byte.
+// resultInPlace reports whether a downloaded file still exists and has the expected size.
 func resultInPlace(ctx context.Context, s *session.Session, t *pb.Transfer) (bool, error) {
 	size := t.GetProgress().GetBytesDone()
 	if path, isFile := place.FilePath(t.GetDestination().GetUrl()); isFile && s.Embedded() {
 		info, err := os.Stat(path)
 		return err == nil && sameSize(info, t, size), nil
 	}
+	// The file cannot be examined directly, so read its last byte.
 	r := s.Read(ctx, t.GetId(), max(size-1, 0))
 	defer r.Close()
 	n, err := io.Copy(io.Discard, io.LimitReader(r, 2))

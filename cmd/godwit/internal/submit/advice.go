@@ -241,11 +241,11 @@ func unsafeToInterrupt(t *pb.Transfer) bool {
 	return t.GetStatus() == pb.Transfer_RUNNING && once && !idempotent && u.GetIdempotencyKey() == "" && !u.GetRepeatUnsafe()
 }
 
-// retryCommand returns the command that the user can run to retry a transfer manually. Without a server, "transfer retry" would
-// exit before the transfer finishes, so the user is told to remove the transfer and start again.
+// retryCommand returns the command to suggest for retrying a transfer.
 func (r *Runner) retryCommand(id string) string {
 	if len(r.Target.Servers) > 0 {
 		return cli.QuoteAll(r.command("retry", id))
 	}
+	// Without a server, "transfer retry" would exit before the transfer finishes.
 	return cli.QuoteAll(r.command("rm", id)) + ", then run this command again"
 }

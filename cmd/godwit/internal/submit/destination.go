@@ -24,8 +24,7 @@ import (
 // settleTimeout is how long to wait for a previous download to finish moving its file into place.
 const settleTimeout = 10 * time.Second
 
-// acquireDownload resumes the previous download to the same destination, or creates a new one. The previous download may have
-// different options, such as a renewed signed URL or a new token; see [acquirer.mayContinue].
+// acquireDownload resumes the previous download to the same destination, or creates a new one.
 func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	last, err := q.lastDownloadTo(ctx, want.GetDestination())
 	if err != nil {
@@ -63,17 +62,16 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	return found, q.checkRecognized(ctx, found.transfer, want)
 }
 
-// pauseForRecheck pauses a running download so that --if-newer can check whether the source has changed. It returns the updated
-// transfer. If the download cannot be paused or resumed, it waits for it to finish instead. With --detach, non-resumable
-// downloads are left running, since restarting them on every invocation could prevent them from ever finishing. See
-// TestIfNewerAsksAgainForUnfinishedWork.
+// pauseForRecheck pauses a running download so that --if-newer can check whether the source has changed.
 func (q *acquirer) pauseForRecheck(ctx context.Context, t, want *pb.Transfer) (*pb.Transfer, error) {
+	// If a download that cannot resume were restarted each time a script runs this command, it might never finish. See
+	// TestIfNewerAsksAgainForUnfinishedWork.
 	if !q.mayReadOldVersion(t, want) || (q.detached && startsOver(t)) {
 		return t, nil
 	}
 	pause := q.session.PauseUnattended
 	if commit := commitIn(want.GetHeaders()); commit != "" && commit != commitIn(t.GetResponse().GetHeaders()) {
-		// The commit has changed. Pause explicitly so that no other command resumes the download before it is updated.
+		// The source repository has a new commit. Pause as the user would, so that no other command resumes the old version.
 		pause = q.session.Pause
 	}
 	if !startsOver(t) {
@@ -137,8 +135,7 @@ func (d lastDownloads) add(t *pb.Transfer) {
 	}
 }
 
-// listDownloads fetches all downloads at once, which avoids one API call per file. It returns nil if there are more than limit
-// downloads, since individual calls are then cheaper.
+// listDownloads fetches all downloads at once, to avoid one API call per file.
 func listDownloads(ctx context.Context, s *session.Session, limit int) (lastDownloads, error) {
 	found := lastDownloads{}
 	n := 0
@@ -148,6 +145,7 @@ func listDownloads(ctx context.Context, s *session.Session, limit int) (lastDown
 		}
 		n++
 		if n > limit {
+			// With this many downloads, looking up each file is cheaper.
 			return nil, nil
 		}
 		found.add(t)
@@ -155,7 +153,7 @@ func listDownloads(ctx context.Context, s *session.Session, limit int) (lastDown
 	return found, nil
 }
 
-// useExisting tries to reuse the previous download to the same destination, resuming it if necessary. last may be nil.
+// useExisting tries to reuse last, the previous download to the same destination, which may be nil.
 func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	switch status := last.GetStatus(); {
 	case status == pb.Transfer_COMPLETED:
@@ -212,9 +210,8 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	return found, err
 }
 
-// waitAndPause waits briefly for a download that is about to finish, and then pauses it unless another command is waiting for it.
-// This is needed because any request resumes a download that was interrupted during its final rename, and the download starts
-// over if its data was only in memory.
+// waitAndPause pauses a download that no command is waiting for, after giving it a moment to finish. Any API request resumes a
+// download that was interrupted during its final rename, and one whose data was only in memory then starts over.
 func (q *acquirer) waitAndPause(ctx context.Context, last *pb.Transfer) {
 	q.awaitPublishing(ctx, last)
 	if session.Unattended(last) {
@@ -222,7 +219,7 @@ func (q *acquirer) waitAndPause(ctx context.Context, last *pb.Transfer) {
 	}
 }
 
-// awaitPublishing waits briefly for a fully downloaded file to be renamed to its final name. It returns early on failure.
+// awaitPublishing waits briefly for a fully downloaded file to be renamed to its final name.
 func (q *acquirer) awaitPublishing(ctx context.Context, last *pb.Transfer) {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
@@ -241,8 +238,7 @@ func hasAllBytes(t *pb.Transfer) bool {
 // isFailing reports whether t has made no progress since its last error.
 func isFailing(t *pb.Transfer) bool { return t.GetStalled() && t.GetError() != nil }
 
-// create creates a transfer with the next unused ID suffix. last is the previous transfer to the same destination, or nil. If the
-// server returns a finished transfer that is newer than last, the file already exists and that transfer is returned.
+// create creates a transfer with the next unused ID suffix.
 func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	want = proto.CloneOf(want)
 	base := want.GetId()
@@ -256,6 +252,7 @@ func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquire
 		case client.CodeOf(err) == string(errcode.IDConflict):
 		case err == nil && client.Terminal(t.GetStatus()) && !t.GetCreateTime().AsTime().After(last.GetCreateTime().AsTime()):
 		default:
+			// The new transfer may already be complete if the server found that the file exists.
 			return acquired{transfer: t, done: t.GetStatus() == pb.Transfer_COMPLETED}, err
 		}
 	}
@@ -289,8 +286,7 @@ func checkDestinationFree(s *session.Session, want *pb.Transfer) error {
 	return &cli.Error{Code: string(errcode.DestExists), Message: cli.ShownPlace(path) + " exists"}
 }
 
-// continueExistingFile makes a new download resume from a partial file left by another program, if --continue
-// is set or a checksum is available to verify the result.
+// continueExistingFile makes a new download resume from a partial file left by another program.
 func (q *acquirer) continueExistingFile(ctx context.Context, want *pb.Transfer) {
 	path := localFile(q.session, want)
 	if path == "" || want.GetRemoveSource() || want.GetContinueFrom() != nil || want.GetMethod() != "" || want.GetIfExists() == pb.ExistsPolicy_SKIP {
@@ -306,6 +302,7 @@ func (q *acquirer) continueExistingFile(ctx context.Context, want *pb.Transfer) 
 			return
 		}
 	}
+	// Without --continue, trust the existing data only if a checksum will verify the result.
 	if !q.continueFile {
 		if want.GetChecksums() == nil || want.GetIfExists() == pb.ExistsPolicy_OVERWRITE {
 			return

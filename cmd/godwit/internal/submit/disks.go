@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// needsOtherDisk explains why a job was canceled when a different disk was mounted at the same path. Canceling it prevents its
-// --then command from processing files from the wrong disk.
+// needsOtherDisk is the reason given for canceling a job whose disk was swapped. Left alone, the job's --then command could
+// process files on the wrong disk.
 
 const needsOtherDisk = "a different disk is now mounted; any partial data remains on the original disk"
 
@@ -43,8 +43,7 @@ func (f syncFollower) warnOfOtherDisk(ctx context.Context, m *pb.Sync) {
 	}
 }
 
-// canceledForOtherDisk returns the first run that was canceled because a different disk was mounted, or nil. It
-// ignores runs numbered below first.
+// canceledForOtherDisk returns the earliest run, starting at number first, that was canceled because its disk was swapped.
 func canceledForOtherDisk(runs []*pb.Sync, first int32) *pb.Sync {
 	i := slices.IndexFunc(runs, func(m *pb.Sync) bool { return m.GetRun() >= first && m.GetReason() == request.ReasonOtherDisk })
 	if i < 0 {

@@ -34,8 +34,7 @@ func restartCause(t *pb.Transfer) string {
 	return "the file changed or the server does not support range requests"
 }
 
-// followOne displays progress until the transfer finishes, and returns its final state. Unless longRetry is set, it also returns
-// once the regular retries are exhausted. A failed transfer is not reported as an error.
+// followOne displays the progress of a transfer until it finishes, and returns its final state.
 func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, longRetry bool) (*pb.Transfer, error) {
 	t := found.transfer
 	restarts := found.restarts

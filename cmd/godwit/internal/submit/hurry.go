@@ -28,12 +28,10 @@ const (
 // quickCheck limits the time spent checking servers for changes when --detach is set. It is safe for concurrent use.
 type quickCheck struct {
 	deadline time.Time
-	// reachable is the set of hosts that have responded at least once. They are retried past the deadline when they throttle
-	// requests, since giving up would cause the remaining files to be downloaded again.
+	// reachable holds the hosts that have responded at least once.
 	reachable sync.Map
 }
 
-// newQuickCheck returns a quickCheck, or nil if --detach is not set.
 func (r *Runner) newQuickCheck() *quickCheck {
 	if !r.Detached() {
 		return nil
@@ -41,8 +39,7 @@ func (r *Runner) newQuickCheck() *quickCheck {
 	return &quickCheck{deadline: time.Now().Add(quickCheckTimeout)}
 }
 
-// maySkipCheck reports whether it is safe to download the file again without checking the source for changes. This is the case
-// only if the file has not been modified locally, since it will be overwritten.
+// maySkipCheck reports whether the file can safely be downloaded again, because it has no local changes to overwrite.
 func (q *acquirer) maySkipCheck(last, want *pb.Transfer) bool {
 	return q.quickCheck != nil && q.onlyNewer && q.derivedID && isUnmodified(localFile(q.session, want), last)
 }
@@ -56,13 +53,14 @@ func isUnmodified(path string, last *pb.Transfer) bool {
 	return err == nil && info.Size() == last.GetProgress().GetBytesDone() && !disk.ChangeTime(info).After(last.GetFinishTime().AsTime())
 }
 
-// findQuickly is like [acquirer.findResult], but gives up and returns nil if the server is unreachable.
+// findQuickly checks whether the destination is up to date, and returns nil if the source does not respond promptly.
 func (q *acquirer) findQuickly(ctx context.Context, want *pb.Transfer) (found *pb.Transfer, err error) {
 	h := q.quickCheck
 	limitResponseTime(want)
 	hosts := [2]string{place.Of(want.GetSource().GetUrl()).Host(), place.Of(want.GetDestination().GetUrl()).Host()}
 	mayRepeat := func(e *client.Error) bool {
 		_, answered := h.reachable.Load(hosts)
+		// Keep retrying a host that is merely throttling, since giving up would download all its remaining files again.
 		return isTemporary(e) && ((answered && e.Busy) || time.Until(h.deadline) > e.RetryAfter)
 	}
 	err = q.withRetries(ctx, want, mayRepeat, func() (err error) {

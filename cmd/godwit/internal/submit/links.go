@@ -12,8 +12,7 @@ import (
 // maxLinks is the maximum number of symlinks that Linux follows when resolving a path.
 const maxLinks = 40
 
-// linksFirst splits transfers into rounds so that local symlinks are moved before their targets. If there are no symlinks, it
-// returns a single round. The order is not guaranteed if --detach is used with a server.
+// linksFirst splits transfers into rounds so that local symlinks are moved before their targets.
 func linksFirst(all []*outcome) [][]*outcome {
 	if !slices.ContainsFunc(all, func(o *outcome) bool { return o.want.Options.GetRemoveSource() }) {
 		return [][]*outcome{all}

@@ -107,8 +107,7 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	return cmp.Or(logErr, err)
 }
 
-// runRounds runs all transfers in the list. If it is interrupted, it returns the entries that can still be submitted later. This
-// excludes entries that must run in order or whose file names are not known yet.
+// runRounds runs all transfers in the list. If it is interrupted, it returns the entries that can be submitted later.
 func (r *Runner) runRounds(ctx context.Context, l *listRun) (rest []*outcome) {
 	if ctx.Err() != nil {
 		return nil
@@ -170,15 +169,14 @@ func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
 	}
 }
 
-// runBeforeLeaving runs transfers and waits for them even if --detach is set. It is used to move symlinks before their targets.
+// runBeforeLeaving runs transfers and waits for them, even if --detach is set.
 func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome) {
 	l.wait = true
 	l.run(ctx, round)
 	l.wait = false
 }
 
-// revise calls change for each rejected transfer and reruns the transfer if change modified the request.
-// Transfers are rerun one at a time.
+// revise lets change modify each request that the server rejected, and runs the modified ones again.
 func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer) bool) {
 	l.mayRevise = false
 	// Invalidate the cache of previous downloads.
@@ -198,8 +196,7 @@ func (l *listRun) revise(ctx context.Context, all []*outcome, change func(*pb.Tr
 	}
 }
 
-// run submits transfers in chunks and starts watching each chunk immediately. It returns early if ctx is
-// canceled. It clears the slice so that released outcomes can be garbage collected.
+// run submits and watches transfers in chunks. It clears the slice so that finished entries can be garbage collected.
 func (l *listRun) run(ctx context.Context, all []*outcome) {
 	var watchers sync.WaitGroup
 	defer watchers.Wait()
@@ -246,7 +243,7 @@ func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 		completed = l.createNew(ctx, chunk)
 	}
 	for _, o := range chunk {
-		// Skip acquire after an interrupt, since it would keep querying sources and starting downloads.
+		// After an interrupt, do not query any more sources or start any more downloads.
 		stopped := ctx.Err() != nil && l.session.Embedded() && l.acquirer.start
 		if o.id != "" || stopped {
 			continue
@@ -268,8 +265,7 @@ func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 	_ = g.Wait() // the functions return no errors
 }
 
-// acquirerFor returns an acquirer with its cache of previous transfers filled. If only is not nil, the cache contains just that
-// transfer.
+// acquirerFor returns an acquirer with a prefilled cache of previous transfers.
 func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Transfer) acquirer {
 	// Errors can be ignored here, because the per-transfer lookups will report them.
 	switch {
@@ -288,8 +284,7 @@ func (l *listRun) acquirerFor(ctx context.Context, want *Request, only *pb.Trans
 	return l.acquirer
 }
 
-// createNew creates all downloads with new destinations in a single API call, and skips all other transfers. It returns the
-// downloads that were already complete.
+// createNew creates the downloads whose destinations are unused in one API call, and returns those that are already complete.
 func (l *listRun) createNew(ctx context.Context, chunk []*outcome) map[*outcome]*pb.Transfer {
 	if l.acquirer.onlyNewer || l.acquirer.continueFile {
 		return nil
@@ -382,7 +377,7 @@ func (l *listRun) end(ctx context.Context, o *outcome, t *pb.Transfer) {
 	l.settle(o)
 }
 
-// settle logs the result of a finished transfer once, and frees any data that is not needed for the final report.
+// settle logs the result of a finished transfer and releases its memory.
 func (l *listRun) settle(o *outcome) {
 	if o.logged || !o.ended() {
 		return

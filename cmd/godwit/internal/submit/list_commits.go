@@ -62,19 +62,17 @@ func (r *Runner) pinCommits(ctx context.Context, s *session.Session, all []*Requ
 	}
 }
 
-// outlivesCommand reports whether the transfers continue after the command exits. In that case, the command should succeed even
-// if the repository server is unavailable.
+// outlivesCommand reports whether the transfers run after the command exits, so that an outage now need not fail the command.
 func (r *Runner) outlivesCommand() bool { return r.Detached() || r.NoStart }
 
-// chooseCommit returns the commit to download files from. If some files were already downloaded and will be kept, it returns
-// their commit. It returns "" if all files exist, or after an error that the transfers will report anyway.
+// chooseCommit returns the repository commit to download files from, or "" if none needs to be pinned.
 func (r *Runner) chooseCommit(ctx context.Context, s *session.Session, repository string, files []*Request, retries func(*client.Error) bool) (string, error) {
 	if !r.CheckRemote && !overwrites(files[0].Options) {
 		isMissing := func(file *Request) bool {
 			_, err := os.Lstat(localFile(s, file.Message()))
 			return err != nil
 		}
-		// Avoid querying the server if all files exist, even if their commit is unknown.
+		// Files that are kept from an earlier download determine the commit. If all files exist, there is nothing to download.
 		commit, err := previousCommit(ctx, s, repository, files)
 		if commit != "" || err != nil || (!r.ContinueFile && !slices.ContainsFunc(files, isMissing)) {
 			return commit, err

@@ -55,11 +55,10 @@ func (r *Runner) openLog() (_ *resultLog, err error) {
 	return g, nil
 }
 
-// openFailed creates a temporary file for --save-failed, which is renamed to path when complete. This keeps the old file intact
-// after a crash, since it may also be the input file. Symlinks and pipes are written directly. The file mode is 0600 because URLs
-// may contain secrets.
+// openFailed creates the --save-failed file, readable only by the user since URLs may contain secrets.
 func (g *resultLog) openFailed(path string) (err error) {
 	g.failedPath = path
+	// The old file may also be the input list, so write a temporary file and rename it later in case of a crash.
 	if info, err := os.Lstat(path); err != nil || info.Mode().IsRegular() {
 		path += ".godwit-new"
 	}
@@ -104,7 +103,7 @@ func (g *resultLog) writeReport(w io.Writer, o *outcome, status pb.Transfer_Stat
 	}
 }
 
-// close flushes and closes the files. Unfinished outcomes are reported with the given status and cause.
+// close writes the remaining results and closes the files.
 func (g *resultLog) close(all []*outcome, status pb.Transfer_Status, cause error) error {
 	if g.report != nil {
 		w := bufio.NewWriter(g.report)

@@ -11,8 +11,7 @@ import (
 // nodesTimeout is the timeout for querying the server's concurrency limit.
 const nodesTimeout = 2 * time.Second
 
-// entersQueue reports whether the transfers will run one at a time. If so, they must be created in order, because queued
-// transfers start in order of creation. It returns false on error.
+// entersQueue reports whether the transfers will run one at a time, in which case they must be created in list order.
 func (r *Runner) entersQueue(ctx context.Context, s *session.Session, all []*Request) bool {
 	if len(all) < 2 {
 		return false

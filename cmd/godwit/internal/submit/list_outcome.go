@@ -23,7 +23,7 @@ type outcome struct {
 	*state
 }
 
-// notBegun is the initial state shared by all outcomes. It must not be modified.
+// notBegun is the shared, read-only state of all list entries that have not started.
 var notBegun = new(state)
 
 // activate allocates the outcome's state. It must be called before the state is modified.
@@ -88,7 +88,7 @@ func (o *outcome) failure() error {
 	return TransferResult(o.last).Err
 }
 
-// ended reports whether the request completed or failed. An interrupt does not count as a failure.
+// ended reports whether the request completed or failed, as opposed to being pending or interrupted.
 func (o *outcome) ended() bool {
 	if o.err != nil {
 		return !cli.StoppedWaiting(o.err)
@@ -96,7 +96,7 @@ func (o *outcome) ended() bool {
 	return client.Terminal(o.status)
 }
 
-// refused reports whether the transfer failed with an HTTP status that could be caused by a missing cookie.
+// refused reports whether the server rejected the request with status 400, 401 or 403.
 func (o *outcome) refused() bool {
 	statuses := []string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN"}
 	return o.err == nil && slices.Contains(statuses, o.last.GetError().GetWebErrorStatus())

@@ -31,9 +31,7 @@ const (
 // serverMemory is the amount of memory assumed for a server, since servers do not report it.
 const serverMemory = 8 << 30
 
-// isPaced reports whether to create transfers gradually to save memory. This is never done with a server, which must be able to
-// finish the list on its own. It is avoided for piped input, which would be lost if the command were killed. isPaced returns an
-// error if the list must be queued at once but does not fit in memory.
+// isPaced reports whether to create transfers gradually to save memory. It returns an error if the list is too long to queue.
 func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool, error) {
 	memory := cmp.Or(own.Limit, own.Machine)
 	if !embedded {
@@ -41,6 +39,7 @@ func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool
 	}
 	most := int(memory / config.MemoryPerQueued)
 	fits := most == 0 || len(all) <= most || r.InOrder
+	// A server needs the whole list to finish it on its own, and piped input would be lost if this command were killed.
 	paced := embedded && !r.Detached() && !r.NoStart && !(r.PipedList && fits) && slices.ContainsFunc(all, (*Request).mayWait)
 	if paced || fits {
 		return paced, nil
@@ -54,8 +53,8 @@ func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool
 		"Split the list into smaller parts. For downloads, this limit applies only with --detach, --no-start or groups.")
 }
 
-// mayWait reports whether the transfer can be created later. Only plain downloads can. Groups need all of their members up front,
-// and local copies and moves could keep modifying files after an interrupt.
+// mayWait reports whether creating the transfer can be deferred. Groups need all of their members up front, and local copies and
+// moves could keep modifying files after an interrupt.
 func (r *Request) mayWait() bool {
 	return r.isDownload() && r.Options.GetGroup() == "" && r.Options.GetCompletionGroup() == ""
 }
@@ -89,8 +88,7 @@ func newBacklog() *backlog {
 	}
 }
 
-// chunks yields list entries as capacity becomes available, until ctx is canceled. Order is preserved per host.
-// The caller must pass each chunk to [backlog.finish]. chunks clears the slice.
+// chunks yields list entries as capacity becomes available. The caller must pass each chunk to [backlog.finish].
 func (b *backlog) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcome] {
 	return func(yield func([]*outcome) bool) {
 		b.unread = all
@@ -106,7 +104,6 @@ func (b *backlog) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcom
 	}
 }
 
-// take returns the next chunk, which may be empty, and reports whether more entries remain.
 func (b *backlog) take() (chunk []*outcome, more bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -175,7 +172,7 @@ func (b *backlog) remove(o *outcome) {
 	}
 }
 
-// finish removes the remaining entries of a chunk once its watch is closed.
+// finish removes a chunk from the backlog once it is no longer being watched.
 func (b *backlog) finish(chunk []*outcome) {
 	for _, o := range chunk {
 		b.remove(o)

@@ -34,7 +34,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	}
 	r.reportNotAsked(s, all, list)
 	if ctx.Err() == nil && !r.Detached() {
-		// Successful transfers are no longer in memory, so check all destinations.
+		// The destinations of successful transfers were discarded to save memory, so check the warnings of all destinations.
 		DismissWarnings(ctx, s, func(string) bool { return true })
 		r.markListSeen(ctx, s, all)
 	}
@@ -70,7 +70,7 @@ func someFailed(failed, total int) error {
 	return &cli.Error{Code: cli.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed", failed, total)}
 }
 
-// stopError adds the reason why a transfer has not finished to a timeout error.
+// stopError annotates cause with what an unfinished transfer was waiting for.
 func stopError(cause error, all []*outcome) error {
 	for _, o := range all {
 		switch {

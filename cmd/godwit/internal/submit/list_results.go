@@ -10,7 +10,7 @@ import (
 // results holds the outcomes of a list. To save memory, outcomes with nothing to report are only counted.
 type results struct {
 	mu sync.Mutex
-	// outcomes holds the result of each list entry. Entries are set to nil once they have been added to the totals in counted.
+	// outcomes holds the result of each list entry, or nil for those that are only counted.
 	outcomes []*outcome
 	counted  progress.ListSummary
 	// first is the first request, or nil. All requests share the same command-line options.
@@ -31,7 +31,7 @@ func newResults(all []*Request) *results {
 	return r
 }
 
-// isSingle reports whether the list consists of one valid request. If so, the command returns its error directly.
+// isSingle reports whether the list consists of exactly one valid request.
 func (r *results) isSingle() bool { return len(r.outcomes) == 1 && r.first != nil }
 
 // release adds a completed transfer to the totals and frees its memory, unless it is needed for the final report.

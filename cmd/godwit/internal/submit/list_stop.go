@@ -18,7 +18,7 @@ import (
 // maxSavedRest is the maximum number of remaining list entries to save after an interrupt. More would take too long.
 const maxSavedRest = 5000
 
-// stop cleans up after an interrupt. rest holds the entries that have not been submitted yet.
+// stop handles an interrupt by pausing local transfers or, with a server, submitting the rest of the list.
 func (l *listRun) stop(ctx context.Context, all, rest []*outcome) {
 	if l.session.Embedded() {
 		l.session.Halt(unfinishedIDs(all)...)

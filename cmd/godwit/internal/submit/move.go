@@ -10,12 +10,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// mayReportMove reports whether an earlier, completed move can be reported as the result of this command. Unless the user
-// specified an ID, each move is reported only once, so repeating it fails because the source no longer exists.
+// mayReportMove reports whether an earlier, completed move can be reported as the result of this command.
 func (q *acquirer) mayReportMove(done, want *pb.Transfer) bool {
 	if !done.GetRemoveSource() || numberInSeries(done.GetId(), want.GetId()) == 0 {
 		return false
 	}
+	// Report a move only once. Like mv, running the command again should then fail because the source is gone.
 	return !q.derivedID || (!q.detached && done.GetAcknowledgeTime() == nil)
 }
 
@@ -34,11 +34,11 @@ func (r *Runner) printAllWarnings(all []*pb.Transfer) {
 	}
 }
 
-// acknowledgeMoves records that completed moves were reported to the user. Moves with warnings are skipped, because the user must
-// dismiss those explicitly.
+// acknowledgeMoves records that completed moves were reported to the user.
 func (r *Runner) acknowledgeMoves(ctx context.Context, s *session.Session, all ...*pb.Transfer) {
 	var ids []string
 	for _, t := range all {
+		// Skip moves with warnings, which the user must dismiss explicitly.
 		if t.GetRemoveSource() && t.GetStatus() == pb.Transfer_COMPLETED && t.GetAttention() == nil {
 			ids = append(ids, t.GetId())
 		}

@@ -25,7 +25,7 @@ const (
 	// maxNameRequests and maxHostNameRequests limit concurrent file name lookups, in total and per host.
 	maxNameRequests     = 128
 	maxHostNameRequests = 16
-	// blockingRetries is the number of retries for a lookup that blocks the whole list. It does not apply to throttling errors.
+	// blockingRetries is the number of retries for a file name lookup that the whole list is waiting for.
 	blockingRetries = 2
 )
 
@@ -159,8 +159,7 @@ func IsBusy(err error) bool {
 	return ok && refusal.Busy
 }
 
-// runWhenNamed runs entries in the background once their file names have been looked up, using one goroutine per host. It returns
-// the entries whose names are already known.
+// runWhenNamed runs entries in the background once their file names are known, and returns those that need no lookup.
 func (l *listRun) runWhenNamed(ctx context.Context, hosts *sync.WaitGroup, all []*outcome) []*outcome {
 	unnamed := map[*Naming][]*outcome{}
 	all = slices.DeleteFunc(all, func(o *outcome) bool {
@@ -179,7 +178,7 @@ func (l *listRun) runWhenNamed(ctx context.Context, hosts *sync.WaitGroup, all [
 			n.Apply()
 			for _, o := range lines {
 				o.want.Notes.Naming = nil
-				// After an interrupt, some names are unknown, so collisions cannot be detected.
+				// After an interrupt, start none of these entries: one might collide with a file whose name was never looked up.
 				o.want.Notes.Err = cmp.Or(o.want.Notes.Err, context.Cause(ctx))
 				o.activate()
 				o.err = o.want.Notes.Err

@@ -36,7 +36,7 @@ func (r *Runner) notAsked(want *pb.Transfer) string {
 	return "; " + notAskedText + useIfNewer
 }
 
-// noteNotAsked prints a status message to standard error, unless the output format is JSON or YAML.
+// noteNotAsked prints a note that a file was not checked for changes.
 func (r *Runner) noteNotAsked(what, why string) {
 	if !r.App.Structured() {
 		r.note(what + ": " + why)
@@ -52,8 +52,7 @@ func WithNotAsked(t *pb.Transfer) *pb.Transfer {
 	return t
 }
 
-// reportNotAsked adds a warning to each download that was kept without checking the server for changes. The warning is also
-// passed on to the background worker.
+// reportNotAsked adds a warning to each download that was kept without checking the server for changes.
 func (r *Runner) reportNotAsked(s *session.Session, all []*outcome, printed *pb.ListTransfersResponse) {
 	ids := map[string]bool{}
 	running := 0

@@ -76,7 +76,7 @@ func (q *acquirer) hasSameSource(ctx context.Context, last, want *pb.Transfer) (
 	return !found.GetSourceChanged(), nil
 }
 
-// explainRefusal returns a more helpful error if the destination is in use by another download. last may be nil.
+// explainRefusal returns a more helpful error if the destination is in use by another download.
 func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err error) error {
 	conflicts := []errcode.Code{errcode.DestBusy, errcode.DestExists, errcode.NameCollision}
 	if last == nil || client.Terminal(last.GetStatus()) || !slices.Contains(conflicts, errcode.Code(client.CodeOf(err))) {
@@ -90,12 +90,11 @@ func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err er
 	}
 }
 
-// withNameConflictRetry is like whileBusy, but also handles file name conflicts. With --if-newer, it overwrites a file that was
-// downloaded from a different URL, since the URLs may differ only in a timestamp or session ID. This is disabled for URL lists,
-// where one entry could overwrite the file of another.
+// withNameConflictRetry invokes call, and retries it with overwriting enabled if the existing file came from a different URL.
 func (q *acquirer) withNameConflictRetry(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (*pb.Transfer, error) {
 	t, err := q.whileBusy(ctx, want, call)
 	isListed := want.GetRefusePage()
+	// With --if-newer, the URLs may differ only in a session ID. In a list, though, one entry could overwrite another's file.
 	if client.CodeOf(err) != string(errcode.NameCollision) || !q.onlyNewer || isListed {
 		return t, err
 	}

@@ -33,14 +33,14 @@ var wantsPassword = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`; it has refused [^;]*the password|no password (and no key to try|was given)$`)
 })
 
-// hasOwnAdvice reports whether an error message already includes a hint. No other hint should be added then, since the error may
-// be about a redirect target or jump host. Hints about rejected passwords are ignored, because they assume that the password is
-// correct. urls lists the URLs that may appear in the message.
+// hasOwnAdvice reports whether an error message already includes a hint. A second hint could be misleading, since the error may be
+// about a redirect target or jump host.
 func hasOwnAdvice(reason, message string, urls ...string) bool {
 	aboutPassword := reason == string(errcode.PasswordRefused)
 	if reason == "" {
 		aboutPassword = wantsPassword().MatchString(message) && !strings.Contains(message, "jump host ")
 	}
+	// The hint for a rejected password does not count, because it assumes that the password is correct.
 	return !aboutPassword && errcode.HasAdvice(errcode.WithoutNames(message, urls...))
 }
 
@@ -108,8 +108,7 @@ func ExplainListing(a *cli.App, at *pb.Endpoint, err error) error {
 	return repairOfRemoteLogin(a, at, &pb.Error{Code: e.Code, Reason: &e.Reason, Message: e.Message, WebErrorStatus: e.WebErrorStatus}).Explain(a, err)
 }
 
-// repairOfRemoteLogin suggests a fix if the stored credentials of a remote were rejected. It replaces the default hint to use
-// --user, which does not apply to remotes.
+// repairOfRemoteLogin suggests updating a remote whose stored credentials were rejected, since --user does not apply to remotes.
 func repairOfRemoteLogin(a *cli.App, end *pb.Endpoint, e *pb.Error) Repair {
 	repair := repairAt(end, e)
 	if repair.Hint != needsLogin || end.GetRemote() == "" || a.Given("user") || a.Given("key") {
@@ -124,7 +123,7 @@ func serversOf(m *pb.Sync) []*pb.Endpoint {
 	return slices.DeleteFunc(ends, func(end *pb.Endpoint) bool { return !place.SchemeOf(end.GetUrl()).HasHost() })
 }
 
-// repairBetween suggests a fix for a sync between two servers. The error does not indicate which of them denied access.
+// repairBetween suggests a fix for a sync between two servers when it is unknown which of them denied access.
 func repairBetween(from, to *pb.Endpoint, e *pb.Error, set []string) Repair {
 	const hint = "the source or destination requires valid credentials"
 	switch {
@@ -144,7 +143,7 @@ func loginHint(end *pb.Endpoint) string {
 	return needsLogin
 }
 
-// repairAt suggests a fix for an error at the source or destination. It includes a command only for configured remotes.
+// repairAt suggests a fix for an error at the source or destination.
 func repairAt(end *pb.Endpoint, e *pb.Error) Repair {
 	code := errcode.Code(e.GetCode())
 	scheme := place.SchemeOf(end.GetUrl())

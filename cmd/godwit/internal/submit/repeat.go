@@ -57,15 +57,13 @@ func (q *acquirer) isOutdated(ctx context.Context, t, want *pb.Transfer) (bool, 
 	return found.GetSourceChanged(), err
 }
 
-// readsLocalFile reports whether a copy has already opened its local source file. This includes copies that were interrupted
-// after reading the whole file, since they do not read it again.
+// readsLocalFile reports whether a copy has already started reading its local source file.
 func readsLocalFile(t *pb.Transfer) bool {
 	reads := t.GetStatus() == pb.Transfer_RUNNING || (session.Unattended(t) && hasAllBytes(t))
 	return reads && t.GetResponse() != nil && place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
 }
 
-// readsReplacedFile reports whether the source file was replaced after t opened it. In that case, t would still copy the old
-// content and must not be reused.
+// readsReplacedFile reports whether the source file was replaced after t opened it, so that t would copy the old content.
 func (q *acquirer) readsReplacedFile(ctx context.Context, t, want *pb.Transfer) bool {
 	if !readsLocalFile(t) || numberInSeries(t.GetId(), want.GetId()) == 0 {
 		return false
@@ -76,8 +74,7 @@ func (q *acquirer) readsReplacedFile(ctx context.Context, t, want *pb.Transfer) 
 	})
 }
 
-// cancelOutdated cancels a transfer whose source has changed, so that a new one can replace it. It returns an
-// error instead if the upload may still produce a useful result.
+// cancelOutdated cancels a transfer whose source has changed, so that a new one can replace it.
 func (q *acquirer) cancelOutdated(ctx context.Context, t *pb.Transfer) error {
 	mayFinish := t.GetStatus() == pb.Transfer_RUNNING && !t.GetStalled() && (t.GetRemoveSource() || t.GetIgnoreSize())
 	refusal := &cli.Error{

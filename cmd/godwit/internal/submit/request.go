@@ -98,9 +98,9 @@ func (r *Request) SetExpectedSize(size int64) {
 	r.details.expectedSize = &size
 }
 
-// WithURLs returns a copy of r with a different source and destination. setID is called lazily to compute the ID. To save memory,
-// requests for the same folder share most of their data. WithURLs is not safe for concurrent use.
+// WithURLs returns a copy of r with a different source and destination. It is not safe for concurrent use.
 func (r *Request) WithURLs(source, destination string, setID func(*pb.Transfer)) *Request {
+	// To save memory, requests for the same folder share most of their data.
 	folders := r.details.folders
 	if folders == nil {
 		folders = map[string]*details{}

@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// retryPolicy returns a policy with the transfer's retry limit. The retries function decides which errors are retried.
+// retryPolicy returns a retry policy based on the transfer's retry limit.
 func retryPolicy(want *pb.Transfer, retries func(*client.Error) bool) retry.Policy {
 	policy := retry.Policy{Retries: request.DefaultRetries}
 	if want.Retries != nil {

@@ -38,7 +38,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	if inPlace, err := verifyResult(ctx, q.session, last, want); err != nil || !inPlace {
 		return acquired{}, err
 	}
-	// IDs are derived from the source and destination, so a matching ID implies the same URL.
+	// Generated IDs are derived from the URLs, so comparing IDs compares the URLs.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId()) || numberInSeries(last.GetId(), q.laterID) > 0
 	otherUser := place.OtherUser(last.GetSourceUserKey(), sourceUserKey(want))
 	if sameURL && !otherUser && !q.shouldCheckSource(last, want) {
@@ -49,7 +49,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	return found, err
 }
 
-// revalidateNamed is like revalidate, but for downloads with a user-specified ID.
+// revalidateNamed checks whether a completed download with a user-specified ID is still up to date.
 func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer) (acquired, error) {
 	if q.onlyNewer {
 		return q.findResult(ctx, done, want)
@@ -68,9 +68,9 @@ func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer)
 	return found, err
 }
 
-// shouldCheckSource reports whether to check the source for changes when overwriting is disabled. Requests with a custom method
-// or a body are never sent again just for this check.
+// shouldCheckSource reports whether to check the source for changes when overwriting is disabled.
 func (q *acquirer) shouldCheckSource(last, want *pb.Transfer) bool {
+	// A request with a custom method or a body may have side effects, so never repeat it just for this check.
 	onlyReads := want.GetMethod() == "" && len(want.GetBody()) == 0 && want.GetBodySource() == nil
 	had := commitIn(last.GetResponse().GetHeaders())
 	wanted := commitIn(want.GetHeaders())
@@ -80,8 +80,7 @@ func (q *acquirer) shouldCheckSource(last, want *pb.Transfer) bool {
 
 func hasStoredSource(t *pb.Transfer) bool { return place.SchemeOf(t.GetSource().GetUrl()).IsStore() }
 
-// checkRecognized returns an error if the source is newer than the existing file. It is needed when the download was skipped
-// without contacting the source, because the file was downloaded before.
+// checkRecognized returns an error if a download was skipped because its file exists, but the source has changed since.
 func (q *acquirer) checkRecognized(ctx context.Context, recognized, want *pb.Transfer) error {
 	if !recognized.GetSkipped() || hasStoredSource(want) || !q.shouldCheckSource(recognized, want) {
 		return nil
@@ -112,8 +111,7 @@ func sourceOf(want *pb.Transfer) place.End {
 
 func overwrites(t *pb.Transfer) bool { return t.GetIfExists() == pb.ExistsPolicy_OVERWRITE }
 
-// findResult asks the node whether the destination is up to date with the source. last is the most recent
-// transfer to the destination, or nil.
+// findResult asks the node whether the destination is up to date with the source.
 func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	if want.GetRemoveSource() { // a move needs a real transfer to verify the copy and remove the source
 		return acquired{}, nil
@@ -210,7 +208,7 @@ func readFile(path string, into io.Writer) error {
 	return err
 }
 
-// keptWhatExisted reports whether t was skipped because of --if-exists skip.
+// keptWhatExisted reports whether t left an existing file alone because of --if-exists skip.
 func keptWhatExisted(t *pb.Transfer) bool {
 	return t.GetSkipped() && t.GetIfExists() == pb.ExistsPolicy_SKIP
 }

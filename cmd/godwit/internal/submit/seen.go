@@ -21,7 +21,7 @@ func MarkSeen(ctx context.Context, a *cli.App, s *session.Session, ended ...*pb.
 	followed := s.InBackground().Transfers
 	var ids []string
 	for _, t := range ended {
-		// Keep the warning for completion tasks and --then commands, which would otherwise assume the file is valid.
+		// A completion task or --then command has yet to see this warning, and would assume without it that the file is valid.
 		isAwaited := t.GetStatus() == pb.Transfer_COMPLETED && (t.GetCompletionGroup() != "" || followed[t.GetId()])
 		if t.GetAttention() != nil && client.Terminal(t.GetStatus()) && !isAwaited {
 			ids = append(ids, t.GetId())
@@ -43,7 +43,7 @@ func (r *Runner) markListSeen(ctx context.Context, s *session.Session, all []*ou
 	MarkSeen(ctx, r.App, s, ended...)
 }
 
-// supersede acknowledges a failed download that was replaced by a new download to the same destination.
+// supersede dismisses a failed download that was replaced by a new one to the same destination.
 func (q *acquirer) supersede(ctx context.Context, last *pb.Transfer) {
 	if last.GetStatus() == pb.Transfer_FAILED && last.GetAttention() != nil {
 		_ = acknowledge(ctx, q.session, []string{last.GetId()}) // on error, both may stay flagged
@@ -83,9 +83,7 @@ func dismissWarningsAfter(ctx context.Context, s *session.Session, ended *pb.Tra
 	DismissWarnings(ctx, s, func(destination string) bool { return destination == ended.GetDestination().GetUrl() })
 }
 
-// isWarningObsolete reports whether a download's warning can be dismissed automatically. This is the case if the file has since
-// been replaced, or if the user already acknowledged the same warning for the previous download. This avoids repeating a warning
-// that occurs every time.
+// isWarningObsolete reports whether a download's warning can be dismissed automatically.
 func isWarningObsolete(ctx context.Context, s *session.Session, flagged *pb.Transfer) bool {
 	to := flagged.GetDestination()
 	completed := &pb.ListTransfersRequest{
@@ -100,9 +98,11 @@ func isWarningObsolete(ctx context.Context, s *session.Session, flagged *pb.Tran
 			return false
 		case other.GetId() == flagged.GetId(), other.GetSkipped():
 		case other.GetCreateTime().AsTime().After(flagged.GetCreateTime().AsTime()):
+			// A later download has replaced the file.
 			return true
 		default:
-			// Ignore acknowledgments made after this download started, which may have been automatic.
+			// Do not repeat a warning that the user dismissed for the previous download. A dismissal after this download started does not
+			// count, since it may have been automatic.
 			seen := other.GetAcknowledgeTime()
 			seenBefore := seen != nil && seen.AsTime().Before(flagged.GetCreateTime().AsTime())
 			isSame := func(warning *pb.Error) bool { return warning.GetCode() == flagged.GetAttention().GetCode() }

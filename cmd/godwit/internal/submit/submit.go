@@ -141,7 +141,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	return r.finish(found.transfer, last, time.Since(started))
 }
 
-// DisableDetachIf turns off --detach if startsNothing is true and no server is used. It is intended for dry runs.
+// DisableDetachIf turns off --detach for a command that starts no local jobs, such as a dry run.
 func (r *Runner) DisableDetachIf(startsNothing bool) {
 	if startsNothing && len(r.Target.Servers) == 0 {
 		if r.Target.Detach.HasThen() {
@@ -186,9 +186,9 @@ func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transf
 	})
 }
 
-// asSkipped returns a copy of t marked as skipped, so that scripts can tell that it was already complete. Moves are returned
-// unchanged, because a skipped move means that the source was not moved.
+// asSkipped returns a copy of t marked as skipped, so that scripts can tell that it was already complete.
 func asSkipped(t *pb.Transfer) *pb.Transfer {
+	// For a move, "skipped" would mean that the source was left in place.
 	if t.GetRemoveSource() {
 		return t
 	}
@@ -258,7 +258,7 @@ func (r *Runner) finish(first, t *pb.Transfer, elapsed time.Duration) error {
 	})
 }
 
-// printNextSteps prints instructions for resuming after an interrupt. t is nil for a list of transfers.
+// printNextSteps prints instructions for resuming after an interrupt.
 func (r *Runner) printNextSteps(s *session.Session, t *pb.Transfer, err error, list ...*pb.Transfer) {
 	if !cli.StoppedWaiting(err) || r.Quiet.Quiet || r.App.Format == cli.JSON {
 		return

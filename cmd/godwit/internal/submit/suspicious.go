@@ -20,7 +20,6 @@ import (
 // invocation.
 
 // holdsSuspiciousResult reports whether the destination file comes from an earlier download with a warning about its content.
-// last is the previous download to the destination, or nil.
 func (q *acquirer) holdsSuspiciousResult(ctx context.Context, last, want *pb.Transfer) bool {
 	n := numberInSeries(last.GetId(), want.GetId())
 	if n == 0 || want.GetRemoveSource() {

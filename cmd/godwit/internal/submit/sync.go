@@ -68,8 +68,8 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 	return f.finish(ctx, m)
 }
 
-// syncsWithWebhook returns the names of syncs that have a webhook, ignoring errors. Their secrets are not
-// printed again, since the output of recurring commands often ends up in logs.
+// syncsWithWebhook returns the names of the syncs that already have a webhook. Their secrets must not be printed again, since the
+// output of recurring commands often ends up in logs.
 func syncsWithWebhook(ctx context.Context, s *session.Session) (names []string) {
 	for m, err := range s.Syncs(ctx) {
 		if err == nil && m.GetWebhook() != nil {
@@ -107,8 +107,7 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	return runSync(ctx, r, s, want, true, earlier)
 }
 
-// repeatsSeenWarning reports whether m has the same warnings as an earlier sync that the user already acknowledged. The check is
-// done on the client because the earlier sync has been deleted. earlier may be nil.
+// repeatsSeenWarning reports whether m has the same warnings as an earlier, deleted sync whose warnings the user dismissed.
 func repeatsSeenWarning(m, earlier *pb.Sync) bool {
 	bothCompleted := m.GetStatus() == pb.Sync_COMPLETED && earlier.GetStatus() == pb.Sync_COMPLETED
 	sameLinks := m.GetCounts().GetSkippedLinks() == earlier.GetCounts().GetSkippedLinks()
@@ -199,8 +198,7 @@ func SyncCommand(r *Runner, cmd *cobra.Command, executes bool, start func(*sessi
 	return cmd
 }
 
-// SyncResult adjusts the exit code for sync commands. They reserve exit code 5 for runs that copied all files but need approval,
-// so other conflicts use the general failure code.
+// SyncResult adjusts the exit code of a sync command, so that exit code 5 always means that a run needs approval.
 func SyncResult(err error) error {
 	if err == nil {
 		return nil
@@ -290,7 +288,7 @@ func (f syncFollower) finish(ctx context.Context, m *pb.Sync) error {
 
 // acknowledge tells the node that the user has seen the run's failure or warning.
 func (f syncFollower) acknowledge(ctx context.Context, m *pb.Sync) {
-	// Never acknowledge these codes automatically. They require user action or may be hiding another warning.
+	// These problems either need the user to act or may be hiding another warning, so never dismiss them automatically.
 	lasting := []errcode.Code{errcode.NeedsApproval, errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
 	code := errcode.Code(m.GetAttention().GetCode())
 	if m.GetStatus() == pb.Sync_COMPLETED && f.session.InBackground().Syncs[m.GetName()] {
@@ -318,8 +316,7 @@ func (f syncFollower) awaitAllEvents(ctx context.Context, runs []*pb.Sync) {
 	}
 }
 
-// awaitOpenTasks waits for the sync's pending notifications, except for the task with the ID own. With --outbox, it also waits
-// for those that are being retried. Exiting during a delivery would cause it to be sent twice.
+// awaitOpenTasks waits for the sync's other pending notifications. Exiting during a delivery would cause it to be sent twice.
 func (f syncFollower) awaitOpenTasks(ctx context.Context, m *pb.Sync, own string) {
 	for t, err := range f.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
 		if err == nil && t.GetSync() == m.GetName() && t.GetId() != own && (t.GetError() == nil || m.GetOutbox()) {
@@ -347,8 +344,7 @@ func syncChanges(m *pb.Sync) []pb.SyncEntry_Outcome {
 	return changes
 }
 
-// follow displays progress until the run finishes or requires user action. It also returns any earlier runs
-// that had to finish first.
+// follow displays progress until the run, and any runs queued before it, finish or require user action.
 func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, earlier []*pb.Sync, err error) {
 	run := cmp.Or(m.GetEarlierRun(), m.GetRun())
 	for {
@@ -360,8 +356,8 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 		case err != nil:
 			return nil, nil, err
 		case f.orphaned(last):
-			// The process that was running the sync has exited, so continue it here. Unlike a resume, this does not count as a
-			// delay, which could make deletions require approval. See TestSyncThatOutlivesAnotherCommandHasNotWaited.
+			// The process that was running the sync has exited, so take over. Resuming it instead would mark the run as delayed, and its
+			// deletions could then require approval. See TestSyncThatOutlivesAnotherCommandHasNotWaited.
 			if m, err = f.session.ContinueSync(ctx, m.GetName()); err != nil {
 				return nil, nil, err
 			}
@@ -375,7 +371,7 @@ func (f syncFollower) follow(ctx context.Context, m *pb.Sync) (last *pb.Sync, ea
 	}
 }
 
-// orphaned reports whether the sync was paused because the process running it exited, so this command should take over.
+// orphaned reports whether the sync is paused only because the process that was running it exited.
 func (f syncFollower) orphaned(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil && f.session.Embedded() && f.executes
 }

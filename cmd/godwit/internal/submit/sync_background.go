@@ -15,8 +15,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// checkSourceExists returns an error if --detach is set and the local source does not exist, so that the command fails
-// immediately. The check is skipped for unfinished syncs, since a move may have already renamed the source.
+// checkSourceExists makes a detached command fail immediately if its local source does not exist.
 func (r *Runner) checkSourceExists(ctx context.Context, s *session.Session, want *pb.Sync) error {
 	path, isFile := place.FilePath(want.GetTemplate().GetSource().GetUrl())
 	if !r.Detached() || !s.Embedded() || !isFile {
@@ -25,15 +24,15 @@ func (r *Runner) checkSourceExists(ctx context.Context, s *session.Session, want
 	if _, err := os.Lstat(path); !errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
+	// An unfinished move may have already renamed the source.
 	if earlier, _ := s.Sync(ctx, want.GetName()); client.SyncActive(earlier) {
 		return nil
 	}
 	return &cli.Error{Code: string(errcode.SourceMissing), Message: cli.ShownPath(path) + " does not exist"}
 }
 
-// KeepSyncGoing runs a sync in the background worker until it finishes, fails or is paused, including any runs requested in the
-// meantime. It returns the result of the given run, or of a later run that superseded it. waiting is called while the sync is
-// retrying during an outage. inherited is true if the sync was taken over from another process, for example after a crash.
+// KeepSyncGoing runs a sync in the background worker until it finishes, fails or is paused, and returns its result. It calls
+// waiting during outages. If inherited is true, it resumes a sync that another process left behind.
 func KeepSyncGoing(
 	ctx context.Context, r *Runner, s *session.Session, run background.SyncRun, inherited bool, waiting func(Result),
 ) (*pb.Sync, error) {
@@ -62,8 +61,7 @@ func KeepSyncGoing(
 			f.requireListed(last)
 			result = last
 		}
-		// After resuming, the sync runs once more to pick up changes. Check for that run too, since the worker was not told about
-		// it.
+		// A resumed sync starts one more run by itself to pick up recent changes, so look for a newer run.
 		m, err = s.Sync(ctx, run.Name)
 		if err == nil && (client.SyncActive(last) || m.GetRun() <= last.GetRun()) {
 			return result, nil
@@ -72,7 +70,7 @@ func KeepSyncGoing(
 	return nil, err
 }
 
-// isUpToDate reports whether a sync run completed successfully. Resumed runs are excluded, since their file list may be stale.
+// isUpToDate reports whether a sync run completed using a current file list. A resumed run may have used a stale one.
 func isUpToDate(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_COMPLETED && (m.GetPartial() || !m.GetSuccessTime().AsTime().Before(m.GetFinishTime().AsTime()))
 }

@@ -25,7 +25,7 @@ type syncExplainer interface {
 	ExplainSync(ctx context.Context, name string) (*pb.ExplainSyncResponse, error)
 }
 
-// applies reports whether the hint should be shown now. It returns true at most once.
+// applies reports whether to show the hint now. The hint is shown only once.
 func (h *deleteOnReadHint) applies(ctx context.Context, node syncExplainer, m *pb.Sync) bool {
 	overSSH := func(at *pb.Endpoint) bool { return place.SchemeOf(at.GetUrl()).SSH }
 	usesSFTP := overSSH(m.GetTemplate().GetSource()) || overSSH(m.GetTemplate().GetDestination())

@@ -67,8 +67,8 @@ func (f syncFollower) reportMissing(ctx context.Context, m *pb.Sync) error {
 	return e
 }
 
-// requireListed marks the run as incomplete if a required path is missing. This is normally done by the server, and is only
-// needed for syncs created by version 0.6.0.
+// requireListed marks the run as incomplete if a required path is missing. The server does this itself, except for syncs created
+// by version 0.6.0.
 func (f syncFollower) requireListed(m *pb.Sync) {
 	mayBeIdle := (m.GetRemoveSource() || m.GetOutbox()) && m.GetRun() > 1
 	lacked := f.missingPaths(m)

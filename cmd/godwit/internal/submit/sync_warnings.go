@@ -27,9 +27,7 @@ func (f syncFollower) printRunWarnings(ctx context.Context, m *pb.Sync) {
 	}
 }
 
-// knownLinks returns the number of symlinks skipped by the previous run, or 0 if unknown. Other syncs with the
-// same source also count, since a script that copies to a dated folder creates a new sync each day. Dry runs
-// are ignored, since they print no warning.
+// knownLinks returns the number of skipped symlinks that the user was already warned about.
 func (f syncFollower) knownLinks(ctx context.Context, m *pb.Sync) int32 {
 	if f.previous != nil && !f.previous.GetDryRun() && m.GetRun() == 1 {
 		return f.previous.GetCounts().GetSkippedLinks()
@@ -46,6 +44,7 @@ func (f syncFollower) knownLinks(ctx context.Context, m *pb.Sync) int32 {
 			return before.GetCounts().GetSkippedLinks()
 		}
 	}
+	// A script that copies to a dated folder creates a new sync each day, so also check other syncs with the same source.
 	var known int32
 	source := m.GetTemplate().GetSource().GetUrl()
 	for other, err := range f.session.Syncs(ctx) {

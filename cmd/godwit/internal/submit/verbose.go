@@ -23,8 +23,7 @@ const VerboseUsage = "print a line for each file that is copied, deleted or remo
 // changesPoll is the minimum interval between polls for changed files while a sync is running.
 const changesPoll = 250 * time.Millisecond
 
-// maxEarlyRemovals limits the number of removed source files that are printed while the sync is running. The rest, which may
-// include marker files, are printed at the end.
+// maxEarlyRemovals limits how many removed source files are printed while the sync is running. The rest are printed at the end.
 const maxEarlyRemovals = 100_000
 
 // fileOutput returns the writer for --verbose output. This is standard error if the output format is JSON or YAML.
@@ -144,7 +143,7 @@ func (l *changeLister) takeDeletion(e *pb.SyncEntry) bool {
 	return true
 }
 
-// takeRemoval is like takeCopy for files removed from the source.
+// takeRemoval reports whether e is a removed source file that has not been printed yet, and marks it as printed.
 func (l *changeLister) takeRemoval(e *pb.SyncEntry, active bool) bool {
 	path := exactPath(e)
 	if !e.GetSourceRemoved() || l.removed[path] {

@@ -27,8 +27,7 @@ func verifyKept(ctx context.Context, s *session.Session, t, want *pb.Transfer) e
 	return verifySize(s, t, want)
 }
 
-// verifySize returns an error if a completed download does not have the expected size, when one is set. The
-// size of a skipped file can be checked only if it is local.
+// verifySize returns an error if a completed download does not have the expected size.
 func verifySize(s *session.Session, t, want *pb.Transfer) error {
 	if want.ExpectedSize == nil {
 		return nil
@@ -55,8 +54,7 @@ func verifySize(s *session.Session, t, want *pb.Transfer) error {
 
 func declaresChecksum(t *pb.Transfer) bool { return proto.Size(t.GetChecksums()) > 0 }
 
-// verifyResult is like [resultInPlace], but also verifies the expected checksums. Local files are always read;
-// other files are read only if the node cannot confirm that they are intact.
+// verifyResult reports whether a downloaded file still exists, and returns an error if its checksums do not match.
 func verifyResult(ctx context.Context, s *session.Session, t, want *pb.Transfer) (inPlace bool, err error) {
 	var trusted *pb.Checksums
 	if declaresChecksum(want) && localFile(s, want) == "" && !keptWhatExisted(t) {
@@ -76,8 +74,7 @@ func verifyResult(ctx context.Context, s *session.Session, t, want *pb.Transfer)
 	return true, verifyChecksums(ctx, s, t, want, trusted)
 }
 
-// verifyChecksums returns an error if a completed download does not match all expected checksums. It reads the
-// file to compute any that are not in trusted.
+// verifyChecksums returns an error if a completed download does not match all expected checksums.
 func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transfer, trusted *pb.Checksums) (err error) {
 	path := localFile(s, want)
 	checked := digestsOf(trusted)

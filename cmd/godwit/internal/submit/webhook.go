@@ -11,7 +11,7 @@ import (
 	"godwit/transfer"
 )
 
-// describeWebhook prints the generated webhook secret for a new transfer, or warns that no event will be sent.
+// describeWebhook prints the webhook's generated secret, or a warning if --webhook has no effect.
 func (r *Runner) describeWebhook(want *pb.Transfer, found acquired) {
 	hook := found.transfer.GetWebhook()
 	switch {
