@@ -23,19 +23,14 @@ type Context struct {
 	Seal func(*plan.Spec) ([]byte, *errcode.Error)
 }
 
-// Apply is the sync's state transition function. It returns the new sync and the effects to execute, in
-// order. The caller must not use s afterwards.
-//
-// Event handlers only update the state. Apply then starts or stops operations to match it, so recovery after a failover needs no
-// special handling.
-//
-// A rejected request changes nothing and has no effects. If the code is server.stopping, it can be retried
-// shortly.
+// Apply handles one event and returns the new state and the effects to execute, in order. The caller must not use s afterwards.
+// If it returns an error, the state is unchanged.
 func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
 	m := &machine{Sync: s, Context: c}
 	if err := m.handle(ev); err != nil {
 		return s, nil, err
 	}
+	// Operations are started here rather than in the event handlers, so that a state loaded after a failover needs no special case.
 	if m.Exists() {
 		m.advance()
 		m.checkStall()
@@ -48,7 +43,6 @@ func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
 	return m.Sync, m.effects, nil
 }
 
-// machine holds the state for one call to Apply.
 type machine struct {
 	Sync
 	Context
@@ -101,7 +95,7 @@ func (m *machine) onRecovered(ev Recovered) {
 	if m.Submission.Time.IsZero() && !m.Outage.Since.IsZero() { // an older version left the sync waiting
 		m.noteStop()
 	}
-	// If the process was interrupted, its batches are already waiting to be resumed and do not need to be paused.
+	// The batches stopped when the process was interrupted, so there is no need to pause them again.
 	m.batchesPaused = m.Interrupted
 	m.counted = m.tally()
 	if m.OnDemand && ev.OtherProcess {
@@ -123,15 +117,13 @@ func (m *machine) adjustScheduleToClock() {
 	}
 }
 
-// checkInterruption clears the Interrupted flag if there is nothing to resume, so that scheduled runs continue. For syncs that
-// run without a server, the flag stays set until the user resumes the sync.
+// checkInterruption clears the Interrupted flag if there is nothing to resume, since the flag blocks scheduled runs.
 func (m *machine) checkInterruption() {
 	active := m.Active()
 	unfinished := active != nil && m.Work.Ending == "" && (active.Requested || m.Work.Approved)
 	m.Interrupted = m.Interrupted && (m.OnDemand || unfinished || (m.Queued && m.QueuedScope.Requested))
 }
 
-// advance performs all actions that are due in the current state.
 func (m *machine) advance() {
 	m.checkInterruption()
 	m.checkSchedule()
@@ -151,7 +143,6 @@ func (m *machine) advance() {
 	}
 }
 
-// checkSchedule queues the next scheduled run if it is due.
 func (m *machine) checkSchedule() {
 	if !m.reached(m.scheduled()) {
 		return
@@ -166,7 +157,6 @@ func (m *machine) checkSchedule() {
 	m.persist()
 }
 
-// checkExpiry starts deleting a draft sync once it has expired.
 func (m *machine) checkExpiry() {
 	if m.reached(m.Expires()) && !m.Work.Removing {
 		m.Work.Removing = true
@@ -174,7 +164,7 @@ func (m *machine) checkExpiry() {
 	}
 }
 
-// reached reports whether a time is now or in the past. The zero time means never.
+// reached reports whether the deadline has passed. A zero deadline never passes.
 func (m *machine) reached(at time.Time) bool { return !at.IsZero() && !at.After(m.Now) }
 
 // earliest returns the earlier of two times. The zero time means never.
@@ -185,7 +175,6 @@ func earliest(a, b time.Time) time.Time {
 	return a
 }
 
-// setAlarm sets the timer for the next deadline, such as a scheduled run, a retry or the --expect-every timeout.
 func (m *machine) setAlarm() {
 	at := earliest(m.scheduled(), m.silenceDue())
 	at = earliest(at, m.nextAttempt)

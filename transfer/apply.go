@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxRefetch is the maximum number of bytes that may have to be downloaded again after a crash. For smaller files, the state
-	// is not saved right after starting an upload, provided that the store can find the upload without it.
+	// maxRefetch is the maximum number of bytes that may have to be downloaded again after a crash. Smaller files are cheap
+	// to download again, so their state is saved less often.
 	maxRefetch = 64 << 20
 	// minStoreRetries is the minimum number of retries after a store loses data.
 	minStoreRetries = 25
@@ -32,8 +32,7 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	return s, effects, err
 }
 
-// Apply is like the function [Apply] but updates s in place, because a State is too large to copy for each
-// event.
+// Apply is like the function [Apply] but updates s in place to avoid copying it.
 func (s *State) Apply(ev Event, c Context) ([]Effect, *errcode.Error) {
 	m := &machine{State: s, c: c}
 	m.OnWire += c.OnWire
@@ -49,7 +48,6 @@ func (s *State) Apply(ev Event, c Context) ([]Effect, *errcode.Error) {
 	return m.effects, err
 }
 
-// machine holds the state for one call to Apply.
 type machine struct {
 	*State
 	c       Context
@@ -119,8 +117,7 @@ func (m *machine) handle(ev Event) *errcode.Error {
 	return nil
 }
 
-// handleCommand handles user commands. Some command events are large, so a separate function keeps
-// them off the stack while other events are handled.
+// handleCommand is a separate function because some commands are large and would increase the stack size for every event.
 func (m *machine) handleCommand(ev Event) *errcode.Error {
 	switch ev := ev.(type) {
 	case Start:
@@ -152,7 +149,6 @@ func (m *machine) handleCommand(ev Event) *errcode.Error {
 	return nil
 }
 
-// handlePaused handles the events that affect a paused or waiting transfer.
 func (m *machine) handlePaused(ev Event) {
 	switch ev := ev.(type) {
 	case Woken:
@@ -176,7 +172,6 @@ func (m *machine) handlePaused(ev Event) {
 	}
 }
 
-// handleSending handles upload, copy and move events.
 func (m *machine) handleSending(ev Event) {
 	switch ev := ev.(type) {
 	case MovePrepared:
@@ -233,7 +228,6 @@ func (m *machine) persist() {
 	m.do(Persist{})
 }
 
-// transferredBytes returns the number of bytes successfully transferred so far.
 func (m *machine) transferredBytes() int64 {
 	if m.uploads() {
 		return m.Session.Bytes()
@@ -241,7 +235,7 @@ func (m *machine) transferredBytes() int64 {
 	return m.Gen.Ledger.Bytes()
 }
 
-// hasPlan reports whether the file has been split into parts. This happens after the first successful response.
+// hasPlan reports whether the file has been split into parts.
 func (m *machine) hasPlan() bool { return m.Gen.Plan.PartSize > 0 }
 
 func (m *machine) running() bool { return m.Phase == PhaseRunning }
@@ -251,7 +245,6 @@ func (m *machine) active() bool {
 	return m.Phase == PhaseRunning || m.Phase == PhaseVerifying || m.Phase == PhaseCompleting
 }
 
-// queue schedules the transfer to run no earlier than notBefore.
 func (m *machine) queue(notBefore time.Time) {
 	if m.Phase != PhaseQueued {
 		m.Queued = m.c.Now
@@ -266,7 +259,6 @@ func (m *machine) queue(notBefore time.Time) {
 	m.do(Queue{NotBefore: notBefore})
 }
 
-// halt stops all running operations and releases the concurrency slot.
 func (m *machine) halt() {
 	if m.active() {
 		m.do(Halt{})
@@ -274,7 +266,6 @@ func (m *machine) halt() {
 	}
 }
 
-// open requests the content starting at the first missing byte.
 func (m *machine) open() {
 	if m.hasPlan() && !m.Gen.Resumable && m.Gen.Upload != (UploadRef{}) {
 		m.dropGeneration()
@@ -282,8 +273,6 @@ func (m *machine) open() {
 	m.request(m.asksWhole())
 }
 
-// request requests the content, starting at the first missing byte. If whole is true, it requests
-// all of the content, without a range.
 func (m *machine) request(whole bool) {
 	m.Attempts++
 	offset := m.wantOffset()
@@ -303,7 +292,7 @@ func (m *machine) request(whole bool) {
 	m.do(Open{URL: m.Server().URL(), Offset: offset, Whole: whole})
 }
 
-// addAttempt appends a request to the history. It copies the slice, which is shared with snapshots.
+// addAttempt appends to a copy of the history, since readers may still hold the old slice.
 func (m *machine) addAttempt(a Attempt) {
 	if m.LastRanOn(a.Node) {
 		m.recordEnd(time.Time{}, "") // no other node took over, as after a restart
@@ -312,7 +301,6 @@ func (m *machine) addAttempt(a Attempt) {
 	m.History = append(slices.Clone(old), a)
 }
 
-// recordAttempt sets the result of the last request.
 func (m *machine) recordAttempt(status int, err *errcode.Error) {
 	if n := len(m.History); n > 0 {
 		m.History = slices.Clone(m.History)
@@ -321,7 +309,6 @@ func (m *machine) recordAttempt(status int, err *errcode.Error) {
 	}
 }
 
-// recordEnd sets the end time and reason of the last attempt.
 func (m *machine) recordEnd(at time.Time, why EndReason) {
 	if n := len(m.History); n > 0 && m.History[n-1].EndReason != why {
 		m.History = slices.Clone(m.History)
@@ -330,7 +317,6 @@ func (m *machine) recordEnd(at time.Time, why EndReason) {
 	}
 }
 
-// recordOffset records the starting offset of the last request.
 func (m *machine) recordOffset(offset int64) {
 	if n := len(m.History); n > 0 {
 		m.History = slices.Clone(m.History)
@@ -350,8 +336,7 @@ func (m *machine) wantOffset() int64 {
 	return offset + m.Gen.Ledger.Beginning(n).Size
 }
 
-// dropGeneration discards the downloaded data so that the download starts over. The state is saved before the old upload is
-// removed. Otherwise, after a crash, it would still refer to the old upload and a newer one would be leaked.
+// dropGeneration discards the downloaded data so that the download starts over.
 func (m *machine) dropGeneration() {
 	if m.Gen.Ledger.Bytes() > 0 {
 		m.Restarts++
@@ -360,6 +345,7 @@ func (m *machine) dropGeneration() {
 	m.removeUpload()
 	m.Gen = Generation{Number: m.Gen.Number}
 	m.SHA256 = ""
+	// Save the state first. Otherwise, after a crash, it would refer to the removed upload and its replacement would be leaked.
 	if cleanup := slices.Clone(m.effects[at:]); len(cleanup) > 0 {
 		m.effects = m.effects[:at]
 		m.persist()
@@ -367,7 +353,6 @@ func (m *machine) dropGeneration() {
 	}
 }
 
-// removeUpload removes the current unfinished object or session.
 func (m *machine) removeUpload() {
 	if m.Gen.Upload == (UploadRef{}) {
 		return
@@ -376,7 +361,7 @@ func (m *machine) removeUpload() {
 	m.addGarbage()
 }
 
-// addGarbage schedules the current upload or upload session for removal. The removal happens after the state is saved.
+// addGarbage schedules the current upload for removal.
 func (m *machine) addGarbage() {
 	if m.uploads() {
 		m.discardSession()
@@ -393,7 +378,6 @@ func (m *machine) addGarbage() {
 	m.Gen.HashedBytes = 0
 }
 
-// releaseUploads marks all uploads for removal and returns them.
 func (m *machine) releaseUploads() []UploadRef {
 	before := len(m.Garbage)
 	m.addGarbage()
@@ -406,7 +390,7 @@ func (m *machine) removeAll(garbage []UploadRef) {
 	}
 }
 
-// end moves the transfer to the final phase p. It saves the list of unfinished uploads before removing them.
+// end moves the transfer to the final phase p.
 func (m *machine) end(p Phase, err *errcode.Error) {
 	m.halt()
 	m.Phase = p
@@ -421,7 +405,7 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 		m.addGarbage()
 	}
 	m.persist()
-	// Also remove uploads from earlier attempts, whose removal may have been canceled when the transfer was requeued.
+	// Requeuing the transfer may have canceled the removal of earlier uploads, so remove them all.
 	for _, up := range m.Garbage {
 		m.do(Remove{Upload: up})
 	}
@@ -437,13 +421,12 @@ func (m *machine) findLostUpload() {
 	}
 }
 
-// lostUploadSearch returns a Begin effect with the previous token, which makes the store return the existing upload if there is
-// one. The size is 0 to avoid reserving space.
+// lostUploadSearch returns an effect that finds an upload whose ID was never saved, by repeating the call that started it.
 func (m *machine) lostUploadSearch() Begin {
 	return Begin{Token: m.Gen.Token, Retry: true, Since: m.Created}
 }
 
-// keepsBytes reports whether a failed transfer keeps its partial data for a retry.
+// keepsBytes reports whether a failed transfer keeps its partial data.
 func (m *machine) keepsBytes(err *errcode.Error) bool {
 	if m.Phase != PhaseFailed || err == nil {
 		return false
@@ -454,11 +437,10 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 	case errcode.MaybeDuplicate, errcode.UploadRename, errcode.SourceChanged:
 		return false
 	case errcode.UploadTooLarge, errcode.UploadIncomplete, errcode.SessionLost, errcode.Mismatch, errcode.DestExists, errcode.SizeExceeded, errcode.SizeShort:
-		// Keep the session if this upload may have written the destination in place. Otherwise a retry would
-		// mistake that file for an existing one and skip the upload.
+		// If the upload wrote directly to the destination, remember that. A retry would otherwise find the file and skip the upload.
 		return m.Session.Exposed
 	case errcode.UploadProtocol:
-		// Discard the session, because the server might wrongly report it as complete on a retry. Presigned S3 uploads are kept.
+		// On a retry, the server might wrongly report the session as complete, so discard it unless it cannot be recreated.
 		return m.Session.Protocol == outgoing.ProtocolS3
 	}
 	return m.canContinue()
@@ -467,7 +449,7 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 // canContinue reports whether a later attempt could reuse the data already transferred.
 func (m *machine) canContinue() bool {
 	if m.uploads() {
-		// Always keep a presigned upload: the user created it, so godwit cannot recreate it.
+		// A presigned S3 upload was created by the user and cannot be recreated, so always keep it.
 		return m.Session.Protocol == outgoing.ProtocolS3 || m.Session.Exposed || (m.Session.Protocol.Resumes() && m.Session.Bytes() > 0)
 	}
 	return m.Gen.Resumable && m.Gen.Ledger.Bytes() > 0

@@ -20,9 +20,9 @@ import (
 // Location is a source or destination, with the settings a node needs to access it. Its URL is canonical.
 type Location struct {
 	place.End
-	// Site identifies the object store endpoint; see [place.Scheme.SiteIn]. If it is empty, the configured endpoint is used.
+	// Site is the saved object store endpoint to connect to. If it is empty, the configured endpoint is used.
 	Site string
-	// Admitted is true if access to the URL was already checked, so the Resolver does not need to check it again.
+	// Admitted is true if the URL has already passed the access check.
 	Admitted bool
 	// Side indicates whether this is the source or the destination when both are on the same host.
 	Side hostgate.Side
@@ -32,12 +32,11 @@ type Location struct {
 	Disk Disk
 }
 
-// LocationOf returns the Location for the source or destination of a transfer or sync template.
-// It sets Admitted, since access was checked when the request was accepted.
+// LocationOf returns the Location for the source or destination of a request that has passed the access check.
 func LocationOf(spec *request.Spec, end place.End) Location {
 	at := Location{End: end, Site: end.Scheme().SiteIn(spec.Site), Admitted: true, Side: sideOf(spec, end), MaxBanWait: maxBanWaitOf(spec, end)}
-	// S3 uses the transfer's network settings if no other server is involved. Otherwise they are meant for that server, and apply
-	// to S3 only if ProxyS3 is set, since the bucket may be on the local network.
+	// In a transfer between a bucket and another server, the proxy is meant for that server and may be unable to reach a bucket on
+	// the local network. S3 then uses the proxy only if the user asked for it.
 	if server := spec.Server(); end.Scheme().S3 && (!server.Scheme().HasHost() || server.Network.ProxyS3) {
 		at.Network = server.Network
 	}
@@ -77,7 +76,7 @@ type Info struct {
 	Special bool
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
-	// Decoded has the same meaning as in [Response].
+	// Decoded reports whether the content was decompressed in transit.
 	Decoded bool
 	// ModTime is zero if the server reports none. Precision is its granularity. A time without a
 	// zone, as in FTP's LIST and in index pages, is read as UTC.
@@ -89,8 +88,7 @@ type Info struct {
 	// Validator identifies this version of the file, and can be passed to Open to request that
 	// version. Listings and writes do not set it.
 	Validator content.Validator
-	// Changed is the status change time (ctime), which includes renames. Mode holds the permission bits.
-	// Listings set both for local files. SFTP listings set only Mode, using 0 if it is unknown.
+	// Changed is the status change time (ctime) of a local file. Mode holds the permission bits, or 0 if they are unknown.
 	Changed time.Time
 	Mode    fs.FileMode
 
@@ -154,7 +152,7 @@ type Backend interface {
 // StreamWriter is a Backend that uploads files as a stream and resumes from the offset the server reports.
 // Its methods do not retry, and return a nil Failure on success.
 type StreamWriter interface {
-	// Probe selects the upload protocol.
+	// Probe asks the server which upload protocols it supports and selects one.
 	Probe(ctx context.Context, u *upload.Upload) (upload.Choice, *upload.Failure)
 	// OpenSession creates an upload session on the server, if the protocol uses one.
 	OpenSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure)
@@ -181,26 +179,23 @@ type ListOptions struct {
 	// Temporary, if not nil, is called for each of godwit's own temporary files, which are not listed. Like Skip, it may be
 	// called from another goroutine.
 	Temporary func(path string)
-	// Probes includes the temporary files that godwit creates to test a folder's capabilities.
+	// Probes makes the listing include the temporary files that are created to test a server's features.
 	Probes bool
 	// Concurrency, if nonzero, limits how many folders or key ranges a recursive listing reads in parallel.
 	Concurrency int
 	// SplitPoints, if not nil, suggests where to split a large bucket into key ranges. It affects only performance.
 	SplitPoints SplitPoints
-	// Retry is the retry policy for fetching subsequent pages of a bucket listing. It is passed *errcode.Error values. Retrying a
-	// page is cheaper than restarting with After, which may reread all pages and depends on the server's sort order.
+	// Retry is the retry policy for each page of a bucket listing, so that one failed request does not restart the whole listing.
 	Retry retry.Policy
 	// SortFirst buffers and sorts a whole S3 listing before yielding entries, for servers that do not sort.
 	SortFirst bool
 	// AnyIndex accepts index pages from unrecognized web servers.
 	AnyIndex bool
-	// FollowLinks lists symlink targets instead of the symlinks. Broken and cyclic symlinks are not followed.
-	// Symlinks that point outside the listed folder are followed only if FollowOutside is set.
+	// FollowLinks lists the targets of symlinks. FollowOutside also allows targets outside the listed folder.
 	FollowLinks, FollowOutside bool
 	// Unfollowed, if not nil, reports whether a symlink must not be followed. It may be called concurrently.
 	Unfollowed func(path string) bool
-	// Avoided is an optional resolved folder path. Symlinks that point into this folder or to one of its parents are not
-	// followed.
+	// Avoided is the path of a folder that the listing must not enter by following a symlink, or "".
 	Avoided string
 }
 
@@ -255,8 +250,8 @@ type Renamer interface {
 	Rename(ctx context.Context, from, to Location) error
 }
 
-// IsAside reports whether at is a temporary name ending in [place.AsideSuffix]. Only one writer uses such a name, so a [Renamer]
-// does not need to protect it against concurrent changes and should protect the old name instead.
+// IsAside reports whether at is the temporary name given to a file that is about to be removed. No other writer uses that name,
+// so a [Renamer] needs to guard only the old name against concurrent changes.
 func IsAside(at Location) bool { return strings.HasSuffix(at.Path(), place.AsideSuffix) }
 
 // Guarded is a Backend that can check in advance whether an operation is allowed.
@@ -293,8 +288,8 @@ type ObjectDescriber interface {
 
 // FolderCreator is a Backend that can create folders on a server.
 type FolderCreator interface {
-	// CreateFolders creates a folder and any missing parents. The URL must end in a slash. It may return nil
-	// if the server rejects the request, since many servers report an existing folder the same way.
+	// CreateFolders creates a folder and any missing parents. The URL must end in a slash. A nil error does not guarantee that the
+	// folder exists, because many servers respond to "already exists" and "permission denied" in the same way.
 	CreateFolders(ctx context.Context, at Location) error
 }
 

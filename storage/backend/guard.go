@@ -9,18 +9,14 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Guard authorizes backend calls and provides their credentials. On every call, it checks the node's lease and looks up the
-// remote, so that configuration changes apply to running transfers. It also applies per-host request limits. The zero value
-// allows all calls.
-//
-// Every [PartWriter] method starts by calling [Guard.Permit]. Server backends route each call through
-// the Guard method of the same name. Package backendtest verifies that no method skips the guard.
+// Guard authorizes backend calls, supplies their credentials and applies per-host request limits. Backends must consult it on
+// every call, so that configuration changes affect running transfers. The zero value allows all calls.
 type Guard struct {
 	// lease may be nil.
 	lease   Lease
 	remotes Remotes
 	account place.Account
-	// personal is true if the remotes belong to the user who makes the request; see Resolver.Personal.
+	// personal is true if the remotes were configured by the requesting user.
 	personal bool
 	gateAccess
 }
@@ -33,7 +29,7 @@ type Lease func(ctx context.Context, op, name string) error
 type Access int
 
 const (
-	// Read is a call without side effects.
+	// Read access has no side effects.
 	Read Access = 0
 	// Stage writes temporary data, such as the parts of an upload. It is not allowed on read-only remotes.
 	Stage Access = 1
@@ -43,8 +39,8 @@ const (
 	Change = Stage | CleanUp
 )
 
-// Permit returns an error if the requested access to url is not allowed. If the access requires a valid lease, the returned
-// context makes the backend check the lease again before each write attempt; see [storage.CheckPrecondition].
+// Permit returns an error if the requested access to url is not allowed. The caller must use the returned context for its
+// requests, so that writes stop if this node loses its lease.
 func (g Guard) Permit(ctx context.Context, use Access, url string) (context.Context, error) {
 	ctx, _, e := g.permit(ctx, use, url)
 	if e != nil {
@@ -95,7 +91,6 @@ func (g Guard) permit(ctx context.Context, use Access, url string) (context.Cont
 	return ctx, nil, &refusal
 }
 
-// redactedName returns url in a form suitable for error messages, with secrets removed.
 func redactedName(url string) string {
 	if place.SchemeOf(url).IsStore() {
 		return place.NameInStore(url)

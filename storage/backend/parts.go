@@ -31,15 +31,14 @@ type Limits struct {
 	// Fenced reports whether the store prevents a node from completing an upload that another node has taken over. This is true
 	// for S3, which verifies the ETags of all parts.
 	Fenced bool
-	// InOrder is true if parts must be uploaded sequentially, which requires Buffered. The size of each part except the last must
-	// be a multiple of MinPart, and the last part is not durable until Complete returns. Commit is idempotent. Such stores do not
-	// support ListParts or CopyPart, but CopyFile has no size limit.
+	// InOrder is true if the store accepts parts only sequentially, in multiples of MinPart. Such a store must be Buffered, does not
+	// support ListParts or CopyPart, and makes the last part durable only in Complete.
 	InOrder bool
 	// Checkpoint is the interval at which a running transfer saves its progress.
 	Checkpoint time.Duration
 }
 
-// ForPlan returns the limits used to split a file into parts.
+// ForPlan converts l to a [parts.Limits].
 func (l Limits) ForPlan() parts.Limits {
 	return parts.Limits{MinPart: l.MinPart, MaxPart: l.MaxPart, PreferredPart: l.Preferred, MaxParts: l.MaxParts}
 }
@@ -74,22 +73,22 @@ type BeginOptions struct {
 	Token string
 	// Size is the object's size in bytes, or UnknownSize.
 	Size int64
-	// Retry is true if an earlier call to Begin with the same Token may have succeeded. The store then removes or reuses that
-	// upload to avoid leaking it. Since is the earliest possible time of that call.
+	// Retry is true if an earlier attempt, made no earlier than Since, may already have started this upload. The store then reuses
+	// or removes that upload to avoid leaking it.
 	Retry bool
 	Since time.Time
 	// Replace indicates that Complete will be allowed to overwrite an existing object. If false, stores
 	// that cannot prevent overwrites return ErrUnsupported.
 	Replace bool
-	// ReplaceETag is described in CompleteOptions. Begin may fail early if it does not match.
+	// ReplaceETag, if set, is the ETag that the existing object must have. Begin may check it to fail early.
 	ReplaceETag string
 	// Metadata is stored with the object, if the store supports it.
 	Metadata content.Metadata
-	// Inherited holds additional attributes to copy from the source object. Values in Header take precedence.
+	// Inherited holds attributes to copy from the source object.
 	Inherited content.Attributes
-	// Header holds additional S3 object headers. They take precedence over Metadata.
+	// Header holds user-supplied S3 object headers, which override all other metadata.
 	Header http.Header
-	// NoCRC64 indicates that part checksums are unknown because the parts are copied server-side.
+	// NoCRC64 disables part checksums. It is used for server-side copies, where the client never sees the data.
 	NoCRC64 bool
 }
 
@@ -116,17 +115,15 @@ type CompleteOptions struct {
 	// The store returns ErrCorrupt if the content does not match.
 	Size  int64
 	CRC64 uint64
-	// NoCRC64 is described in BeginOptions. If set, all checksums are 0.
+	// NoCRC64 must be set if the upload was started without part checksums.
 	NoCRC64 bool
 	// Replace allows overwriting an existing object. If false, Complete returns ErrExists when an
 	// object with a different token already has the name.
 	Replace bool
-	// ReplaceETag, if set, makes the write fail with ErrMismatch unless the existing object has this ETag. It is ignored for
-	// local files. S3 also accepts request.NoObject.
+	// ReplaceETag, if set, makes the write fail with ErrMismatch unless the existing object has this ETag. Local files ignore it.
 	ReplaceETag string
-	// TrustServer indicates that the caller has already checked that the file does not exist. The store may then skip its own
-	// check if the server supports conditional writes. For local files, Put returns ErrExists if the name is taken, even by an
-	// earlier call.
+	// TrustServer lets the store rely on a conditional write instead of first checking whether the file exists. For local files, it
+	// makes Put return ErrExists even if the file was written by an earlier attempt.
 	TrustServer bool
 	// OnlyCondition disables the client-side existence check. It is used to test whether a server supports conditional writes.
 	OnlyCondition bool
@@ -134,15 +131,14 @@ type CompleteOptions struct {
 	// A modified part results in ErrPartLost. Callers should set it when they did not just write
 	// the parts themselves.
 	Check bool
-	// Metadata, Inherited and Header are described in BeginOptions. For local files, the permissions in Metadata
-	// are masked by the umask or default ACL, and by the permissions of the file being replaced.
+	// Metadata, Inherited and Header are stored with the object; see [BeginOptions]. The permissions of a local file are limited by
+	// the umask and by those of the file it replaces.
 	Metadata  content.Metadata
 	Inherited content.Attributes
 	Header    http.Header
 	// ExactMode applies the permissions in Metadata to a local or SFTP file without masking them.
 	ExactMode bool
-	// BeforeEnd, if not nil, is called just before Put sends the last byte of an object, after the precondition is checked again.
-	// If it returns an error or the precondition fails, the object is not created.
+	// BeforeEnd, if not nil, is called just before Put sends the last byte. Returning an error aborts the upload.
 	BeforeEnd func() error
 }
 
@@ -160,56 +156,44 @@ type PartSink interface {
 	// Flush makes the bytes written so far visible to ReadBack, but does not commit them. It does
 	// nothing if parts are buffered.
 	Flush() error
-	// Commit stores the part and releases its memory. A part shorter than its declared size must be
-	// the last part, or be extended with ContinuePart. After an error the sink still holds the data:
-	// Commit may be retried, and Discard must eventually be called.
+	// Commit stores the part and releases its memory. If it fails, the caller must either retry it or call Discard. Only the last
+	// part may be left shorter than its declared size.
 	Commit(ctx context.Context) (Part, error)
 	// Discard drops the part and releases the writer's memory. It is a no-op
 	// after Commit.
 	Discard()
 }
 
-// PartWriter is a Backend that assembles files from parts and publishes them atomically. Parts may be
-// written in any order unless [Limits] says otherwise. Begin, Commit, Complete, Put, Abort and Remove are
-// safe to retry after an unknown outcome.
-//
-// In addition to its code, every error wraps a kind such as ErrNotFound, which can be tested with
-// errors.Is or storage.KindOf.
+// PartWriter is a Backend that assembles files from parts and publishes them atomically. Its write methods are safe to retry.
+// Errors can be tested with errors.Is against sentinels such as ErrNotFound.
 type PartWriter interface {
 	Backend
 	Remover
 	Limits() Limits
-	// Site returns the endpoint in use, so that an upload can resume on the same server after a configuration change. The result
-	// is a URL (omitted for the default endpoint) and a query string, without secrets. It is empty if the endpoint is not
-	// configurable.
+	// Site returns the endpoint in use, without secrets, or "" if it is not configurable. Callers save it so that an upload resumes
+	// on the same server even if the configuration changes.
 	Site() string
 	// Begin starts an upload. The object is not visible until Complete.
 	Begin(ctx context.Context, at Location, opts BeginOptions) (Upload, error)
 	// OpenPart waits for memory and returns a writer for one part. number and offset give the
 	// position of the part, and size is its maximum length.
 	OpenPart(ctx context.Context, up Upload, number int, offset, size int64) (PartSink, error)
-	// ContinuePart is like OpenPart, but resumes a part whose prefix was already committed. size is the
-	// length of the whole part, and the result of Commit includes the prefix. It returns
-	// ErrUnsupported if parts are buffered.
+	// ContinuePart reopens a partly written part for appending. size is the length of the whole part. It returns ErrUnsupported if
+	// the store buffers parts in memory.
 	ContinuePart(ctx context.Context, up Upload, beginning Part, size int64) (PartSink, error)
-	// ListParts returns the intact stored parts, sorted by number. Where possible, it verifies the
-	// checksums of parts that a power loss could have corrupted. It returns ErrNoUpload if the upload
-	// no longer exists, and ErrUnsupported if parts can be checked only by Complete.
+	// ListParts returns the intact parts of an upload, sorted by number. It returns ErrNoUpload if the upload no longer exists, and
+	// ErrUnsupported if the store cannot list parts.
 	ListParts(ctx context.Context, up Upload) ([]Part, error)
 	// Sync flushes the committed parts to stable storage. It is a no-op if Commit is already durable.
 	Sync(ctx context.Context, up Upload) error
-	// ReadBack streams the first size bytes of an unpublished object. Ranges that were not written
-	// have arbitrary content. A stream that is an io.Seeker reads no more than requested. ReadBack
-	// returns ErrUnsupported if only published objects are readable.
+	// ReadBack reads the first size bytes of an unfinished upload. Ranges that were not written have arbitrary content. It returns
+	// ErrUnsupported if the store cannot read unfinished uploads.
 	ReadBack(ctx context.Context, up Upload, size int64) (io.ReadCloser, error)
-	// Complete publishes an object made of exactly the given parts. It is idempotent. It returns
-	// ErrExists if opts.Replace is false and a different object has the name, ErrNoUpload if the
-	// upload no longer exists and no object has opts.Token, and ErrPartLost if a part is missing or
-	// was modified.
+	// Complete assembles the parts and publishes the object. It returns ErrExists if the name is taken and opts.Replace is false,
+	// ErrNoUpload if the upload no longer exists, and ErrPartLost if a part is missing or corrupt.
 	Complete(ctx context.Context, up Upload, parts []Part, opts CompleteOptions) (Info, error)
-	// Put publishes a whole object from memory in a single step. It is idempotent, and returns ErrExists
-	// under the same conditions as Complete. If content is nil, Put only checks that an earlier call
-	// succeeded, and returns ErrNoUpload otherwise.
+	// Put writes a whole object in a single request. It returns ErrExists if the name is taken and opts.Replace is false. If content
+	// is nil, Put writes nothing and returns ErrNoUpload unless an earlier call succeeded.
 	Put(ctx context.Context, at Location, content []byte, opts CompleteOptions) (Info, error)
 	// Abort removes the upload and its parts. It returns nil if the upload no longer exists or was
 	// already completed.
@@ -232,9 +216,7 @@ type Copier interface {
 	// CopyPart copies a byte range of a file into an upload started with NoCRC64, and returns the
 	// part's ETag.
 	CopyPart(ctx context.Context, from CopySource, up Upload, part Part) (etag string, err error)
-	// Duplicate copies a file of any size, including its metadata. If the server rejects a server-side
-	// copy, the content is downloaded and uploaded again. It uses only Token, Replace, TrustServer,
-	// Inherited, Header and, if not empty, Metadata from opts.
-	// It does not allocate from the buffer pool, so the caller may hold buffers.
+	// Duplicate copies a file and its metadata within the store, falling back to download and upload if the server cannot copy it.
+	// It does not allocate from the buffer pool, so it is safe to call while holding buffers.
 	Duplicate(ctx context.Context, from CopySource, to Location, opts CompleteOptions) error
 }

@@ -14,29 +14,23 @@ const (
 	tickInterval = time.Second
 	// checkpointInterval is the minimum interval between progress checkpoints.
 	checkpointInterval = 10 * time.Second
-	// outboxCheckpointInterval is shorter because with --outbox, files sent since the last checkpoint are sent again after a
-	// crash.
+	// With --outbox, a crash makes the recipient get all files since the last checkpoint twice, so checkpoint more often.
 	outboxCheckpointInterval = 2 * time.Second
 	// orphanAfter is how long a batch waits without requests before checking whether its parent sync still needs it.
 	// orphanRecheck is the interval between further checks while the batch is idle.
 	orphanAfter   = 30 * time.Second
 	orphanRecheck = time.Hour
-	// maxProblemWait is the maximum backoff after an error that affects all files. The server can extend it up to maxHostBusy
-	// with Retry-After.
+	// maxProblemWait is the maximum retry delay. maxHostBusy is the maximum if the server sends Retry-After.
 	maxProblemWait = 30 * time.Second
 	maxHostBusy    = 5 * time.Minute
-	// internalWait is the retry delay after an internal request to a transfer fails.
+	// internalWait is the delay before retrying a failed request to a transfer actor.
 	internalWait = 3 * time.Second
 )
 
 // NotFound is the error code for a batch that does not exist. It reuses the code for tasks for compatibility with older nodes.
 const NotFound = errcode.TaskNotFound
 
-// Apply is the batch's state transition function. It returns the new state and the effects to execute, in
-// order. The caller must not use s afterwards.
-//
-// Requests other than Delete fail with [NotFound] if the batch does not exist, and with server.overloaded while it is being
-// deleted. The error does not name the batch.
+// Apply handles one event and returns the new state and the effects to execute, in order. The caller must not use s afterwards.
 func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	m := machine{State: s, Context: c}
 	var err *errcode.Error
@@ -68,7 +62,6 @@ func (m *machine) persist() {
 
 func (m *machine) hasUnrecordedProgress() bool { return len(m.Finished) > m.checkpoint.finished }
 
-// open loads the state from r.
 func (m *machine) open(r Record) {
 	m.State = State{
 		Record:     r,
@@ -277,7 +270,6 @@ func (m *machine) onSyncAnswered(ev SyncAnswered) {
 	}
 }
 
-// onPlanRead loads the batch's file list and merges in the results that were already saved.
 func (m *machine) onPlanRead(ev PlanRead) {
 	m.step = noStep
 	if ev.Err != nil {
@@ -298,7 +290,6 @@ func (m *machine) onPlanRead(ev PlanRead) {
 	}
 }
 
-// replace replaces the pending entry at index i with e.
 func (m *machine) replace(i int, e plan.Entry) {
 	var before plan.Counts
 	before.Count(&m.entries[i], m.Run)
@@ -307,7 +298,6 @@ func (m *machine) replace(i int, e plan.Entry) {
 	m.entries[i] = e
 }
 
-// finish records the result for one file. Since the batch made progress, it also resets the failure count.
 func (m *machine) finish(i int, e plan.Entry) {
 	m.replace(i, e)
 	if e.Action == plan.NoAction {
@@ -333,16 +323,16 @@ func (m *machine) onProblem(err *errcode.Error) {
 	p.notBefore = m.Now.Add(max(backoff, min(err.RetryAfter, maxHostBusy)))
 }
 
-// onLeaving handles a node shutdown or handoff. It does not wait for the current step, which could block forever on transfers
-// that have already stopped. The next owner repeats the step.
+// onLeaving handles a node shutdown or handoff.
 func (m *machine) onLeaving() {
 	m.leaving = true
+	// The current step may be waiting for transfers that have already stopped, so do not wait for it. The next node repeats it.
 	if m.step != noStep {
 		m.release()
 	}
 }
 
-// release saves the batch's progress and hands it off to another node. Its transfers keep running.
+// release saves the batch's progress so that another node can take it over.
 func (m *machine) release() {
 	if m.hasUnrecordedProgress() && !m.deleting {
 		m.persist()
@@ -368,7 +358,7 @@ func (m *machine) writeResult() {
 		m.problem.err = nil
 	}
 	write := WriteResult{Discard: m.leftovers(), Entries: m.entries}
-	// Pause any remaining transfers. After a crash, one may still be running even though its file is marked as finished.
+	// After a crash, a transfer may still be running even though its file is marked as finished, so pause them all.
 	if m.Canceled || m.problem.err != nil || m.interrupted {
 		write.Pause = slices.Clone(m.Transfers)
 	}
@@ -385,8 +375,9 @@ func (m *machine) onResultWritten(ev ResultWritten) {
 	m.end(ev.Page, m.problem.err)
 }
 
-// end marks the batch as finished. It does nothing if the batch is being deleted, since the result may then be incomplete.
+// end marks the batch as finished.
 func (m *machine) end(result plan.PageRef, err *errcode.Error) {
+	// Deletion may have interrupted the batch, so the result may be incomplete.
 	if m.deleting {
 		return
 	}

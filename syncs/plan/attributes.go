@@ -25,8 +25,7 @@ func (r *Rules) WatchesModes() bool {
 	return !r.SetsModes() && !r.RemoveSource && !r.Outbox && hasModes(r.SourceScheme) && hasModes(r.DestinationScheme)
 }
 
-// hasNewModeMismatch reports whether the destination's permissions will differ from the source's and the user has not been warned
-// yet. Permissions that a server changes during upload are reported separately.
+// hasNewModeMismatch reports whether to warn that the source and destination have different permissions.
 func (r *Rules) hasNewModeMismatch(e *Entry, s, d *content.Version, last *Entry) bool {
 	const (
 		usualUmask  = 0o022
@@ -35,7 +34,7 @@ func (r *Rules) hasNewModeMismatch(e *Entry, s, d *content.Version, last *Entry)
 	if !r.WatchesModes() || s == nil || d == nil || s.Mode == 0 || d.Mode == 0 || (e.Action == NoAction && !e.IsInSync()) {
 		return false
 	}
-	// One-off copy commands keep no state, so they would warn about the same unchanged file every time.
+	// Commands such as cp do not remember earlier warnings. Warn only when copying, or every invocation would repeat the warning.
 	if r.CompareMode != CompareIfCheaper && e.Action != Copy {
 		return false
 	}
@@ -62,8 +61,7 @@ func (s *Synced) hasModes(source, destination *content.Version) bool {
 	return s.Source.Mode == source.Mode && s.Destination.Mode == destination.Mode
 }
 
-// Mode returns the permissions to set on an existing destination file. Unless permissions are being copied, it only clears group
-// and other bits that the source does not have. It does so once per source mode, so that the user can grant them again.
+// Mode returns the permissions to set on an existing destination file. By default it only revokes group and other access.
 func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	const notOwner = 0o077
 	switch {
@@ -72,13 +70,13 @@ func (r *Rules) Mode(source, destination uint32, was *Synced) uint32 {
 	case r.Perms:
 		return source
 	case was != nil && was.Source.Mode == source:
+		// The source's permissions have not changed. If the user has since granted more access to the copy, keep it.
 		return destination
 	}
 	return destination &^ (notOwner &^ source)
 }
 
-// StoredAgain reports whether the source object was uploaded again with the same content, in which case its metadata may have
-// changed. It returns false if the destination must not be overwritten.
+// StoredAgain reports whether the source object was re-uploaded with the same content and may have new metadata to copy.
 func (r *Rules) StoredAgain(e *Entry) bool {
 	if !r.SourceScheme.HasBuckets() || !r.MayReplace() || e.Synced == nil {
 		return false
@@ -104,8 +102,7 @@ func (r *Rules) Unverified(e *Entry) bool {
 	return declared != 0 && (e.Synced == nil || e.Synced.Verified != declared)
 }
 
-// MarkVerified records that e matches its expected checksum. Any successful action implies this, except one that only confirmed
-// that an already delivered file is unchanged.
+// MarkVerified records that a successfully synced file matches its expected checksum.
 func (r *Rules) MarkVerified(e *Entry) {
 	confirmed := r.IsFeed() && e.Outcome == Unchanged
 	if e.IsInSync() && e.Synced.Source.Kind == content.Regular && !confirmed {

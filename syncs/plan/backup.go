@@ -56,16 +56,15 @@ func CheckNoTime(destination string) *errcode.Error {
 // BackupPath returns the path of a file's backup, relative to the backup folder or, if there is none, the destination.
 func (r *Rules) BackupPath(path string) string { return r.LaterBackupPath(path, 0) }
 
-// LaterBackupPath is like [Rules.BackupPath] but adds seconds to the timestamp in the name, to avoid a collision.
+// LaterBackupPath returns an alternative backup path whose timestamp is the given number of seconds later.
 func (r *Rules) LaterBackupPath(path string, seconds int) string {
 	started := r.Started.Add(time.Duration(seconds) * time.Second)
 	return path + strings.Replace(r.BackupSuffix, timeVariable, started.UTC().Format(backupTime), 1)
 }
 
-// KeepsAllBackups reports whether backups must never be overwritten, even within the same second.
+// KeepsAllBackups reports whether backup names include a timestamp, so that older backups are kept.
 func (r *Rules) KeepsAllBackups() bool { return strings.Contains(r.BackupSuffix, timeVariable) }
 
-// isBackup reports whether a destination path has the backup suffix, with any timestamp.
 func (r *Rules) isBackup(path string) bool {
 	if !r.BackupsInPlace {
 		return false

@@ -12,8 +12,7 @@ import (
 // Binding is immutable.
 type Binding struct {
 	Table Table `record:"table"`
-	// Of and Created identify the dry run that stores the reviewed plan, by name and creation time. Both are zero once the plan has
-	// been copied.
+	// Of and Created are the name and creation time of the dry run. They are cleared once its plan has been copied.
 	Of      string    `record:"sync"`
 	Created time.Time `record:"sync_created"`
 }
@@ -23,12 +22,12 @@ func (b *Binding) SharesPages(o *Binding) bool {
 	return b != nil && b.Of == o.Of && b.Created.Equal(o.Created) && slices.Equal(b.Table, o.Table)
 }
 
-// ShowsLoss reports whether the planned action would overwrite or delete a destination file, or remove a source file.
+// ShowsLoss reports whether the planned action would overwrite or delete a file.
 func (e *Entry) ShowsLoss() bool {
 	return e.Removed || e.Action == Delete || (e.Action == Copy && e.Destination != nil)
 }
 
-// Previewed maps paths to the actions that a dry run reported. It is nil if the sync is not restricted to a dry run's changes.
+// Previewed maps paths to the actions that the user reviewed in a dry run. A nil map allows all actions.
 type Previewed map[string]Entry
 
 // Check returns an error if e's pending action would destroy data in a way that the dry run did not report.
@@ -51,7 +50,7 @@ func (s Previewed) Check(e *Entry, o *Options) *errcode.Error {
 	return o.policy().checkSourcePreviewed(e, &shown)
 }
 
-// removes reports whether the dry-run entry e removes version v of its source.
+// removes reports whether the dry run planned to remove version v of the source file.
 func (e *Entry) removes(v *content.Version) bool {
 	if e.Source == nil && e.Synced != nil {
 		return e.Removed && mayBeSameVersion(&e.Synced.Source, v)

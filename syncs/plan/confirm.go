@@ -13,14 +13,13 @@ const (
 	CopyLost
 )
 
-// Confirmation selects the copied files to list in the next notification event. Once a file has been listed, its absence from the
-// destination is taken to mean that the recipient picked it up. A file is therefore listed only if it still exists.
+// Confirmation checks that copied files still exist before the recipient is notified of them. A file that disappears after the
+// notification is assumed to have been picked up, so a copy that was lost earlier must not be reported.
 type Confirmation struct {
 	Run int64
-	// After is the last path covered by earlier events.
+	// After is the last path that has already been reported.
 	After string
-	// OneEvent postpones files that do not fit in a single event until the sync runs again. Blocked postpones all files, for
-	// example because an earlier event is still undelivered. A file is never postponed if its source may already be gone.
+	// OneEvent postpones the files that do not fit in one notification. Blocked postpones all files.
 	OneEvent, Blocked bool
 	// LastRun is set if the sync will not run again, so no files can be postponed.
 	LastRun bool
@@ -28,13 +27,13 @@ type Confirmation struct {
 	size EventSize
 }
 
-// Covers reports whether e was just delivered and has not been listed in an event yet.
+// Covers reports whether e was copied in this run and has not been reported yet.
 func (c *Confirmation) Covers(e *Entry) bool { return e.ArrivedIn(c.Run) && e.Path > c.After }
 
 // Decide updates the next entry according to state and reports whether it changed the entry.
 func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	noRoom := c.Blocked || (c.OneEvent && c.size.IsFull())
-	// A file can be deferred only if its source still exists, and an interrupted removal may have succeeded.
+	// A postponed file may have to be copied again, which is impossible if its source has already been removed.
 	canWait := !c.LastRun && !e.IsRemoving()
 	switch {
 	case state == CopyLost:
@@ -47,9 +46,8 @@ func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 		c.size.Add(e.Path)
 		return false
 	case canWait && (state == CopyUnknown || noRoom):
-		// It is not certain that the copy will exist when the event is sent: either the destination did not respond, or the recipient
-		// of an earlier event may still clear it. Removing the source could lose data, so postpone the file until the sync runs
-		// again. See TestConfirmation, cases "a disk that is not mounted" and "an earlier event is open".
+		// The copy may be gone by the time the recipient is notified, and removing the source would then lose the file. Postpone it.
+		// See TestConfirmation, cases "a disk that is not mounted" and "an earlier event is open".
 		e.leaveToNextRun()
 		return true
 	}
@@ -58,7 +56,7 @@ func (c *Confirmation) Decide(e *Entry, state CopyState) (changed bool) {
 	return true
 }
 
-// leaveToNextRun resets a copied entry to look like an interrupted copy, so that the next sync run rediscovers and reports it.
+// leaveToNextRun marks the copy as interrupted, so that the next run checks and reports it.
 func (e *Entry) leaveToNextRun() {
 	e.Source = clone(&e.Synced.Source)
 	e.Destination = nil
@@ -75,10 +73,10 @@ const (
 	maxEventText  = 128 << 10
 )
 
-// EventSize tracks the number of files in an event and the length of their paths.
+// EventSize tracks the size of a notification's file list.
 type EventSize struct{ files, text int }
 
-// IsFull reports whether the event has reached its size limit.
+// IsFull reports whether the list has reached its size limit.
 func (s *EventSize) IsFull() bool { return s.files >= maxEventFiles || s.text >= maxEventText }
 
 // Add counts a file.
@@ -87,8 +85,7 @@ func (s *EventSize) Add(path string) {
 	s.text += len(path)
 }
 
-// EventEnd returns the path at which to split the list of delivered files so that the first part fits in one event, or "" if all
-// files fit. It splits only at page boundaries and always includes at least one file.
+// EventEnd returns the last path that fits in one notification, rounded to a page boundary, or "" if all copied files fit.
 func EventEnd(run int64, pages iter.Seq2[[]Entry, error]) (string, error) {
 	var size EventSize
 	var last string

@@ -43,8 +43,7 @@ const (
 	Held
 )
 
-// Deletions decides whether the planned deletions are safe, and if not, returns the reason. It is called after all files have
-// been copied. complete reports whether both folders were listed without errors.
+// Deletions decides whether the planned deletions are safe. complete reports whether both folders were listed without errors.
 func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v DeletionResult, reason string) {
 	n := counts.Deletable.Files
 	switch {
@@ -56,9 +55,8 @@ func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v 
 		// error".
 		return Refused, "a listing was incomplete"
 	case counts.Done[Failed].Files > counts.Blocked+counts.Misnamed || counts.Pending.Files > 0:
-		// A file may have been renamed at the source and failed to copy under its new name. Deleting the old name would lose it.
-		// Failures that only a deletion can fix, and harmless invalid names, are not counted. See TestNext, case "a failure prevents
-		// deletions".
+		// A file may have been renamed at the source and failed to copy under its new name. Deleting the old copy would leave the
+		// destination without the file, so delete nothing. See TestNext, case "a failure prevents deletions".
 		return Refused, "not all files were copied"
 	case limit.Off:
 		return Proceed, ""

@@ -6,15 +6,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// deliverer implements the behavior shared by syncs that copy each file only once. It never modifies the source.
+// deliverer implements the parts of [policy] that are common to [move] and [feed].
 type deliverer struct{}
 
 func (deliverer) deliveryRun(run int64) int64 { return run }
 
 func (deliverer) attempted(_ *Rules, e *Entry) bool { return e.isUnfinished() && !e.foundOtherFile() }
 
-// resume schedules a check of the destination if an interrupted sync may have copied the file without recording it. The
-// destination is not consulted for paths that no longer exist at the source.
+// resume checks whether an interrupted run already copied the file, so that it is not copied twice.
 func (d deliverer) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool) {
 	if !from.known || !to.known || !d.attempted(p.rules, last) || last.Source.Kind != content.Regular {
 		return last, false
@@ -30,7 +29,6 @@ func (d deliverer) resume(p *planner, last *Entry, from, to side) (_ *Entry, pla
 	return last, true
 }
 
-// decideUndelivered chooses the action for a source file that has not been delivered yet.
 func (r *Rules) decideUndelivered(e *Entry) {
 	s := e.Source
 	d := e.Destination
@@ -41,8 +39,8 @@ func (r *Rules) decideUndelivered(e *Entry) {
 	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
 		r.replace(e, Changed)
 	case r.Outbox && r.mustCopyRewritten() && !r.Filter.Done.Matches(e.Path) && modifiedAfter(s, d):
-		// The destination file is left over from an earlier batch that the recipient has not picked up yet. Copy the file anyway;
-		// otherwise it would be picked up with the old batch and be missing from the new one.
+		// The sender rewrote this file, but the recipient has not picked up the old copy yet. Copy it even if it is identical, or the
+		// recipient would take it with the old files and find it missing from the new ones.
 		r.replace(e, Changed)
 	case s.Kind == content.Link:
 		e.Succeed(Adopted, r.InSync(*s, *d))
@@ -52,10 +50,10 @@ func (r *Rules) decideUndelivered(e *Entry) {
 	}
 }
 
-// mustCopyRewritten reports whether a rewritten source file must be copied even if an identical older copy exists. This is needed
-// when one done file (such as _SUCCESS) covers several files, so that each batch is complete. With one done file per file it is
-// skipped if overwriting is forbidden, since the copy would fail until the old file is picked up.
+// mustCopyRewritten reports whether a rewritten source file must be copied even if its content is unchanged.
 func (r *Rules) mustCopyRewritten() bool {
+	// A marker such as _SUCCESS promises that all files in the folder are present. A marker for a single file does not need a new
+	// copy, and without permission to overwrite, copying would fail until the recipient picks up the old one.
 	return r.DoneFile != "" && (!r.Filter.Done.CoversOneFile() || r.IfExists != request.IfExistsFail)
 }
 
@@ -68,8 +66,7 @@ func (e *Entry) hasSyncedDestination() bool {
 	return e.Synced != nil && e.Destination != nil && e.Synced.Destination.Same(e.Destination)
 }
 
-// mayHaveConsumed reports whether reading the source file may have deleted it. That never happens in local folders or buckets,
-// where a missing file was probably moved by another process.
+// mayHaveConsumed reports whether the server may have deleted the source file because it was read, as some SFTP servers do.
 func (deliverer) mayHaveConsumed(e *Entry, source place.Scheme) bool {
 	return e.Opened && !source.IsStore()
 }

@@ -7,10 +7,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A done file, such as _SUCCESS, signals that a set of files is complete. This file tracks which of those files failed to copy,
-// so that the done file is not copied without them, even if they are later removed from the source.
+// This file tracks failed copies, so that a marker such as _SUCCESS is never copied while one of its files is missing.
 
-// id returns a nonzero hash of the file's path, size, modification time and ETag.
 func (f *File) id() uint64 {
 	v := &f.Version
 	digest := fnv.New64a()
@@ -18,30 +16,28 @@ func (f *File) id() uint64 {
 	return digest.Sum64() | 1
 }
 
-// setDoneFileID associates e with a done file, or with none if id is 0. A rewritten done file starts a new set of files, so
-// earlier failures are forgotten.
+// setDoneFileID associates e with a version of its marker file. Failures recorded for another version are cleared.
 func (e *Entry) setDoneFileID(id uint64) {
 	e.FailedEarlier = e.FailedEarlier && e.DoneFileID == id
 	e.DoneFileID = id
 }
 
-// clearFailure clears the earlier failure of a file that has now been copied. If the file is being handed off to a recipient, it
-// stays associated with its done file, since the copy may still turn out to be lost.
+// clearFailure forgets an earlier failure after the file has been copied.
 func (e *Entry) clearFailure(synced *Synced) {
 	e.FailedEarlier = false
+	// With --remove-source or --outbox, the copy can still fail a later check and must then hold back its marker file.
 	if !synced.isArrival() {
 		e.DoneFileID = 0
 	}
 }
 
-// blocksDoneFile reports whether e failed to copy, in which case the done file that marks its set as complete must not be copied.
-// Files that merely disappeared do not count, because they may have been the writer's temporary files.
+// blocksDoneFile reports whether e failed to copy and must hold back its marker file. A file that disappeared from the source is
+// not a failure, since it may have been a temporary file.
 func (e *Entry) blocksDoneFile() bool {
 	copied := e.Synced != nil && e.Source == nil // only the removal could have failed
 	return e.FailedEarlier || (e.DoneFileID != 0 && e.Outcome == Failed && !copied)
 }
 
-// inheritFailure carries an earlier copy failure over from last to e, unless the file is now excluded.
 func (r *Rules) inheritFailure(e, last *Entry) {
 	if last.blocksDoneFile() && r.DoneFile != "" && !r.Excludes(e.Path, e.Source) {
 		e.DoneFileID = last.DoneFileID

@@ -9,11 +9,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file implements --done-file. A file is not copied until its done file, such as _SUCCESS, exists at the source. The done
-// file itself is copied last.
+// This file implements --done-file. A file is not copied until its marker file, such as _SUCCESS, exists at the source. The
+// marker file itself is copied last.
 
-// NeededDoneFiles returns the sorted paths of the done files (such as _SUCCESS) that must exist before the page's files are
-// copied.
+// NeededDoneFiles returns the sorted paths of the marker files to look up before copying the page.
 func (r *Rules) NeededDoneFiles(page *Page) (paths []string) {
 	for i := range page.Entries {
 		if e := &page.Entries[i]; e.dependsOnDoneFile() {
@@ -24,7 +23,7 @@ func (r *Rules) NeededDoneFiles(page *Page) (paths []string) {
 	return slices.Compact(paths)
 }
 
-// Withhold postpones copying files whose done file does not exist yet. It also postpones the done files, which are copied last.
+// Withhold postpones the files whose marker file does not exist yet, and the marker files themselves.
 func (r *Rules) Withhold(page *Page, doneFiles DoneFiles) {
 	page.Counts = Counts{}
 	for i := range page.Entries {
@@ -37,13 +36,12 @@ func (r *Rules) Withhold(page *Page, doneFiles DoneFiles) {
 	}
 }
 
-// IsDoneFile reports whether f exists and can serve as a completion marker.
+// IsDoneFile reports whether f exists and is not a device, pipe or socket.
 func (f *File) IsDoneFile() bool {
 	return f.Err == nil && !f.Absent && f.Version.Kind != content.Special
 }
 
-// doneFileIDFor returns the ID of the nearest done file that marks e as complete. If there is none, it returns 0 and the lookup
-// error, if any.
+// doneFileIDFor returns the ID of the nearest marker file for e, or 0 if there is none.
 func (r *Rules) doneFileIDFor(e *Entry, doneFiles DoneFiles) (_ uint64, failure *errcode.Error) {
 	for _, path := range slices.Backward(r.Filter.Done.For(e.Path)) {
 		f, known := doneFiles.Found[path]
@@ -65,7 +63,7 @@ func (r *Rules) requireDoneFile(e *Entry, doneFiles DoneFiles) {
 	}
 	e.Action = NoAction
 	e.Err = nil
-	// Ignoring the entry also keeps it from being retried.
+	// Skip the file for the rest of this run, including retries.
 	e.ignore()
 	if failure == nil {
 		e.Withheld = true
@@ -81,7 +79,7 @@ func (r *Rules) withholdDoneFile(e *Entry) {
 	if e.leadsToCopy() && r.Filter.Done.Matches(e.Path) {
 		e.Action = NoAction
 		e.Outcome = Unstable
-		// Clear the run number so that the entry stays the same between sync runs and does not have to be stored again.
+		// Omit the run number, or the entry would change and be saved again in every run.
 		e.Run = 0
 		e.Withheld = true
 	}
@@ -97,11 +95,11 @@ func (e *Entry) mayBeCopied() bool {
 
 func (e *Entry) dependsOnDoneFile() bool { return e.mayBeCopied() || e.FailedEarlier }
 
-// isWaitingDoneFile reports whether e is a done file that cannot be copied until the files it marks as complete have been.
+// isWaitingDoneFile reports whether e is a marker file that is waiting for other files to be copied.
 func (e *Entry) isWaitingDoneFile() bool { return e.Withheld && e.Outcome == Unstable }
 
-// mayHaveDeliveredFiles reports whether the files belonging to done file e may already have been copied. This includes a done
-// file that is still waiting, because the sync may have been interrupted right after moving its files.
+// mayHaveDeliveredFiles reports whether any file covered by the marker file e may have been copied. A waiting marker counts,
+// because the sync may have been interrupted right after moving its files.
 func (e *Entry) mayHaveDeliveredFiles() bool { return e.FilesDelivered || e.isWaitingDoneFile() }
 
 func checkDoneFile(s *Spec) *errcode.Error {

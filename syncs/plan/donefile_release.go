@@ -9,15 +9,14 @@ import (
 	"godwit/transfer/content"
 )
 
-// Release decides which done files (such as _SUCCESS) are ready to be copied, or removed from the source. It lists the source
-// again, because files may have been added between the first listing and the creation of the done file.
+// Release decides when marker files such as _SUCCESS can be copied or removed. It needs a second listing of the source, because
+// the sender may have added files after the first listing and before writing the marker.
 type Release struct {
-	// Span is the range of paths that must be listed again.
+	// Span is the range of source paths to list.
 	Span filter.Span
 
-	rules *Rules
-	step  Step
-	// fileSets maps the path of each done file to the files it marks as complete.
+	rules    *Rules
+	step     Step
 	fileSets map[string]*fileSet
 }
 
@@ -37,18 +36,17 @@ const (
 	fileExcluded
 )
 
-// fileSet holds a done file and the combined state of the files it marks as complete.
+// fileSet is a marker file and the combined progress of the files it covers.
 type fileSet struct {
 	entry *Entry
 	files fileStates
-	// lost is the path of a file that failed and then disappeared from the source, or "".
+	// lost is the path of a file that failed to copy and no longer exists at the source, or "".
 	lost string
-	// movedEarlier is set if the previous sync run moved one of the files. completedEarlier is set if it also moved the done file,
-	// in which case those files belong to an older set.
+	// movedEarlier is set if the previous run moved any of the files, and completedEarlier if it moved the marker file.
 	movedEarlier, completedEarlier bool
 }
 
-// NewRelease returns a Release for the done files among entries, or nil if none of them is handled in the given step.
+// NewRelease returns a Release for the marker files in entries, or nil if the step has nothing to do.
 func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 	release := &Release{rules: r, step: step, fileSets: map[string]*fileSet{}}
 	var paths []string
@@ -67,8 +65,8 @@ func (r *Rules) NewRelease(entries []Entry, step Step) *Release {
 	return release
 }
 
-// ReadIndex records which files were moved by the previous sync run. If their done file appeared only afterwards, it must still
-// be copied even though none of the files remain at the source.
+// ReadIndex loads the results of the previous run. That run may have moved all files before their marker file was written, in
+// which case the marker must still be copied.
 func (r *Release) ReadIndex(index iter.Seq2[[]Entry, error]) error {
 	for entries, err := range index {
 		if err != nil {
@@ -89,7 +87,7 @@ func (r *Release) ReadIndex(index iter.Seq2[[]Entry, error]) error {
 	return nil
 }
 
-// Compare checks a fresh source listing against the results of the sync to find files that have not been copied.
+// Compare finds the files in the source listing that have not been copied.
 func (r *Release) Compare(source iter.Seq[File], results iter.Seq2[[]Entry, error]) error {
 	table := newIndex(results, r.Span.After)
 	defer table.stop()
@@ -118,7 +116,6 @@ func (r *Release) Predict(source iter.Seq[File]) error {
 	return nil
 }
 
-// recordUnlisted consumes the next index entry, whose file no longer exists at the source.
 func (r *Release) recordUnlisted(table *index) {
 	switch e, _ := table.take(table.rest[0].Path); {
 	case e.IsInSync():
@@ -132,7 +129,6 @@ func (r *Release) recordUnlisted(table *index) {
 	}
 }
 
-// recordListed records the state of a listed file. progress is used only if the file matches the filter.
 func (r *Release) recordListed(f *File, progress fileStates) error {
 	rules := r.rules
 	path := cmp.Or(f.Original, f.Path)
@@ -154,7 +150,7 @@ func (r *Release) recordListed(f *File, progress fileStates) error {
 	return nil
 }
 
-// recordUnreadable prevents copying any done file whose set may include files in an unreadable folder.
+// recordUnreadable treats the contents of an unreadable folder as not copied.
 func (r *Release) recordUnreadable(folder string) {
 	r.addState(folder, fileNotCopied)
 	for path, d := range r.fileSets {
@@ -164,7 +160,6 @@ func (r *Release) recordUnreadable(folder string) {
 	}
 }
 
-// progressOf reports how far a source file has been processed. e may be nil.
 func (r *Rules) progressOf(e *Entry, listed *content.Version) fileStates {
 	switch {
 	case e == nil || e.Removed:
@@ -192,7 +187,7 @@ func (r *Release) covering(path string) (found []*fileSet) {
 	return found
 }
 
-// Apply schedules each done file that is ready to be copied or removed.
+// Apply schedules the marker files that are ready to be copied or removed.
 func (r *Release) Apply() {
 	for _, d := range r.fileSets {
 		if r.step == StepCopyDone {
@@ -205,17 +200,16 @@ func (r *Release) Apply() {
 
 func (r *Release) decideCopy(d *fileSet) {
 	e := d.entry
-	// A done file is copied only if at least one of its files was. Remember that here, because the files may be moved and forgotten
-	// while the done file itself keeps failing. Without the done file, the recipient would never process them. See syncactor's
-	// TestDoneFileOutlastsInterruptions, case "full at READY".
+	// If the marker fails to copy, later runs no longer see the files that were moved and would skip it, leaving the recipient
+	// waiting. Remember that they were copied. See syncactor's TestDoneFileOutlastsInterruptions, case "full at READY".
 	e.FilesDelivered = e.FilesDelivered || e.Synced != nil || d.files&fileArrived != 0 || (d.movedEarlier && !d.completedEarlier)
 	switch {
 	case d.files&fileNotCopied != 0:
-		// One of the files failed to copy or was written after the folder was listed. Copying the done file would tell the recipient
+		// One of the files failed to copy or was written after the folder was listed. Copying the marker file would tell the recipient
 		// that an incomplete set is complete, so keep waiting. See syncactor's TestDoneFileWaitsForAFileThatThePlanHasMissed.
 	case d.lost != "":
-		// A file failed to copy and was then removed from the source. Copying the done file would make the recipient process an
-		// incomplete set, so fail until the file is restored or the done file is rewritten. See syncactor's
+		// A file failed to copy and was then removed from the source. Copying the marker file would make the recipient process an
+		// incomplete set, so fail until the file is restored or the marker file is rewritten. See syncactor's
 		// TestDoneFileStaysWithoutItsFailedFile.
 		e.Withheld = false
 		e.Run = r.rules.Run

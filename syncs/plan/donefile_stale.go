@@ -6,19 +6,19 @@ import (
 	"godwit/transfer/content"
 )
 
-// This file detects stale done files (such as _SUCCESS) that remain at the source after their files were moved. They must not
-// mark newer files as complete. Comparing times is not enough, because a tool that copies a finished folder may write the done
+// This file detects stale marker files (such as _SUCCESS) that remain at the source after their files were moved. They must not
+// mark newer files as complete. Comparing times is not enough, because a tool that copies a finished folder may write the marker
 // file first.
 
-// DoneFiles holds the current and previous state of the done files (such as _SUCCESS) that a set of files depends on.
+// DoneFiles holds the state of marker files such as _SUCCESS, keyed by path.
 type DoneFiles struct {
-	// Found maps each path to its source file.
+	// Found holds the marker files as they are now at the source.
 	Found map[string]File
-	// Indexed holds the previously recorded state of each done file that may be stale, keyed by path.
+	// Indexed holds their entries from the previous run.
 	Indexed map[string]Entry
 }
 
-// OlderDoneFiles returns the done files in found that may be stale because they are older than a file they mark as complete.
+// OlderDoneFiles returns the marker files in found that are older than a file they cover.
 func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry) {
 	for i := range page.Entries {
 		e := &page.Entries[i]
@@ -31,14 +31,14 @@ func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry
 	return older
 }
 
-// isStale reports whether doneFile is left over from an earlier set of files and therefore says nothing about e.
+// isStale reports whether the marker file was written for an earlier version of e.
 func (r *Rules) isStale(doneFile *File, e *Entry, indexed map[string]Entry) bool {
 	if !r.policy().mayPostdateDoneFile(e, doneFile) {
 		return false
 	}
 	last := indexed[doneFile.Path]
 	delivered := last.Synced.isArrival() && !last.Removed && !r.SourceChanged(last.Synced.Source, doneFile.Version)
-	// Suppose "a" was moved but its done file "a.ok" stayed at the source because it is excluded or cannot be removed. If the
+	// Suppose "a" was moved but its marker file "a.ok" stayed at the source because it is excluded or cannot be removed. If the
 	// sender starts writing a new "a", the old "a.ok" would cause it to be moved while it is still incomplete. See syncactor's
 	// TestDoneFileThatStaysCoversNoLaterFile.
 	return delivered || !r.Filter.SelectsPath(doneFile.Path)

@@ -8,22 +8,19 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Synced records the source and destination versions of a file when they were last known to be identical. The sync considers a
-// destination file its own only if it has such a record.
+// Synced records the source and destination versions of a file when they were last known to be identical.
 type Synced struct {
 	Source, Destination content.Version
 	// CRC64 is the CRC-64/NVME of the content. It is valid only if HasCRC64 is set.
 	CRC64    uint64
 	HasCRC64 bool
-	// Recent is set if the source was modified so recently that another write might not change its timestamp. The next sync run
-	// must then compare the content. RecentDestination is the same for the destination.
+	// Recent and RecentDestination are set if the file was modified too recently for its timestamp to reveal another write.
 	Recent, RecentDestination bool
 	// Verified is a hash of the expected checksum that the content was verified against, or 0.
 	Verified uint64
-	// Arrived is the number of the sync run that delivered the file, for syncs that copy each file only once. It is 0 otherwise. A
-	// source file is never removed while it is 0.
+	// Arrived is the number of the run that copied the file. It is set only with --remove-source or --outbox.
 	Arrived int64
-	// Announced is set once the copy has been confirmed to exist and listed in a notification event.
+	// Announced is set once the copy has been included in a notification.
 	Announced bool
 	// Proven is set if the copy was verified by reading it back or by a server-side checksum.
 	Proven bool
@@ -33,7 +30,7 @@ type Synced struct {
 	MissingSince int64
 }
 
-// Size returns the content size in bytes, from whichever side reported it.
+// Size returns the file size in bytes.
 func (s *Synced) Size() int64 { return max(s.Source.Size, s.Destination.Size) }
 
 // Action is the operation to perform for a path.
@@ -69,7 +66,7 @@ const (
 	Ignored Outcome = iota
 	New
 	Changed
-	// Repaired files were copied again because the destination was modified or missing.
+	// Repaired indicates that the file was copied again because its copy was modified or deleted.
 	Repaired
 	// Adopted files already existed at the destination with the same content.
 	Adopted
@@ -94,8 +91,7 @@ type Entry struct {
 	Path string
 	// Synced is the last known in-sync state. It is nil unless the sync wrote the destination file or found it to be identical.
 	Synced *Synced
-	// Differed is set if the destination file is known or suspected to differ from the source but was not overwritten. A matching
-	// size and modification time are then not enough to treat the files as equal.
+	// Differed is set if the destination may differ from the source even though their size and modification time match.
 	Differed bool
 
 	// Action is the pending action. Source and Destination are the listed versions, or nil for a
@@ -103,8 +99,7 @@ type Entry struct {
 	Action              Action
 	Source, Destination *content.Version
 
-	// Outcome is the result for this path, or the expected result while Action is pending. Run is the number of the sync run that
-	// produced it, or 0 if the outcome holds until something changes.
+	// Outcome is the actual or expected result. Run is the number of the run that produced it, or 0 if it applies to every run.
 	Outcome Outcome
 	Run     int64
 	// Err explains why the file failed or was skipped. For a file that was copied successfully, it may hold a size mismatch
@@ -121,23 +116,20 @@ type Entry struct {
 	Renamed bool
 	// Copied is set if the file was copied, even if removing the source failed afterwards.
 	Copied bool
-	// Stripped is set if the destination cannot store the source's attributes or modification time.
+	// Stripped is set if some of the source's metadata could not be stored with the copy.
 	Stripped bool
 	// Opened is set if the source file may have been opened without being copied. Some servers delete files once they are read, so
 	// it is an error if such a file later disappears.
 	Opened bool
 	// Unrecorded is set if a write to the destination may have succeeded even though no success was recorded.
 	Unrecorded bool
-	// Withheld is set if --done-file prevents the copy. Either the file has no done file yet, or it is itself a done file whose
-	// files are missing or have not been copied yet.
+	// Withheld is set if --done-file delays copying the file.
 	Withheld bool
-	// FilesDelivered is set on a done file (such as _SUCCESS) if the files it marks as complete may have been copied. The done file
-	// is then copied even if none of them remain at the source.
+	// FilesDelivered is set on a marker file, such as _SUCCESS, once any file it covers may have been copied.
 	FilesDelivered bool
-	// DoneFileID identifies the version of the done file (such as _SUCCESS) that marks this file as complete, or is 0.
+	// DoneFileID identifies the version of the marker file that covers this file, or is 0.
 	DoneFileID uint64
-	// FailedEarlier is set if an earlier attempt to copy this file failed. Its done file (such as _SUCCESS) is then held back, even
-	// if this file is removed from the source.
+	// FailedEarlier is set if an earlier attempt to copy the file failed.
 	FailedEarlier bool
 	// Variant distinguishes between the IDs of several transfers for the same file.
 	Variant uint8
@@ -145,8 +137,7 @@ type Entry struct {
 	Observation *Observation
 }
 
-// OutcomeIn returns e's outcome in the given sync run. Entries for unchanged files are not rewritten, so an outcome recorded by
-// an earlier run is reported as Unchanged.
+// OutcomeIn returns e's outcome in the given run, or Unchanged if that run did not touch the file.
 func (e *Entry) OutcomeIn(run int64) Outcome {
 	if e.Run != 0 && e.Run != run {
 		return Unchanged
@@ -159,7 +150,7 @@ func (e *Entry) IsInSync() bool {
 	return e.Action == NoAction && e.Outcome >= New && e.Outcome <= Unchanged
 }
 
-// hasOutcome reports whether e has been processed. Removing the source file may still be pending.
+// hasOutcome reports whether the copy phase has finished for e.
 func (e *Entry) hasOutcome() bool { return e.Action == NoAction || e.IsRemoving() }
 
 // Blocked reports whether e failed because of a conflicting destination file, such as a folder with the same
@@ -261,7 +252,7 @@ func (e *Entry) Skip() {
 	e.Outcome = Skipped
 }
 
-// Fail marks the pending action as failed. The last in-sync state is kept, so the next sync run detects the same difference.
+// Fail marks the pending action as failed.
 func (e *Entry) Fail(err *errcode.Error) {
 	e.Action = NoAction
 	e.Outcome = Failed
@@ -283,8 +274,7 @@ type Counts struct {
 	Done [outcomes]Amount
 	// Pending counts the entries that have not been processed yet. Deletable counts the planned deletions.
 	Pending, Deletable Amount
-	// Verified counts the files that match their expected checksum. Blocked counts the files that failed but may succeed once
-	// conflicting destination files are deleted.
+	// Verified counts the files that match their expected checksum. Blocked counts the files that failed due to a name conflict.
 	Verified, Blocked int64
 	// Misnamed counts the files that failed only because their names are invalid. These failures do not prevent deletions.
 	Misnamed int64
@@ -296,26 +286,24 @@ type Counts struct {
 	Removed int64
 	// Stripped counts the moved files whose attributes could not be preserved at the destination.
 	Stripped int64
-	// Arrived counts the newly delivered files. Removable counts the source files that are safe to remove, and Removing counts
-	// those whose removal is scheduled.
+	// Arrived counts the newly copied files. Removable and Removing count the source files that are safe to remove and those that
+	// are being removed.
 	Arrived, Removable, Removing int64
 	// UnremovedBytes is the total size of the files that were copied but could not be removed from the source.
 	UnremovedBytes int64
 	// Renamed counts the sources that were renamed instead of copied.
 	Renamed Amount
-	// Withheld counts the done files (such as _SUCCESS) that are waiting for their files to be copied. Unpaired counts files with
-	// no done file, and done files with no files.
+	// Withheld counts the marker files that are waiting to be copied. Unpaired counts the files without a marker and vice versa.
 	Withheld, Unpaired int64
-	// Narrowed counts the new copies that lost read or execute permissions compared to their sources.
+	// Narrowed counts the copies that have fewer read or execute permissions than their source.
 	Narrowed int64
-	// Outdated counts the files that suggest the source listing is stale. SizeMismatches counts the files whose size still differs
-	// from the listing and is reported as a warning.
+	// Outdated counts the files that changed or disappeared after being listed. SizeMismatches counts the size mismatch warnings.
 	Outdated, SizeMismatches int64
-	// ComparedBytes is the sum of [Entry.ComparedBytes].
+	// ComparedBytes is the number of bytes downloaded to compare files.
 	ComparedBytes int64
 }
 
-// Changing returns the number of files whose sources may still be changing.
+// Changing returns the number of files that were postponed because they may still be being written.
 func (c Counts) Changing() int64 { return c.Done[Unstable].Files - c.Withheld }
 
 // Count adds e to the totals, using its outcome in the given sync run.
@@ -373,7 +361,7 @@ func (c Counts) Entries() int64 {
 	return n
 }
 
-// HasFiles reports whether any entry was in sync.
+// HasFiles reports whether any file was copied or found to be up to date.
 func (c Counts) HasFiles() bool {
 	return slices.ContainsFunc(c.Done[New:Unchanged+1], func(a Amount) bool { return a.Files > 0 })
 }
@@ -384,7 +372,6 @@ func (c *Counts) Add(o Counts) { c.addTimes(1, &o) }
 // Subtract subtracts o from c.
 func (c *Counts) Subtract(o Counts) { c.addTimes(-1, &o) }
 
-// addTimes adds n times o to c.
 func (c *Counts) addTimes(n int64, o *Counts) {
 	times := func(a Amount) Amount { return Amount{n * a.Files, n * a.Bytes} }
 	for i := range c.Done {
@@ -428,8 +415,7 @@ func (e *Entry) ChangedIn(run int64) bool {
 	return e.Removed
 }
 
-// Changes returns the number of files that were copied, deleted or moved, or that failed. It may undercount if source files were
-// removed without being copied.
+// Changes returns a lower bound on the number of files that were copied, moved, deleted or failed.
 func (c Counts) Changes() int64 {
 	copied := c.Done[New].Files + c.Done[Changed].Files + c.Done[Repaired].Files
 	return max(copied, c.Removed) + c.Done[Deleted].Files + c.Done[Failed].Files

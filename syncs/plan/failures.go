@@ -30,11 +30,9 @@ func IsFull(err *errcode.Error) bool {
 	return err.Code == errcode.StoreFull || err.Status == http.StatusInsufficientStorage
 }
 
-// AwaitingSpace converts a disk-full error into one that makes the sync retry the file after its deletions have freed space. It
-// returns nil for other errors, or if deletions are not allowed after errors.
-//
-// A full destination normally stops the sync. Without this exception, renaming a large source folder could fill the destination,
-// and the old copies would never be deleted. See syncactor's TestDeletionsMakeRoomOnAFullDestination.
+// AwaitingSpace converts a disk-full error into one that is retried after the deletions, or returns nil if err is fatal. Without
+// the retry, renaming a large source folder could fill the destination and stop the sync before it deletes the old copies. See
+// syncactor's TestDeletionsMakeRoomOnAFullDestination.
 func (r *Rules) AwaitingSpace(err *errcode.Error) *errcode.Error {
 	if !r.IgnoreErrors || !IsFull(err) {
 		return nil
@@ -42,7 +40,6 @@ func (r *Rules) AwaitingSpace(err *errcode.Error) *errcode.Error {
 	return InTheWay(errcode.StoreFull, err.Message)
 }
 
-// errNoSpace returns the error for a file that was not processed because the destination is full.
 func errNoSpace() *errcode.Error {
 	return errcode.Errorf(errcode.StoreFull, "file not copied: destination is full")
 }
@@ -56,6 +53,6 @@ func RetryReason(what string, err *errcode.Error) string { return what + willBeR
 // IsRetryReason reports whether reason was returned by [RetryReason].
 func IsRetryReason(reason string) bool { return strings.Contains(reason, willBeRetried) }
 
-// MailboxLimit explains why copying is slow from an SFTP server that may delete files once they are read.
+// MailboxLimit is the message shown when concurrency is reduced for an SFTP server that deletes files once they are read.
 const MailboxLimit = "few files are copied at a time, because the SFTP server may deliver each file only once; " +
 	"if it keeps its files, --sftp-mode files is faster"

@@ -15,7 +15,7 @@ const missingFileRetention = 30 * 24 * time.Hour
 // delivered, so files that the recipient removes from the destination are not copied again.
 type feed struct{ deliverer }
 
-// usableState keeps all earlier sync state, so that turning on --outbox does not copy files again that were already picked up.
+// usableState accepts state from any kind of sync, so that turning on --outbox does not copy every file again.
 func (feed) usableState(was *Synced) *Synced { return was }
 
 func (feed) decideAbsent(r *Rules, e *Entry) {
@@ -52,8 +52,7 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 		e.Synced = clone(e.Synced)
 		e.Synced.MissingSince = 0
 	}
-	// The expected checksum was changed or removed after the file was verified, so the file must no longer
-	// count as verified.
+	// The file was verified against a checksum that the user has since changed or removed.
 	if e.Synced.Verified != 0 && e.Synced.Verified != r.checksumID(e.Path) {
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = 0
@@ -80,9 +79,8 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	}
 }
 
-// isRewrittenDoneFile reports whether a done file was written again since it was last copied. Senders usually rewrite _SUCCESS
-// with the same empty content, and treating it as unchanged would leave the recipient waiting forever. See
-// TestFeedDeliversMarkerFromNewSource.
+// isRewrittenDoneFile reports whether a marker file was rewritten since it was copied. _SUCCESS is usually empty, so comparing
+// content would skip it and leave the recipient waiting forever. See TestFeedDeliversMarkerFromNewSource.
 func (r *Rules) isRewrittenDoneFile(e *Entry) bool {
 	return r.Filter.Done.Matches(e.Path) && (e.Synced.Superseded || e.modifiedSinceCopy())
 }
@@ -92,7 +90,6 @@ func (e *Entry) modifiedSinceCopy() bool {
 	return e.Synced != nil && modifiedAfter(e.Source, &e.Synced.Source)
 }
 
-// deliverAgain schedules a file to be copied again even if its content has not changed.
 func (r *Rules) deliverAgain(e *Entry) {
 	if e.Destination != nil {
 		r.replace(e, Changed)
@@ -109,8 +106,7 @@ func (feed) errDiffers() *errcode.Error {
 		"move it away, keep both with --backup-suffix '.{time}', or replace it with --if-exists overwrite")
 }
 
-// mayPostdateDoneFile excludes files that were already delivered and are only being read again to check for changes. Such a file
-// would otherwise wait forever for a new done file.
+// mayPostdateDoneFile ignores unmodified files that were already copied, since no new marker file will be written for them.
 func (f feed) mayPostdateDoneFile(e *Entry, doneFile *File) bool {
 	return f.deliverer.mayPostdateDoneFile(e, doneFile) && (!e.hasSyncedSource() || e.modifiedSinceCopy())
 }

@@ -14,7 +14,7 @@ type Relisting struct {
 	Has map[string]bool
 	// FolderErrors maps each unreadable folder, with a trailing slash, to its error.
 	FolderErrors map[string]*errcode.Error
-	// Empty is set if the source is completely empty.
+	// Empty is set if the listing returned no entries.
 	Empty bool
 }
 
@@ -23,7 +23,7 @@ type Absence int
 
 // Absence values.
 const (
-	// FileGone indicates that the file was removed after the first listing.
+	// FileGone indicates that the file was deleted during the sync.
 	FileGone Absence = iota
 	// FileUnavailable indicates that the file may still exist but could not be read.
 	FileUnavailable
@@ -31,8 +31,7 @@ const (
 	SourceGone
 )
 
-// Judge classifies a not-found response for path. The file is gone only if it is absent from a complete
-// listing of its folder and the source is not empty. The error is nil for FileGone.
+// Judge determines why the server reported path as not found. The error is nil if the file was simply deleted.
 func (l *Relisting) Judge(path string, response *errcode.Error) (Absence, *errcode.Error) {
 	// If the source disk is unmounted during a sync, all remaining files appear to be missing. Treating them as deleted would let
 	// the sync succeed without copying them. See TestMissingFileIsConfirmedByRelisting.

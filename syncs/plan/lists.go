@@ -78,7 +78,6 @@ func (l List) CheckSize(field string) *errcode.Error {
 	return errcode.Invalid(errcode.TooLarge, field, "list exceeds 1,000,000 paths and checksums or 48 MiB; split the list")
 }
 
-// setLongList validates the size of the path and checksum lists, and sets LongList if they are too large to store inline.
 func (s *Spec) setLongList() *errcode.Error {
 	patterns := textSize(s.Filter.Include) + textSize(s.Filter.Exclude)
 	if patterns > maxInlineListSize {
@@ -123,13 +122,13 @@ func (s *Spec) ForPage(entries []Entry, rules *Rules) *Spec {
 	own.Checksums = map[string]content.Checksum{}
 	listed := s.Filter.Files
 	kept := map[string]bool{}
-	// A path sorts before all paths that have it as a prefix.
+	// The list is sorted, so a binary search for a prefix finds the first path that has it.
 	keepFirstWith := func(prefix string) {
 		if i, _ := slices.BinarySearch(listed, prefix); i < len(listed) && strings.HasPrefix(listed[i], prefix) {
 			kept[listed[i]] = true
 		}
 	}
-	// Keep at least one path: an empty list selects every file, and a fully excluded list is invalid.
+	// An empty list would select every file, so always keep at least one path.
 	keepFirstWith("")
 	if i := slices.IndexFunc(listed, rules.Filter.Leaves); i >= 0 {
 		kept[listed[i]] = true

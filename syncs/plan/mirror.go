@@ -60,13 +60,12 @@ func (mirror) decidePresent(r *Rules, e *Entry, exact bool) {
 	case !exact && r.Mode(s.Mode, d.Mode, was) != d.Mode:
 		e.reopen(Stat, s, d, was)
 	case e.Synced.Verified != r.checksumID(e.Path):
-		// The expected checksum was removed from the settings, so the file must no longer count as verified.
+		// The file was verified against a checksum that the user has since removed.
 		e.Synced = clone(e.Synced)
 		e.Synced.Verified = 0
 	}
 }
 
-// reopen assigns a new action to an entry that is in sync.
 func (e *Entry) reopen(action Action, source, destination *content.Version, was *Synced) {
 	e.Action = action
 	e.Source = source
@@ -74,9 +73,7 @@ func (e *Entry) reopen(action Action, source, destination *content.Version, was 
 	e.Synced = was
 }
 
-// decideUntracked handles an existing destination file that the sync did not write. If it is identical to the source by the rules
-// of godwit check (see docs/ls.md), it is treated as already copied. Accepted checksums are a Hugging Face hash, an S3 checksum,
-// an MD5 or multipart ETag (without KMS), and an MD5 stored by rclone or s3cmd if the times also match.
+// decideUntracked handles a destination file that the sync did not write, keeping it if it is identical to the source.
 func (r *Rules) decideUntracked(e *Entry) {
 	s := e.Source
 	d := e.Destination
@@ -96,26 +93,24 @@ func (r *Rules) decideUntracked(e *Entry) {
 // metadataMatches reports whether two files of the same size can be considered equal without reading them. It compares MD5 hashes
 // if available, and modification times otherwise.
 func (r *Rules) metadataMatches(s, d *content.Version) bool {
-	// If only one file has an MD5, return false so that the caller compares the content.
+	// If only one file has an MD5, this returns false and the content is compared instead.
 	if s.MD5() != "" || d.MD5() != "" {
 		return s.MD5() == d.MD5()
 	}
-	// Buckets list the upload time rather than the modification time. A match would be a coincidence and says
-	// nothing about the content.
+	// A bucket lists the upload time instead of the modification time, so equal times would be a coincidence.
 	if r.SourceScheme.HasBuckets() || r.DestinationScheme.HasBuckets() {
 		return false
 	}
 	return evidence.TimeShowsCopy(s, d, r.Started)
 }
 
-// decideTracked handles a destination file that was previously in sync.
 func (r *Rules) decideTracked(e *Entry) {
 	s := e.Source
 	d := e.Destination
 	was := e.Synced
 	sameSource := was.Source.Same(s) || was.Source.SameListing(s)
 	sameDestination := was.Destination.Same(d) || was.Destination.SameListing(d)
-	// Cameras without a clock give all files the same date, so different files can look identical. See
+	// A camera without a clock gives every photo the same date, so the date cannot show that a file is unchanged. See
 	// TestUndatedFileIsComparedAgain.
 	undated := evidence.IsUndated(s.ModTime, s.Changed, r.Started)
 	trusted := !undated && !was.Recent && !was.Superseded && !was.RecentDestination && r.Compare != CompareChecksum && !r.StoredAgain(e)
@@ -127,8 +122,7 @@ func (r *Rules) decideTracked(e *Entry) {
 	case s.Kind == content.Link:
 		e.Succeed(Unchanged, r.InSync(*s, *d))
 	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0 && (sameDestination || r.checksumID(e.Path) == 0):
-		// With --compare size, equal sizes are enough. Keep the old versions so that a later run with a
-		// stricter comparison still detects the change.
+		// The sizes match, but the content may not. Keep the old state so that a later run without --compare size sees the change.
 		e.Succeed(Unchanged, was)
 	default:
 		e.Action = Verify
@@ -162,23 +156,22 @@ func (e *Entry) KeepChanged() {
 	e.skipDeletion(errcode.Errorf(errcode.DestChanged, "not deleted: file was modified at the destination"))
 }
 
-// skipDeletion keeps a file that would normally be deleted and records a warning.
 func (e *Entry) skipDeletion(reason *errcode.Error) {
 	e.Skip()
 	e.Err = reason
 }
 
-// destinationUnchanged reports whether the destination file is unchanged since it was last synced. After switching to another S3
-// server, only ETags that are content hashes are trusted, because two servers may use the same ETag for different objects.
+// destinationUnchanged reports whether the destination file is unchanged since it was last synced.
 func (r *Rules) destinationUnchanged(e *Entry) bool {
 	inS3 := r.DestinationScheme.HasBuckets() && !r.DestinationScheme.HasProvider()
+	// Two S3 servers may use the same ETag for different objects, unless it is a hash of the content.
 	if inS3 && r.DestinationMoved && !HashedVersions.includes(e.Destination) {
 		return false
 	}
 	if r.DestinationMoved {
 		return e.Synced.Destination.Same(e.Destination)
 	}
-	// If only the ctime differs, the content is compared before the file is deleted.
+	// A changed ctime may be just a chmod. It is safe to ignore here because the content is compared before deleting.
 	return sameExceptCtime(&e.Synced.Destination, e.Destination)
 }
 
@@ -189,21 +182,20 @@ func sameExceptCtime(was, now *content.Version) bool {
 	return v.Same(now)
 }
 
-// protectedFromDeletion reports whether a file that exists only at the destination must be kept. This applies to backups, files
-// outside the size and age limits, and done files that may belong to excluded files.
+// protectedFromDeletion reports whether a file that exists only at the destination must be kept.
 func (r *Rules) protectedFromDeletion(e *Entry) bool {
+	// A marker file that the sync did not write may belong to files that the filter excludes.
 	if r.Filter.Done.Matches(e.Path) && !r.DeleteExcluded {
 		return e.Synced == nil && r.Filter.Restricts()
 	}
 	return r.isBackup(e.Path) || (!r.DeleteExcluded && !r.Filter.SelectsVersion(e.withSourceModTime(), r.Started))
 }
 
-// withSourceModTime returns the destination version with the source's modification time, if known. Many servers set the
-// modification time to the upload time.
+// withSourceModTime returns the destination version with the source's modification time, if known.
 func (e *Entry) withSourceModTime() *content.Version {
 	v := *e.Destination
-	// An old file looks new if the server reports its upload time. It would then match --max-age and be deleted once its source is
-	// gone. See TestMaxAgeUsesSourceTime.
+	// Many servers report the upload time, which makes an old file look new. It would then match --max-age and be deleted once its
+	// source is gone. See TestMaxAgeUsesSourceTime.
 	if e.Synced != nil && !e.Synced.Source.ModTime.IsZero() {
 		v.ModTime = e.Synced.Source.ModTime
 	}
@@ -226,7 +218,7 @@ func (mirror) mayPostdateDoneFile(*Entry, *File) bool { return false }
 func (mirror) progressOf(r *Rules, e *Entry, listed *content.Version) fileStates {
 	switch {
 	case e.Outcome == Skipped:
-		// The existing destination file was kept, as with --if-exists skip. Count it as copied, or its done file would wait forever.
+		// A file skipped by --if-exists skip will never be copied. Count it as copied, or its marker file would wait forever.
 		return fileArrived
 	case !e.IsInSync() || e.Synced == nil:
 		return fileNotCopied

@@ -8,8 +8,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// move is the [policy] for a sync that removes each source file after copying it. It forgets a file once its source is gone. See
-// move_states.go for when a source may be removed.
+// move is the [policy] for a sync that removes each source file after copying it.
 type move struct{ deliverer }
 
 // usableState discards state recorded before --remove-source was turned on. An ordinary sync may consider files equal based on
@@ -32,8 +31,7 @@ func (m move) resume(p *planner, last *Entry, from, to side) (_ *Entry, planned 
 	return last, planned
 }
 
-// decideAbsent retries the removal of a copied file whose source is missing. The earlier removal may have been interrupted and
-// left the source under a temporary name.
+// decideAbsent retries an interrupted removal, which may have left the source file under a temporary name.
 func (move) decideAbsent(_ *Rules, e *Entry) {
 	if e.Synced.AllowsRemoval() {
 		e.Succeed(Unchanged, e.Synced)
@@ -43,8 +41,7 @@ func (move) decideAbsent(_ *Rules, e *Entry) {
 	e.ignore()
 }
 
-// decidePresent never treats an existing destination file as a copy without comparing its content. Different files can have the
-// same size and modification time, and the source is about to be deleted.
+// decidePresent never relies on size and modification time alone, because the source is about to be deleted.
 func (move) decidePresent(r *Rules, e *Entry, _ bool) {
 	s := e.Source
 	delivered := r.Delivered(e)
@@ -83,7 +80,7 @@ func (move) checkSourcePreviewed(e, shown *Entry) *errcode.Error {
 		return NotPreviewed("moved")
 	case e.IsRemoving():
 		copied := e.Synced.Source
-		// Removing another hard link changes the file's ctime but not its content.
+		// Removing one hard link changes the ctime of the others, so ignore the ctime.
 		copied.Changed = time.Time{}
 		if !shown.removes(&copied) {
 			return NotPreviewed("removed from the source")
@@ -97,21 +94,20 @@ func (move) predict(r *Rules, e *Entry) {
 	e.Renamed = r.Renames && e.Action == Copy
 }
 
-// finalSteps normally removes the source files before copying their done file. The recipient may take the copies as soon as it
-// sees the done file, and a source is not removed unless its copy exists. If the recipient waits for events instead, done files
-// are copied first so that the events include them.
 func (move) finalSteps(s *Spec) []Step {
 	switch {
 	case s.DoneFile == "":
 		return []Step{StepRemove}
 	case s.AwaitsEvents():
+		// The recipient waits for a notification, which must include the marker files, so copy them first.
 		return []Step{StepCopyDone, StepRemove, StepRemoveDone}
 	}
+	// The recipient may take the copies as soon as it sees the marker file, and a source is removed only while its copy exists.
+	// Remove the sources first.
 	return []Step{StepRemove, StepCopyDone, StepRemoveDone}
 }
 
-// planRestore schedules the recovery of a source file that an interrupted removal left under a temporary name. original is its
-// previous path.
+// planRestore schedules renaming a source file back to original after an interrupted removal left it under a temporary name.
 func (p *planner) planRestore(path, original string) {
 	if !p.rules.Filter.SelectsPath(original) {
 		return
@@ -122,7 +118,7 @@ func (p *planner) planRestore(path, original string) {
 			continue
 		}
 		e.Synced = earlier.Synced
-		// It is not yet known whether this file was copied. Restoring it now could give it a different name and deliver it twice.
+		// The file may already have been copied. Restoring it could give it a new name and copy it twice, so wait until that is known.
 		if earlier.Synced == nil {
 			e.Action = NoAction
 		}
@@ -130,8 +126,7 @@ func (p *planner) planRestore(path, original string) {
 	p.add(e)
 }
 
-// rememberUnremoved remembers an entry whose source may have been left under a temporary name. The temporary name has the entry's
-// path as a prefix, so entries are discarded once the sorted listing has moved past that prefix.
+// rememberUnremoved keeps an entry until the listing has passed its temporary name, which starts with the entry's path.
 func (p *planner) rememberUnremoved(last *Entry) {
 	for n := len(p.unremoved); n > 0 && !strings.HasPrefix(last.Path, p.unremoved[n-1].Path); n-- {
 		p.unremoved = p.unremoved[:n-1]
@@ -163,7 +158,7 @@ func (c *Counts) countMove(e *Entry, run int64) {
 	}
 }
 
-// renamesLink reports whether e's source is a symlink that is renamed along with its folder.
+// renamesLink reports whether e is a symlink that is moved by renaming it.
 func (r *Rules) renamesLink(e *Entry) bool {
 	return r.Renames && r.RemoveSourceDirs && r.Links == "" && e.Source.Kind == content.Link && e.Destination == nil
 }

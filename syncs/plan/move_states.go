@@ -29,17 +29,15 @@ const (
 	sourceCopied
 	// sourceVerified means the copy was verified by reading it back or by a server-side checksum.
 	sourceVerified
-	// sourceAnnounced means the recipient was notified of the verified copy and may have removed it.
+	// sourceAnnounced means the recipient was notified of the copy.
 	sourceAnnounced
-	// sourceTempName means an interrupted removal left the file under a temporary name and no copy is known, so it must be renamed
-	// back.
+	// sourceTempName means an interrupted removal left the file under a temporary name.
 	sourceTempName
 	// sourceRemoved means the source file was deleted, archived or renamed.
 	sourceRemoved
 )
 
-// removalRules specifies, for each state, whether the source may be removed and what must be checked first. With --outbox, the
-// copy need not exist any more, but it is still verified if it does.
+// removalRules specifies, for each state, whether the source may be removed and what must be checked first.
 var removalRules = [...]struct{ allowed, needsProof, needsCopy bool }{
 	sourceWaiting:   {},
 	sourceCopied:    {allowed: true, needsProof: true, needsCopy: true},
@@ -59,7 +57,6 @@ func (e *Entry) state() sourceState {
 	return e.Synced.state()
 }
 
-// state returns the source state implied by s, which may be nil.
 func (s *Synced) state() sourceState {
 	switch {
 	case !s.isArrival():
@@ -74,23 +71,22 @@ func (s *Synced) state() sourceState {
 
 func (s *Synced) isArrival() bool { return s != nil && s.Arrived != 0 }
 
-// ArrivedIn reports whether the file was delivered during the given sync run.
+// ArrivedIn reports whether the file was copied during the given run.
 func (e *Entry) ArrivedIn(run int64) bool { return e.Synced.isArrival() && e.Synced.Arrived == run }
 
-// AllowsRemoval reports whether s records a copy that permits removing the source. s may be nil.
+// AllowsRemoval reports whether the source file may be removed. s may be nil.
 func (s *Synced) AllowsRemoval() bool { return removalRules[s.state()].allowed && !s.Superseded }
 
-// CopyMayBeGone reports whether the source may be removed even if its copy no longer exists, because the recipient may have taken
-// it. Otherwise, a file whose copy is missing is copied again.
+// CopyMayBeGone reports whether the recipient may have picked up the copy, in which case a missing copy is not an error.
 func (r *Rules) CopyMayBeGone(e *Entry) bool {
 	terms := removalRules[e.Synced.state()]
-	// Files are marked as announced before the event is sent, so a mark set during this sync run does not prove that the recipient
-	// was notified. Done files are the exception, because they are removed only after the events are sent.
+	// The Announced flag is set before the notification is sent, so it proves nothing until the next run. Marker files are an
+	// exception, because they are removed only after all notifications are sent.
 	eventEnded := !e.ArrivedIn(r.Run) || r.Filter.Done.Matches(e.Path)
 	return terms.allowed && (r.Outbox || (!terms.needsCopy && eventEnded))
 }
 
-// Delivered reports whether the last synced version of the file has reached the recipient and must not be copied again.
+// Delivered reports whether the file has reached the recipient and must not be copied again.
 func (r *Rules) Delivered(e *Entry) bool {
 	if r.IsFeed() {
 		return e.Synced != nil
@@ -98,20 +94,18 @@ func (r *Rules) Delivered(e *Entry) bool {
 	return r.CopyMayBeGone(e) || (e.Synced.isArrival() && e.hasSyncedDestination())
 }
 
-// MustLookAtCopy reports whether the copy must be checked before the source is removed. The check is skipped if the copy was
-// verified earlier and the recipient may have taken it, because a different file may now have its name.
+// MustLookAtCopy reports whether the copy must be checked before the source is removed. Once the recipient may have picked up a
+// verified copy, checking it is pointless: another file may now have its name.
 func (r *Rules) MustLookAtCopy(e *Entry) bool {
 	return !r.CopyMayBeGone(e) || !e.Synced.Proven || e.ArrivedIn(r.Run)
 }
 
-// MustProveCopy reports whether the destination file must be verified before the source is removed. An earlier verification
-// counts only if it was done during this sync run and the file has not changed since.
+// MustProveCopy reports whether the copy's content must be verified before the source is removed.
 func (r *Rules) MustProveCopy(e *Entry, found *content.Version) bool {
 	changed := e.Synced.Destination.Compare(found) == content.Unequal
 	return removalRules[e.Synced.state()].needsProof || changed || !e.ArrivedIn(r.Run)
 }
 
-// removable reports whether the source is awaiting removal.
 func (e *Entry) removable() bool {
 	return e.IsRemoving() || (e.IsInSync() && removalRules[e.state()].allowed && !e.Synced.Superseded)
 }
@@ -119,16 +113,14 @@ func (e *Entry) removable() bool {
 // IsRemoving reports whether the source's removal is pending. After an interruption, the source may be renamed or gone.
 func (e *Entry) IsRemoving() bool { return e.Action == RemoveSource }
 
-// MarkProven records that the copy was verified against its source. It has no effect for an ordinary sync.
+// MarkProven records that the copy was verified against its source.
 func (s *Synced) MarkProven() { s.Proven = s.isArrival() }
 
-// markAnnounced records that the copy exists and will be reported in the next event.
 func (e *Entry) markAnnounced() {
 	e.Synced = clone(e.Synced)
 	e.Synced.Announced = true
 }
 
-// planRemoval sets the pending action to RemoveSource.
 func (e *Entry) planRemoval() {
 	e.Action = RemoveSource
 	e.Copied = e.Outcome == New || e.Outcome == Changed
@@ -140,14 +132,14 @@ func (e *Entry) EndRemoved() {
 	e.Removed = true
 }
 
-// Supersede finishes the pending action and records that the source changed after it was copied, so it must not be removed.
+// Supersede records that the source changed after it was copied and must not be removed.
 func (e *Entry) Supersede(outcome Outcome) {
 	synced := *e.Synced
 	synced.Superseded = true
 	e.Succeed(outcome, &synced)
 }
 
-// LoseCopy marks a file as failed because its copy was deleted or modified. The file must then be copied again.
+// LoseCopy marks a file as failed because its copy was deleted or modified.
 func (e *Entry) LoseCopy() {
 	problem := "source not removed: its copy was deleted or modified; " +
 		"the next run copies it again, unless --outbox is set"
@@ -159,7 +151,7 @@ func (e *Entry) LoseCopy() {
 	e.Fail(errcode.Errorf(errcode.NotRemoved, "%s", problem))
 }
 
-// EndRenamed records that a file was moved by renaming it instead of copying it. v is the destination's version.
+// EndRenamed records that a file was moved by renaming it. v is its version at the destination.
 func (r *Rules) EndRenamed(e *Entry, v content.Version) {
 	e.Succeed(e.Outcome, r.InSync(v, v))
 	e.Synced.Proven = true // a renamed file needs no verification

@@ -44,8 +44,7 @@ func checkPathFor(scheme place.Scheme, path string) *errcode.Error {
 func (r *Rules) CheckPath(path string) *errcode.Error {
 	if !r.SourceScheme.HasBuckets() {
 		if err := CheckPath(path); err != nil {
-			// No file system allows this path, so the listing itself may be wrong. Report it as a regular failure, which prevents
-			// deletions.
+			// No file system allows this path, so the listing may be corrupt. Return a regular error so that nothing is deleted.
 			return err
 		}
 	}
@@ -66,7 +65,7 @@ func (r *Rules) CheckPath(path string) *errcode.Error {
 	return err
 }
 
-// SourceMayHave reports whether path is valid at the source.
+// SourceMayHave reports whether path is a valid file name for the source's storage type.
 func (r *Rules) SourceMayHave(path string) bool { return checkPathFor(r.SourceScheme, path) == nil }
 
 // IsMarker reports whether an object is a folder placeholder. Some programs store a few bytes in such
@@ -80,8 +79,7 @@ func notInXML(r rune) bool {
 	return (r < ' ' && r != '\t' && r != '\n' && r != '\r') || r == 0xFFFE || r == 0xFFFF
 }
 
-// Misnamed reports whether e failed only because its name is invalid at the source or destination. Such a file fails every time,
-// so it does not prevent deletions unless they could lose its content.
+// Misnamed reports whether e failed because its name is invalid. Such a file fails in every run, so it does not block deletions.
 func (e *Entry) Misnamed() bool {
 	return e.Action == NoAction && e.Outcome == Failed && e.Err != nil && e.Err.Reason == errcode.Misnamed
 }

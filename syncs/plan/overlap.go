@@ -40,27 +40,25 @@ func (s *Spec) SharesDestination(o *Spec) bool {
 	return sameStore && overlap(a.Place, b.Place) && !(apart && sameNamespace)
 }
 
-// sparesSubfolder reports whether s is guaranteed not to delete the files that inner writes to a subfolder of s's destination.
-// This is true if s excludes the subfolder or both syncs delete only files they wrote. It returns false if folder is empty.
+// sparesSubfolder reports whether s never deletes the files that inner writes to a subfolder of s's destination.
 func (s *Spec) sparesSubfolder(inner *Spec, folder string) bool {
 	selection := s.Filter.Compile()
 	excluded := selection.SkipsFolder(folder) && !s.DeleteExcluded
 	return folder != "" && (excluded || (s.Delete == DeleteOwn && inner.Delete == DeleteOwn))
 }
 
-// destinationEndpoint returns the destination's endpoint, resolving the default.
 func (s *Spec) destinationEndpoint() string {
 	to := s.Template.Destination
 	return cmp.Or(to.Account.S3.Endpoint, to.Scheme().ServerIn(s.Template.Site))
 }
 
-// NestedDestination returns the destination's path relative to the source if it is inside the source and this is allowed, or "".
-// Files there are also source files, so they may be overwritten only if the user excluded them.
+// NestedDestination returns the destination's path within the source, or "" if it is outside the source or nesting is unsafe.
 func (s *Spec) NestedDestination() string {
 	folder := pathWithin(s.Template.Source.Place, s.Template.Destination.Place)
 	if folder == "" || s.Delete != "" || !s.Template.OnOneServer() {
 		return ""
 	}
+	// Files in the destination are also source files, so they may be overwritten only if the user excluded them.
 	mustExclude := s.IfExists == request.IfExistsOverwrite || s.listsPathIn(folder)
 	if selection := s.Filter.Compile(); mustExclude && !selection.SkipsFolder(folder) {
 		return ""
@@ -68,7 +66,7 @@ func (s *Spec) NestedDestination() string {
 	return folder
 }
 
-// NestedSource returns the source's path within the destination if that nesting is allowed, or "".
+// NestedSource returns the source's path within the destination, or "" if it is outside the destination or nesting is unsafe.
 func (s *Spec) NestedSource() string {
 	if s.Delete != "" || s.Links.Follows() || !s.Template.OnOneServer() {
 		return ""
@@ -80,8 +78,7 @@ func (s *Spec) NestedSource() string {
 	return folder
 }
 
-// listsPathIn reports whether the user's file list includes a path inside folder. Such a path would otherwise be skipped
-// silently.
+// listsPathIn reports whether the --files-from list includes a path inside folder.
 func (s *Spec) listsPathIn(folder string) bool {
 	return slices.ContainsFunc(s.Filter.Files, func(path string) bool { return MayEnter(path, folder) })
 }
@@ -94,7 +91,7 @@ func (s *Spec) NestedBackups() string {
 	return pathWithin(s.Template.Destination.Place, place.Of(s.BackupDir))
 }
 
-// Nested reports whether source and destination are nested in an allowed way.
+// Nested reports whether the source safely contains the destination, or vice versa.
 func (s *Spec) Nested() bool { return s.NestedDestination() != "" || s.NestedSource() != "" }
 
 // MayEnter reports whether path could resolve into folder on a file system that ignores case, Unicode

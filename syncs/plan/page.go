@@ -10,13 +10,12 @@ import (
 // slowPage is how long to wait for a slow listing before starting to copy the files found so far.
 const slowPage = 700 * time.Millisecond
 
-// PageIsDue reports whether a partly filled page of files should be flushed, given its age and the number of earlier pages.
+// PageIsDue reports whether a partly filled page has waited long enough to be flushed. Later pages wait longer.
 func PageIsDue(earlier int64, age time.Duration) bool {
 	return age >= slowPage*time.Duration(1+min(earlier, 10))
 }
 
-// RootError returns the listing error that should abort the sync, or nil. An error for the top-level source folder is fatal if no
-// files were listed. An error for either top-level folder is fatal if stopsRun returns true for it.
+// RootError returns the error that should abort the sync if a top-level folder could not be listed, or nil.
 func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
 	for _, g := range p.FolderErrors {
 		missing := !g.AtDestination && p.Next.Listed.Source == 0
@@ -27,9 +26,8 @@ func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
 	return nil
 }
 
-// MustBeApart reports whether a move must first verify that the source and destination are different folders. Otherwise it could
-// mistake each file for its own copy and delete it. If they were already checked, the check is repeated only if a path exists on
-// both sides.
+// MustBeApart reports whether to verify that the source and destination are different folders before moving the page's files. If
+// they were the same, each file would be mistaken for its own copy and deleted.
 func (p *Page) MustBeApart(checked bool) bool {
 	return slices.ContainsFunc(p.Entries, func(e Entry) bool {
 		mayMove := e.Action != NoAction || e.Outcome == Unstable || e.Outcome == Adopted
@@ -37,7 +35,7 @@ func (p *Page) MustBeApart(checked bool) bool {
 	})
 }
 
-// PredictRemovals marks the dry-run entries whose sources would be removed.
+// PredictRemovals marks the entries whose source files a real run would remove. It is used for dry runs.
 func (r *Rules) PredictRemovals(entries []Entry) {
 	for i := range entries {
 		r.policy().predict(r, &entries[i])

@@ -10,9 +10,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Pairs merges two sorted listings and yields the source and destination versions of each path that matches the filter. An
-// explicitly requested path that is in neither listing has no versions. Folders that cannot be listed are reported to
-// onFolderError and skipped. hasFolder, if not nil, reports whether a source folder exists.
+// Pairs merges two sorted listings and yields the source and destination versions of each path that matches the filter. Folders
+// that cannot be listed are reported to onFolderError. hasFolder, if not nil, reports whether a source folder exists.
 func (r *Rules) Pairs(source, destination iter.Seq[File], hasFolder func(string) bool, onFolderError func(FolderError)) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		broken := false
@@ -74,9 +73,9 @@ const (
 	Different
 	OnlyAtSource
 	OnlyAtDestination
-	// NotCompared is for a link or a special file that a sync would skip.
+	// NotCompared indicates a symlink or special file that was skipped.
 	NotCompared
-	// NotSelected is for a file outside the limits of size and age.
+	// NotSelected indicates a file that is excluded by a size or age filter.
 	NotSelected
 )
 

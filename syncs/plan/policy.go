@@ -8,17 +8,15 @@ import (
 
 // policy defines the behavior that differs between ordinary syncs, moves, and syncs that deliver each file only once.
 type policy interface {
-	// usableState returns the file's previously recorded state if this kind of sync can rely on it, or nil. was may be nil.
+	// usableState returns was if this kind of sync can rely on it, and nil otherwise.
 	usableState(was *Synced) *Synced
-	// deliveryRun returns the run number to record for a delivered file, or 0 if this kind of sync does not track deliveries.
+	// deliveryRun returns the value to store in [Synced.Arrived] for a file copied in the given run.
 	deliveryRun(run int64) int64
-	// attempted reports whether an earlier sync run may have started copying e without recording the result.
+	// attempted reports whether an earlier run may have started copying e.
 	attempted(r *Rules, e *Entry) bool
-	// resume handles a path that an earlier sync run left unfinished. It returns the entry to continue with, or reports that it has
-	// already planned an action for the path.
+	// resume handles a path that an earlier run left unfinished. If planned is false, planning continues with the returned entry.
 	resume(p *planner, last *Entry, from, to side) (_ *Entry, planned bool)
-	// decidePresent chooses the action for a file that exists at the source. exact is true if its metadata is as precise as
-	// possible.
+	// decidePresent chooses the action for a file that exists at the source. exact is false if Stat could give better metadata.
 	decidePresent(r *Rules, e *Entry, exact bool)
 	// decideAbsent chooses the action for a path that is missing from the source.
 	decideAbsent(r *Rules, e *Entry)
@@ -28,20 +26,19 @@ type policy interface {
 	errDiffers() *errcode.Error
 	// mayHaveConsumed reports whether opening the source file may have deleted it.
 	mayHaveConsumed(e *Entry, source place.Scheme) bool
-	// mayPostdateDoneFile reports whether e may have been written after doneFile marked an earlier set of files as complete.
+	// mayPostdateDoneFile reports whether e may be newer than its marker file.
 	mayPostdateDoneFile(e *Entry, doneFile *File) bool
-	// progressOf reports whether a file that still exists at the source has been copied.
+	// progressOf returns the copy status of a file that still exists at the source.
 	progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
-	// checkSourcePreviewed returns an error if the pending action would remove a source file that the dry run
-	// did not report. shown is the dry-run entry.
+	// checkSourcePreviewed returns an error if e would remove a source file that its dry-run entry, shown, did not.
 	checkSourcePreviewed(e, shown *Entry) *errcode.Error
-	// predict records in a dry-run entry what would happen to its source.
+	// predict updates e with what a real run would do to the source file.
 	predict(r *Rules, e *Entry)
 	// finalSteps returns the steps that run after copying, excluding deletions.
 	finalSteps(s *Spec) []Step
 }
 
-// policy returns the policy for o. It never changes during a sync run, because changing the options cancels the run.
+// policy returns the policy that o selects.
 func (o *Options) policy() policy {
 	switch {
 	case o.RemoveSource:
@@ -59,8 +56,8 @@ func (o *Options) IsFeed() bool { return o.Outbox && !o.RemoveSource }
 // files that are later changed or removed at the destination.
 func (o *Options) DeliversOnce() bool { return o.RemoveSource || o.Outbox }
 
-// LooksUp reports whether the sync checks each source path at the destination individually instead of listing the destination.
+// LooksUp reports whether the sync stats each destination file instead of listing the destination.
 func (r *Rules) LooksUp() bool { return r.RemoveSource || r.Partial }
 
-// CopiesListedVersion reports whether a file that changed after it was listed is postponed instead of being copied as it is now.
+// CopiesListedVersion reports whether the sync postpones files that change between being listed and being copied.
 func (r *Rules) CopiesListedVersion() bool { return r.DeliversOnce() || r.StableFor > 0 }

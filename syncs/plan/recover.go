@@ -11,9 +11,8 @@ import (
 // coarsestTime is the precision of modification times on FAT, the least precise local file system.
 const coarsestTime = 2 * time.Second
 
-// recoverCopy handles a file that an earlier sync run started to copy without recording the result. If the destination file could
-// be that copy, the returned entry marks it as written by the sync. File servers cannot tag files, so there any new file of the
-// expected size qualifies.
+// recoverCopy marks the destination file as written by the sync if it could be the result of an interrupted copy. File servers do
+// not record who wrote a file, so any new file of the expected size qualifies.
 func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	if !r.policy().attempted(r, last) || !last.MayHaveWritten(found) {
 		return last
@@ -22,8 +21,7 @@ func (r *Rules) recoverCopy(last *Entry, found *content.Version) *Entry {
 	// sync, or --delete would delete it. See syncio's TestDeleteKeepsTheFileOfAnotherWriter.
 	if !last.writeMayHaveSucceeded() {
 		foreign := *last
-		// The file could also be an outdated copy left by a failed transfer or by version 0.4.0. Force a content comparison instead
-		// of trusting its size and modification time.
+		// The file could also be an outdated copy left by a failed transfer, so force a content comparison.
 		foreign.Differed = true
 		return &foreign
 	}
@@ -41,13 +39,12 @@ func unknownSource(kind content.Kind) content.Version {
 // writeMayHaveSucceeded reports whether copying e was interrupted or ended with an unknown result.
 func (e *Entry) writeMayHaveSucceeded() bool { return e.Action != NoAction || e.Unrecorded }
 
-// isUnfinished reports whether e still needs to be copied, not counting files that conflict with a destination file.
+// isUnfinished reports whether e still needs to be copied and is not blocked by a name conflict.
 func (e *Entry) isUnfinished() bool {
 	open := e.Action != NoAction || e.Outcome == Vanished || e.Outcome == Failed || e.Outcome == Ignored
 	return open && e.Source != nil && !e.Blocked()
 }
 
-// foundOtherFile reports whether e failed because a different file exists at the destination.
 func (e *Entry) foundOtherFile() bool { return e.Err != nil && e.Err.Code == errcode.DestExists }
 
 // MayHaveWritten reports whether found, which may be nil, could be the result of copying e.
@@ -59,7 +56,7 @@ func (e *Entry) MayHaveWritten(found *content.Version) bool {
 	return !bothLocal || e.Source.ModTime.Sub(found.ModTime).Abs() <= coarsestTime
 }
 
-// carryOver returns the state to keep for a path that this sync run does not examine. last may be nil.
+// carryOver returns the state to keep for a path that this run skips. last may be nil.
 func (r *Rules) carryOver(last *Entry) (e Entry, keep bool) {
 	if last == nil {
 		return e, false
@@ -74,7 +71,7 @@ func (r *Rules) carryOver(last *Entry) (e Entry, keep bool) {
 	return e, e.Synced != nil || e.Differed || e.Observation != nil || e.Source != nil || e.FilesDelivered || e.FailedEarlier
 }
 
-// resembles reports whether two versions of a file match, allowing for different precision.
+// resembles reports whether two versions match, comparing times at the lower of their precisions.
 func resembles(v, o *content.Version) bool {
 	otherTag := v.ETag != "" && o.ETag != "" && v.ETag != o.ETag
 	timed := !v.ModTime.IsZero() && !o.ModTime.IsZero()

@@ -34,8 +34,7 @@ const (
 	CompareIfCheaper CompareMode = iota
 	// CompareOrFail fails a file that cannot be compared. It is used when the destination must not simply be overwritten.
 	CompareOrFail
-	// CompareOrOverwrite compares only to avoid an unnecessary write, as cp and get do with --if-exists overwrite. It overwrites
-	// the destination if that is unreadable, or if reading the source could delete it.
+	// CompareOrOverwrite overwrites a file that cannot be safely compared.
 	CompareOrOverwrite
 )
 
@@ -81,9 +80,9 @@ type Rules struct {
 	Filter      filter.Selection
 	Compare     Comparison
 	CompareMode CompareMode
-	// Rewrites is set if unchanged files are also copied, to update their metadata.
+	// Rewrites forces unchanged files to be copied, to update their metadata.
 	Rewrites bool
-	// MayListAgain is set if the sync may be repeated when the source listing turns out to be stale.
+	// MayListAgain allows repeating the sync if the source listing is stale.
 	MayListAgain bool
 	// IfExists applies to a destination that differs from its source. The zero value overwrites.
 	IfExists request.IfExists
@@ -95,11 +94,11 @@ type Rules struct {
 	// Folders is set if the destination has real folders, unlike a bucket, so the files "a" and "a/b" cannot
 	// both exist.
 	Folders bool
-	// Hashes is set if source ETags are content hashes, so a different ETag implies different content.
+	// Hashes is set if the source's ETags are hashes of the content.
 	Hashes bool
 	// SourceScheme and DestinationScheme are the URL schemes of the two folders.
 	SourceScheme, DestinationScheme place.Scheme
-	// DestinationMoved is set if the destination server, user or disk has changed since the last sync.
+	// DestinationMoved is set if the destination is on a different server, account or disk than in the previous run.
 	DestinationMoved bool
 	// Perms enables copying permission bits.
 	Perms bool
@@ -112,22 +111,22 @@ type Rules struct {
 	Started time.Time
 	// Partial is set if only explicitly requested paths are synced.
 	Partial bool
-	// OneWay makes [Rules.Pairs] omit destination-only files and folders.
+	// OneWay ignores files and folders that exist only at the destination.
 	OneWay bool
 	// MayHaveRecipient is set if another program may remove files from the destination, so an empty destination is normal. It does
 	// not affect whether source files may be removed.
 	MayHaveRecipient bool
-	// AwaitsEvents is set if no files may be modified until the previous notification event has been delivered.
+	// AwaitsEvents is set if the sync must wait until its previous notification is delivered.
 	AwaitsEvents bool
-	// Renames is set if a move tries to rename each file before falling back to copying.
+	// Renames is set if files are moved by renaming them where possible.
 	Renames bool
 	// StableFor is how long a source file must be unchanged before it is copied. If it is nonzero, Now must be set.
 	StableFor time.Duration
 	Now       func() time.Time
 }
 
-// Decide chooses the action for path, given its source and destination versions and its entry from the previous sync run. Any of
-// the three may be nil. The returned entry is valid only if keep is true.
+// Decide chooses the action for path. last is its entry from the previous run, or nil. keep is false if there is nothing to
+// record.
 func (r *Rules) Decide(path string, source, destination *content.Version, last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
 	if last != nil {
@@ -168,8 +167,7 @@ func (r *Rules) Decide(path string, source, destination *content.Version, last *
 	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil || e.Differed || e.FailedEarlier
 }
 
-// Writes reports whether the sync would copy a source file to an empty destination. Commands with several sources use it to
-// detect name conflicts.
+// Writes reports whether the sync would copy the file if the destination were empty.
 func (r *Rules) Writes(path string, source *content.Version) bool {
 	e, _ := r.Decide(path, source, nil, nil)
 	return e.Action != NoAction || e.Outcome == Unstable
@@ -180,8 +178,8 @@ func (r *Rules) Writes(path string, source *content.Version) bool {
 func (r *Rules) Excludes(path string, source *content.Version) bool {
 	f := &r.Filter
 	if !f.SelectsPath(path) {
-		// The file list may name a folder without its trailing slash. Its files are not copied, but the user
-		// did not intend to exclude them, so --delete-excluded must not delete their copies.
+		// If --files-from lists "docs" instead of "docs/", the files in it are not copied. The user did not mean to exclude them,
+		// though, so --delete-excluded must not delete their copies.
 		meant := f.ListsFolderOf(path, "") && f.Matches(path)
 		return f.Err() == nil && !meant
 	}
@@ -199,8 +197,7 @@ func (r *Rules) MayHide(path string) bool {
 	return hidesDots && (strings.HasPrefix(path, ".") || strings.Contains(path, "/."))
 }
 
-// placeholderVersion returns a stand-in for a destination file that the listing may have omitted. The real version is fetched
-// before any action is taken.
+// placeholderVersion returns a placeholder for a destination file that the listing may have omitted.
 func placeholderVersion(e *Entry) *content.Version {
 	switch {
 	case e.Source != nil:
@@ -211,7 +208,7 @@ func placeholderVersion(e *Entry) *content.Version {
 	return nil
 }
 
-// DecideExactly chooses the action for e again after its exact size and modification time have been fetched.
+// DecideExactly chooses a new action for e once its exact size and modification time are known.
 func (r *Rules) DecideExactly(e *Entry) {
 	e.Action = NoAction
 	r.decide(e, true)
@@ -245,9 +242,8 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 	// A file that is rewritten with the same size within one second looks unchanged. If the file was modified just before it was
 	// copied, compare its content next time. See TestRecentSourceIsComparedAgain.
 	synced.Recent = packaged || (!source.ModTime.IsZero() && !source.Stable(r.SourceScheme))
-	// A destination file can also be overwritten within the same second without looking changed, so read it next time. This is
-	// expensive, so local folders, buckets and servers with sub-second ETags are trusted. See syncio's
-	// TestDestinationRewrittenWithinTheSecond.
+	// The copy could be overwritten within the same second without its timestamp changing, so compare its content next time. This is
+	// too expensive to do for local folders and buckets. See syncio's TestDestinationRewrittenWithinTheSecond.
 	if r.DestinationScheme.HasHost() && !destination.ModTime.IsZero() {
 		destination.Seen = r.seen(&destination)
 		synced.RecentDestination = !destination.Stable(r.DestinationScheme) && !destination.HasFineTag()
@@ -255,20 +251,19 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 	return synced
 }
 
-// seen returns the time at which the server reported v. If that is unknown, it returns the earliest possible
-// time, so that v is conservatively treated as recent.
+// seen returns the time at which the server reported v, or a lower bound if that is unknown.
 func (r *Rules) seen(v *content.Version) time.Time {
 	switch {
 	case !v.Seen.IsZero():
 		return v.Seen
 	case v.ETag == "":
-		// Without an ETag, [content.Version.Stable] adds its own margin for clock skew.
+		// [content.Version.Stable] already allows for clock skew if there is no ETag.
 		return r.Started
 	}
 	return r.Started.Add(-ClockMargin)
 }
 
-// setLastingOutcome sets an outcome that is not tied to one sync run, so the entry need not be stored again until it changes.
+// setLastingOutcome sets the outcome without a run number, so that the entry is not saved again in every run.
 func (e *Entry) setLastingOutcome(outcome Outcome) {
 	e.Outcome = outcome
 	e.Run = 0
@@ -281,8 +276,6 @@ func (e *Entry) ignore() {
 	e.setLastingOutcome(Ignored)
 }
 
-// decide chooses the action for a path that exists at the source. exact is true if no more precise versions
-// are available.
 func (r *Rules) decide(e *Entry, exact bool) {
 	s := e.Source
 	d := e.Destination
@@ -297,18 +290,17 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		e.setLastingOutcome(Skipped)
 		return
 	case r.Filter.Done.Matches(e.Path):
-		// Size and age limits do not apply to done files such as _SUCCESS.
+		// A marker file such as _SUCCESS is copied regardless of the size and age filters.
 	case !exact && r.Filter.NeedsVersion(s):
-		// The listing is too imprecise for the size and age limits, so apply them after Stat.
+		// The listing is too imprecise for the size and age filters. They are applied once the exact metadata is fetched.
 	case !r.Filter.SelectsVersion(s, r.Started):
 		e.ignore()
 		return
 	}
 	if err := r.CheckPath(e.Path); err != nil {
 		if s.Size != 0 && !r.Backups {
-			// A source file may have been renamed to a name that is invalid at the destination. Deleting the old name would then lose
-			// its content, so treat this as a regular failure, which prevents deletions. See
-			// TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy.
+			// Suppose "a" was renamed to "a:b", which the destination rejects. Deleting "a" would leave no copy, so report a regular
+			// failure, which blocks deletions. See TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy.
 			err.Reason = ""
 		}
 		e.Fail(err)
@@ -325,7 +317,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		}
 	case !r.checkStable(e):
 		e.Outcome = Unstable
-		// Clear the run number so that the entry stays the same between sync runs and does not have to be stored again.
+		// Omit the run number, or the entry would change and be saved again in every run.
 		e.Run = 0
 	default:
 		r.policy().decidePresent(r, e, exact)
@@ -347,7 +339,6 @@ func (r *Rules) needsStat(e *Entry) bool {
 	return !s.Comparable() || !d.Comparable()
 }
 
-// skips reports whether v is a type of file that the sync does not copy.
 func (r *Rules) skips(v *content.Version) bool {
 	return v.Kind == content.Special || (v.Kind == content.Link && r.Links != LinksKeep)
 }
@@ -361,7 +352,7 @@ func (r *Rules) MayHideFolder(path string, v *content.Version) bool {
 // LinkToFolder is the placeholder ETag of a symlink that points to a folder.
 const LinkToFolder = "/"
 
-// hidesFolder reports whether v is a skipped symlink to a folder that may contain files matching the filter. v may be nil.
+// hidesFolder reports whether v is a skipped symlink to a folder that may contain matching files.
 func (r *Rules) hidesFolder(path string, v *content.Version) bool {
 	return v != nil && v.ETag == LinkToFolder && r.MayHideFolder(path, v)
 }
@@ -375,7 +366,6 @@ func errBrokenLink() *errcode.Error {
 	return errcode.Errorf(errcode.ListFailed, "symlink is broken, points outside the source or forms a loop (existing copy kept); fix, remove or exclude the symlink")
 }
 
-// mayBeEqual reports whether two files can have the same content.
 func mayBeEqual(s, d *content.Version) bool {
 	if s.Kind == content.Link {
 		return d.Kind == content.Link && s.ETag == d.ETag
@@ -383,7 +373,6 @@ func mayBeEqual(s, d *content.Version) bool {
 	return d.Kind == content.Regular && (s.Size == d.Size || s.Size < 0 || d.Size < 0)
 }
 
-// replace applies IfExists to a destination that differs from its source.
 func (r *Rules) replace(e *Entry, outcome Outcome) {
 	switch r.IfExists {
 	case request.IfExistsSkip:

@@ -7,15 +7,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// PatternsField is the error field that [Destruction.Check] sets when it rejects a pattern.
+// PatternsField is the field name reported in errors about unsafe filter patterns.
 const PatternsField = "filter.patterns"
 
 // Destruction describes an operation that removes files: rm, a move, or a sync with --delete. The zero value
 // passes Check.
 type Destruction struct {
-	// Root is set if files would be removed from the root of the local file system.
+	// Root is set if the operation applies to the root of the local file system.
 	Root bool
-	// Link is the name of a move's source if it is a symlink to a folder.
+	// Link is the name of the source folder if it is a symlink, or "".
 	Link string
 	// Patterns holds the filter patterns and the folders they apply to.
 	Patterns filter.Patterns
@@ -41,8 +41,7 @@ func (d Destruction) Check() *errcode.Error {
 // Destroys reports whether a sync removes files from its source, or deletes files at its destination.
 func (s *Spec) Destroys() bool { return s.RemoveSource || s.Delete != "" }
 
-// MovesFolderItself reports whether the source folder itself is moved. Only its contents are moved if url ends in "/." or a
-// filter is set.
+// MovesFolderItself reports whether the source folder is moved along with its contents.
 func (s *Spec) MovesFolderItself(url string) bool {
 	return s.RemoveSourceDirs && !s.Filter.Restricts() && path.Base(url) != "."
 }

@@ -42,15 +42,13 @@ const exampleFile = "x"
 type Spec struct {
 	// Name defaults to a name derived from the source and destination; see [DeriveName].
 	Name string `record:"name"`
-	// Template holds the settings shared by all files. Its Source and Destination are folders. The only other
-	// fields used are ObjectHeaders, Site, Settings, Priority, Cost, Connections, PartSize, Retries,
-	// RetryFor, Labels, TotalRate and RateLimit. RateLimit and Connections apply to the whole run.
+	// Template holds the transfer settings shared by all files. Its Source and Destination are folders, and its rate and connection
+	// limits apply to the sync as a whole.
 	Template request.Spec
 
 	Filter  filter.Filter `api:"filter" record:",inline"`
 	Compare Comparison    `option:"compare"`
-	// IfExists applies to a destination that differs from its source. The default is to overwrite, unless
-	// that could destroy the only copy of a moved file.
+	// IfExists specifies what to do if a destination file differs from its source.
 	IfExists  request.IfExists `option:"if_exists"`
 	Delete    DeleteMode       `option:"delete"`
 	MaxDelete MaxDelete        `record:",inline"`
@@ -65,7 +63,7 @@ type Spec struct {
 	DryRun bool `record:"dry_run"`
 	// Checksums maps paths to expected checksums.
 	Checksums map[string]content.Checksum
-	// LongList refers to the file list and checksums if they are too large to store inline.
+	// LongList refers to the file list and checksums if they are stored in a separate record.
 	LongList ListRef `record:"long_list,omitempty"`
 	Options  `option:",inline"`
 
@@ -78,13 +76,13 @@ type Spec struct {
 	Task          *task.Spec
 	Notifications []request.Notification `record:"notifications"`
 
-	// Binding, if not nil, restricts the sync to the changes shown by a dry run. It is set internally.
+	// Binding, if not nil, restricts the sync to the changes that the user reviewed in a dry run.
 	Binding *Binding `record:"binding"`
 	// Submission records when the sync was requested. It is set internally.
 	Submission Submission `record:"order,omitempty"`
 }
 
-// Options holds the settings shared by [Spec] and [Rules]. They were added after version 4 of the storage format.
+// Options holds the settings shared by [Spec] and [Rules].
 type Options struct {
 	// KeepRuns is the number of runs to keep in the history, or 0 for the default.
 	KeepRuns int `option:"keep_runs"`
@@ -111,7 +109,7 @@ type Options struct {
 	ArchiveDir string `option:"archive_dir"`
 	// RemoveSourceDirs also removes empty source folders, including the source itself.
 	RemoveSourceDirs bool `option:"remove_source_dirs"`
-	// Outbox assumes that a recipient removes files from the destination, so missing files are not copied again.
+	// Outbox disables restoring missing destination files, for folders from which another program picks files up.
 	Outbox bool `option:"outbox"`
 	// DoneFile is the name pattern of the files, such as _SUCCESS, that mark other files as ready to copy. It may be empty.
 	DoneFile string `option:"done_file"`
@@ -143,8 +141,8 @@ func (s *Spec) OneOff() bool {
 	return generatedName.MatchString(namespace.Plain(s.Name)) && s.Every == 0 && s.Cron == ""
 }
 
-// compareMode returns the CompareMode for s. A one-off sync's name starts with the command that created it.
 func (s *Spec) compareMode() CompareMode {
+	// A generated name starts with the command that created the sync, as in "cp-...".
 	command, _, _ := strings.Cut(namespace.Plain(s.Name), "-")
 	switch {
 	case s.DeliversOnce(), s.IfExists == request.IfExistsSkip, s.IfExists == request.IfExistsFail:
@@ -159,18 +157,16 @@ func (s *Spec) compareMode() CompareMode {
 // compared, because listings omit them and some cannot be read back.
 const RewriteLabel = "godwit/rewrite"
 
-// Rewrites reports whether [RewriteLabel] applies.
+// Rewrites reports whether unchanged files are copied again to update their headers.
 func (s *Spec) Rewrites() bool {
 	return s.Template.Labels[RewriteLabel] != "" && s.compareMode() == CompareOrOverwrite
 }
 
-// locationsKey returns a key that identifies the source and destination of t.
 func locationsKey(t *request.Spec) string {
 	return FolderOf(t.LocatedSource()) + "\x00" + FolderOf(t.LocatedDestination())
 }
 
-// FolderOf returns a key that identifies e's folder. It ignores credentials and query signatures, which may
-// change.
+// FolderOf returns a key that identifies e's folder and does not depend on credentials.
 func FolderOf(e place.End) string {
 	url := e.URL()
 	if e.Scheme().TakesHTTPOptions() {
@@ -185,7 +181,7 @@ func (s *Spec) SameEnds(o *Spec) bool {
 	return !source && !destination
 }
 
-// MovedEnds reports whether the source and destination of two templates differ in folder or server.
+// MovedEnds reports whether the source and the destination changed location between from and to.
 func MovedEnds(from, to *request.Spec) (source, destination bool) {
 	moved := func(a, b place.End) bool { return FolderOf(a) != FolderOf(b) || a.MovesBetween(from.Site, to.Site) }
 	return moved(from.LocatedSource(), to.LocatedSource()), moved(from.LocatedDestination(), to.LocatedDestination())
@@ -194,8 +190,7 @@ func MovedEnds(from, to *request.Spec) (source, destination bool) {
 // Equal reports whether two normalized specs have the same settings.
 func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
 
-// HasRunLimit reports whether the sync has an overall rate or connection limit. Each of its transfers uses the full limit, so
-// they must run one at a time.
+// HasRunLimit reports whether the sync has an overall rate or connection limit, which requires running one transfer at a time.
 func (s *Spec) HasRunLimit() bool { return s.Template.HasOwnRate() || s.Template.Connections > 0 }
 
 // ChangesFolders reports whether the sync creates or removes folders, or sets their permissions, after copying the files.
@@ -234,8 +229,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 	}
 }
 
-// File returns the normalized spec for the transfer that copies e. The transfer has no rate limit and
-// overwrites a file only if e has a destination.
+// File returns the spec for the transfer that copies e.
 func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	f := specForPath(s.Template, e.Path)
 	f.ID = namespace.Plain(id)
@@ -258,7 +252,7 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	// Some file servers report size 0 for every file, which must not be used as the expected size.
 	sized := e.Source != nil && (e.Source.Size != 0 || !f.Source.Scheme().ReadsUnchecked())
 	if (s.DeliversOnce() || s.StableFor > 0) && sized && !f.IgnoreSize {
-		// An expected size makes the transfer fail instead of publishing a file that is still growing.
+		// Require the listed size, so that a file that is still being written fails instead of being copied incomplete.
 		f.Size = max(e.Source.Size, content.UnknownSize)
 	}
 	if sum := s.Checksums[e.Path]; sum.Algorithm == "sha256" {
@@ -378,8 +372,7 @@ func writable(s place.Scheme) bool { return s.Lists && s.Removes && s.Writes != 
 // ShowsLinks reports whether listings for scheme s include symbolic links.
 func ShowsLinks(s place.Scheme) bool { return s.IsLocal() || (s.ServesFiles() && !s.OverHTTP()) }
 
-// mayDeleteSource reports whether s could delete its own source because the destination prefix contains the
-// source prefix. Different S3 endpoints do not rule this out, since they may refer to the same server.
+// mayDeleteSource reports whether s could delete its own source. It ignores endpoints, since two may refer to the same server.
 func mayDeleteSource(s *Spec) bool {
 	source := s.Template.Source.Place
 	destination := s.Template.Destination.Place
@@ -415,7 +408,6 @@ func normalizeModes(s *Spec) *errcode.Error {
 	return nil
 }
 
-// checkOptions rejects options that would have no effect or conflict.
 func checkOptions(s *Spec) *errcode.Error {
 	switch {
 	case s.DeleteExcluded && s.Delete == "":
@@ -463,7 +455,6 @@ func normalizeBackupDir(s *Spec) *errcode.Error {
 	return nil
 }
 
-// normalizeLists validates patterns, paths and checksums.
 func normalizeLists(s *Spec) *errcode.Error {
 	f := &s.Filter
 	for _, list := range []*[]string{&f.Include, &f.Exclude, &f.Files} {
@@ -495,7 +486,6 @@ func normalizeLists(s *Spec) *errcode.Error {
 
 func checkSchedule(s *Spec) *errcode.Error { return schedule.Check(s.Every, s.Cron) }
 
-// normalizeHooks validates the task and the notifications that are triggered when the sync finishes.
 func normalizeHooks(s *Spec) (e *errcode.Error) {
 	if s.Task != nil {
 		if s.Task.Kind != task.Webhook && s.Task.Kind != task.Exec {

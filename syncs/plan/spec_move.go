@@ -13,7 +13,6 @@ import (
 
 const maxStableFor = 30 * 24 * time.Hour
 
-// normalizeMove validates the --remove-source and --outbox settings.
 func normalizeMove(s *Spec) *errcode.Error {
 	const field = "remove_source"
 	s.RemoveSource = s.RemoveSource || s.ArchiveDir != ""
@@ -37,11 +36,11 @@ func normalizeMove(s *Spec) *errcode.Error {
 	return cmp.Or(normalizeReplacing(s), request.CheckMoveOptions(&s.Template, field))
 }
 
-// normalizeReplacing disables overwriting by default, because a delivered file may be the only copy of its version.
+// normalizeReplacing disables overwriting by default, because the destination may hold the only copy of a file.
 func normalizeReplacing(s *Spec) *errcode.Error {
 	switch {
 	case strings.Contains(s.BackupSuffix, timeVariable):
-		// Each replaced file gets a unique backup name, so overwriting is safe.
+		// Backups with a timestamp keep every replaced file, so overwriting loses nothing.
 	case s.Update && s.IfExists == "":
 		return errcode.Invalid(errcode.Field, "update", "--update requires --if-exists overwrite for a move or an outbox")
 	default:
@@ -81,7 +80,6 @@ func checkStableFor(s *Spec) *errcode.Error {
 	return nil
 }
 
-// updateMove adjusts the settings in next that depend on --remove-source, --archive-dir and --outbox.
 func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Error {
 	switch {
 	case s.ArchiveDir != "" && next.ArchiveDir == "" && !named("remove_source"):
@@ -95,8 +93,8 @@ func (s *Spec) updateMove(next *Spec, named func(field string) bool) *errcode.Er
 		next.Outbox = next.Outbox && named("outbox")
 		next.RemoveSourceDirs = false
 	}
-	// The default for --if-exists depends on the kind of sync, so reset it. Otherwise a move could overwrite the only copy of a
-	// file, or an ordinary sync could fail on every changed file.
+	// Moves and ordinary syncs have different defaults for --if-exists. Keeping the old default could make a move overwrite the only
+	// copy of a file, or make an ordinary sync fail on every changed file.
 	if (moves || next.Outbox || s.IsFeed()) && !named("if_exists") && s.IfExists == s.defaultIfExists() {
 		next.IfExists = ""
 	}
@@ -115,30 +113,28 @@ func (s *Spec) mayHaveRecipient() bool {
 	return s.Outbox || (s.RemoveSource && (s.Task != nil || s.Every != 0 || s.Cron != ""))
 }
 
-// AwaitsEvents reports whether s is a move that must not modify files until its last notification event is delivered. The
-// recipient may clear the destination when it receives an event.
+// AwaitsEvents reports whether s must wait for each notification to be delivered before moving more files, because the recipient
+// may empty the destination when it is notified.
 func (s *Spec) AwaitsEvents() bool { return s.RemoveSource && s.Task != nil && !s.Outbox }
 
-// MayRename reports whether s renames files when the backend supports it. Archiving requires a copy.
+// MayRename reports whether s can move files by renaming them.
 func (s *Spec) MayRename() bool {
 	return s.RemoveSource && s.ArchiveDir == "" && s.Template.MayRename()
 }
 
-// renamesFiles reports whether s tries to rename each file instead of copying it. Renaming is unsafe if the recipient may clear
-// the destination after any event, since a renamed file has no source left to copy again. See TestMoveRenames, case "an inbox".
+// renamesFiles reports whether s renames files instead of copying them. If the recipient may empty the destination at any time, a
+// renamed file could be lost with no source to copy again. See TestMoveRenames, case "an inbox".
 func (s *Spec) renamesFiles() bool { return s.MayRename() && !s.AwaitsEvents() }
 
-// RenamesFolders reports whether s renames whole folders that do not exist at the destination. This requires
-// moving all their contents with no per-file checks or events.
+// RenamesFolders reports whether s can move a whole folder with a single rename.
 func (s *Spec) RenamesFolders() bool {
 	filter := s.Filter
-	// The pattern ** selects everything, so subfolders can be renamed whole. Only the source folder itself
-	// remains.
+	// The pattern ** matches every file, so it is the same as having no filter.
 	if slices.Equal(filter.Include, []string{"**"}) {
 		filter.Include = nil
 	}
 	movesAll := s.RemoveSourceDirs && s.EmptyDirs && s.Links != LinksSkip && !filter.Restricts()
 	examinesFiles := s.Task != nil || s.StableFor > 0 || len(s.Checksums) > 0 || s.DoneFile != ""
-	// If source and destination are nested, renaming a folder could move the inner one too.
+	// If one folder contains the other, a rename could move the source or destination itself.
 	return s.MayRename() && movesAll && !examinesFiles && !s.Nested()
 }

@@ -12,18 +12,17 @@ const BatchesPerNode = 3
 // In a cluster, the work at the start and end of a sync is split into smaller batches, so that short syncs use all nodes and the
 // nodes finish together. The cost of a batch is measured in bytes.
 const (
-	// FileWork is the fixed cost per file, and minBatchWork is the minimum cost of a batch.
+	// FileWork is the overhead of copying one file, expressed in bytes. minBatchWork is the minimum size of a batch.
 	FileWork     = 16 << 10
 	minBatchWork = 1 << 20
-	// A batch gets 1/partsPerNode of a node's remaining cost, but at least 1/maxPartsPerNode of its total
-	// cost.
+	// Batches shrink as the sync nears its end. partsPerNode and maxPartsPerNode control how fast and how far.
 	partsPerNode    = BatchesPerNode + 1
 	maxPartsPerNode = 32
 	// Up to maxLookahead pages are buffered, for about lookaheadTime, to detect the end of the plan in time to split it evenly.
 	maxLookahead  = 64
 	lookaheadTime = slowPage
-	// Files smaller than tinyFile bytes take about as long to copy as to list, so buffering them would only add delay. Instead, the
-	// first initialPages pages of such files are split evenly among the nodes.
+	// Files smaller than tinyFile bytes are copied about as fast as they are listed, so the first initialPages pages of them are
+	// distributed immediately instead of being buffered.
 	tinyFile     = 8 << 10
 	initialPages = 16
 )
@@ -65,15 +64,12 @@ func Split(pages iter.Seq2[*Page, error], nodes int, now func() time.Time) iter.
 type splitter struct {
 	nodes int64
 	held  []heldPage
-	// planned is the total cost of all pages so far, and remaining is the cost of the buffered pages.
+	// planned is the total cost of all pages so far. remaining is the part not yet assigned to a batch.
 	planned, remaining int64
-	// released is the number of pages released so far.
-	released int
-	// ended is set after the last page.
-	ended bool
+	released           int
+	ended              bool
 }
 
-// heldPage is a buffered page and the time its planning started.
 type heldPage struct {
 	*Page
 	began time.Time
@@ -96,7 +92,7 @@ func (s *splitter) mustRelease(now time.Time) bool {
 	return full || s.remaining == 0 || s.held[0].isTiny() || now.Sub(s.held[0].began) >= lookaheadTime
 }
 
-// release splits and returns the first buffered page.
+// release removes the first page from the buffer and splits it into batches.
 func (s *splitter) release() *Page {
 	page := s.held[0].Page
 	s.held = s.held[1:]
@@ -115,14 +111,14 @@ func (s *splitter) release() *Page {
 	return page
 }
 
-// batchWork returns the target cost of the page's next batch. Until the last page is seen, it assumes that
-// the plan is half done.
+// batchWork returns the target cost of the next batch.
 func (s *splitter) batchWork(page *Page) int64 {
 	if page.isTiny() && s.released <= initialPages {
 		pending := page.Counts.Pending
 		files := (pending.Files + s.nodes - 1) / s.nodes
 		return max(files*FileWork+pending.Bytes/s.nodes, minBatchWork)
 	}
+	// Until the listing ends, the total is unknown. Assume that it is half done.
 	remaining := s.planned
 	if s.ended {
 		remaining = s.remaining
@@ -130,13 +126,13 @@ func (s *splitter) batchWork(page *Page) int64 {
 	return max(remaining/(partsPerNode*s.nodes), s.planned/(maxPartsPerNode*s.nodes), minBatchWork)
 }
 
-// isTiny reports whether p is full of files so small that latency dominates their copy time.
+// isTiny reports whether p is a full page of very small files.
 func (p *Page) isTiny() bool {
 	pending := p.Counts.Pending
 	return pending.Files >= PageEntries && pending.Bytes < pending.Files*tinyFile
 }
 
-// cost returns the estimated cost of processing e. The size of a large file is not included, since it is copied separately.
+// cost estimates the work needed to process e, in bytes. Large files count only as overhead, since they are copied separately.
 func (e *Entry) cost() int64 {
 	switch {
 	case e.Action == NoAction || e.Action == Delete:

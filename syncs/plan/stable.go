@@ -14,9 +14,9 @@ type Observation struct {
 	Since   time.Time
 }
 
-// SourceChanged reports whether a source file changed between two observations. ETags are compared only if
-// listings and responses are known to use the same ones.
+// SourceChanged reports whether a source file changed between two observations.
 func (r *Rules) SourceChanged(before, now content.Version) bool {
+	// A file server may report different ETags for the same file in a listing and in a download.
 	if !r.SourceScheme.HasBuckets() && before.Kind == content.Regular && !before.Same(&now) {
 		before.ETag = ""
 	}
@@ -48,7 +48,7 @@ func (r *Rules) checkStable(e *Entry) bool {
 	return now.Sub(e.Observation.Since) >= r.StableFor-r.grace()
 }
 
-// Postpone defers e because its source has just changed.
+// Postpone defers copying e because its source has just changed.
 func (r *Rules) Postpone(e *Entry, now content.Version) {
 	e.Source = &now
 	e.Observation = nil

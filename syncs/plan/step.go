@@ -9,25 +9,25 @@ type Step string
 const (
 	// StepCopy plans and copies at the same time.
 	StepCopy Step = "COPY"
-	// StepStable rechecks unstable files after a delay.
+	// StepStable retries the files that were still being written.
 	StepStable Step = "STABLE"
 	// StepRetry retries failed entries.
 	StepRetry  Step = "RETRY"
 	StepDelete Step = "DELETE"
-	// StepUnblock copies the files that could not be written until conflicting files were deleted.
+	// StepUnblock retries the files whose name conflicts were resolved by the deletions.
 	StepUnblock Step = "UNBLOCK"
 	// StepRemove removes the source files that earlier steps copied.
 	StepRemove Step = "REMOVE"
-	// StepCopyDone copies each done file (such as _SUCCESS) once the files it marks as complete have been copied.
+	// StepCopyDone copies marker files such as _SUCCESS, after the files they cover.
 	StepCopyDone Step = "COPY_DONE"
-	// StepRemoveDone removes each done file from the source once the files it marks as complete have been removed.
+	// StepRemoveDone removes marker files from the source, after the files they cover.
 	StepRemoveDone Step = "REMOVE_DONE"
 )
 
 // FinalSteps returns the steps that run after copying, excluding deletions.
 func (s *Spec) FinalSteps() []Step { return s.policy().finalSteps(s) }
 
-// HasWork reports whether the step applies to any entry counted in c.
+// HasWork reports whether the step has any files to process.
 func (s Step) HasWork(c *Counts) bool {
 	switch s {
 	case StepRetry:
@@ -46,10 +46,10 @@ func (s Step) HasWork(c *Counts) bool {
 	return c.Pending.Files > 0
 }
 
-// PrepareStep assigns actions to entries for any step after the first and reports whether it changed any.
+// PrepareStep assigns the step's actions to entries and reports whether any changed.
 func (r *Rules) PrepareStep(entries []Entry, step Step) (changed bool) {
 	for i, e := range entries {
-		// Copying stopped early because the destination is full. Mark the remaining files as failed so that their sources are kept.
+		// A file can be unprocessed here only if the destination filled up. Mark it as failed so that its source is kept.
 		if step == StepRemove && !e.hasOutcome() {
 			entries[i].Fail(errNoSpace())
 			changed = true
@@ -73,7 +73,7 @@ func (r *Rules) PrepareStep(entries []Entry, step Step) (changed bool) {
 	return changed
 }
 
-// triesAgain reports whether retrying e in step could change its outcome.
+// triesAgain reports whether e should be retried in the given step.
 func triesAgain(e *Entry, step Step) bool {
 	switch {
 	case step == StepStable:
@@ -90,7 +90,7 @@ func triesAgain(e *Entry, step Step) bool {
 	return true
 }
 
-// MayNeedTransfer reports whether e is a large file that may be copied in any step.
+// MayNeedTransfer reports whether e is a large file that may still have to be copied.
 func (e *Entry) MayNeedTransfer() bool {
 	pending := e.Action != NoAction && e.Action != Delete
 	waiting := triesAgain(e, StepStable) || triesAgain(e, StepUnblock)

@@ -38,7 +38,7 @@ type listing struct {
 	head *File
 	// last is the path of the last file read, or the cursor position.
 	last string
-	// unlisted holds the unlistable folders that the merge has not passed yet.
+	// unlisted holds the folders that could not be listed.
 	unlisted      []string
 	onFolderError func(folder string, err *errcode.Error)
 }
@@ -72,8 +72,7 @@ func (l *listing) advance() {
 	}
 }
 
-// take returns the version at path, or nil if there is none. known is false if path is in a part of the
-// listing that failed. Successive calls must pass ascending paths.
+// take consumes and returns the version at path, or nil. known is false if the listing failed there. Paths must be ascending.
 func (l *listing) take(path string) (v *content.Version, known bool) {
 	if l.head != nil && l.head.Path == path {
 		if !l.head.Absent {
@@ -121,7 +120,7 @@ func (x *index) fill() {
 	}
 }
 
-// take returns the entry at path, or nil, and reports whether it is the last in its page.
+// take consumes and returns the entry at path, or nil if there is none.
 func (x *index) take(path string) (e *Entry, endsPage bool) {
 	if len(x.rest) == 0 || x.rest[0].Path != path {
 		return nil, false

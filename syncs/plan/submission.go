@@ -8,21 +8,20 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// This file prevents a delayed sync from destroying files that were written after it was requested. Modification times are
-// checked before a file is overwritten or moved. That does not work for deletions, because files keep their old times when their
-// folder is moved, so a delayed sync needs approval to delete files it did not write.
+// This file prevents a delayed sync from destroying files that were written after it was requested. Overwrites are checked by
+// modification time. Deletions need approval instead, because a file that was moved into the folder keeps its old time.
 
 // Submission records when the user requested a sync and whether it has been delayed since.
 type Submission struct {
 	evidence.Submission `record:",inline"`
-	// Resumed is set if the sync had to start over after a pause, a crash or a long outage. It is not set for a single failed
-	// request, so that brief errors do not make deletions require approval.
+	// Resumed is set if the sync restarted after a pause, a crash or a long outage. Brief errors do not count, or every
+	// failed request would make deletions require approval.
 	Resumed bool `record:"resumed"`
-	// FirstRun is the number of the first sync run whose results belong to this request.
+	// FirstRun is the number of the first run started for this request.
 	FirstRun int64 `record:"first_run"`
 }
 
-// AfterWait returns a spec that is marked as delayed, for use when the sync continues after an interruption.
+// AfterWait returns s marked as delayed.
 func (s *Spec) AfterWait() *Spec {
 	if s.Submission.Delayed || s.Submission.Time.IsZero() {
 		return s
@@ -32,7 +31,7 @@ func (s *Spec) AfterWait() *Spec {
 	return &waited
 }
 
-// AfterFailure is like [Spec.AfterWait] for a temporary error. Without --retry-for, retries do not count as a delay.
+// AfterFailure returns s marked as delayed if it has --retry-for. Other retries are too short to count as a delay.
 func (s *Spec) AfterFailure() *Spec {
 	if s.Template.RetryFor == 0 {
 		return s
@@ -40,8 +39,7 @@ func (s *Spec) AfterFailure() *Spec {
 	return s.AfterWait()
 }
 
-// protectLaterChanges keeps a resumed sync from undoing changes made to a file after the sync copied it. It fails the entry if
-// the copy has since been replaced, or has been removed twice. It does not depend on clocks.
+// protectLaterChanges keeps a resumed sync from undoing changes that were made to a copy in the meantime.
 func (r *Rules) protectLaterChanges(e, last *Entry) {
 	seen := r.Submission.Resumed && last != nil && last.Run >= r.Submission.FirstRun
 	if !seen || e.Source == nil || e.Action == NoAction || r.DeliversOnce() {
@@ -54,7 +52,7 @@ func (r *Rules) protectLaterChanges(e, last *Entry) {
 	missing := e.Destination == nil && e.Synced != nil && e.Synced.Source.Compare(e.Source) != content.Unequal
 	switch {
 	case missing && (failedWith(errcode.DestEmptied) || (delivered && last.Outcome == Repaired)):
-		// Otherwise a program that removes files from the destination would receive them again on every retry.
+		// Another program keeps removing the copy. Fail instead of sending it the same file on every retry.
 		e.Fail(errcode.Errorf(errcode.DestEmptied, "destination file disappeared twice; "+
 			"run the command again to copy it, or use 'godwit sync --outbox' if a program collects the files"))
 	case e.Destination == nil, e.Action != Copy:
@@ -63,8 +61,7 @@ func (r *Rules) protectLaterChanges(e, last *Entry) {
 	}
 }
 
-// OwnCopy returns the file's last synced state if the destination is known to be a copy of the source, and nil otherwise. A file
-// that only looks like the result of an interrupted copy does not count, since a user could have written it.
+// OwnCopy returns the last synced state if the sync is certain that it wrote the destination file, and nil otherwise.
 func (e *Entry) OwnCopy() *Synced {
 	s := e.Synced
 	if s == nil || s.Source == unknownSource(s.Source.Kind) || (s.isArrival() && s.Superseded) {

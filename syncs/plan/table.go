@@ -38,7 +38,7 @@ func (t Table) Last() string {
 	return t[len(t)-1].Last
 }
 
-// Untouched returns r with its counts cleared, for reusing a stored page whose files were not examined.
+// Untouched returns r with its counts cleared.
 func (r PageRef) Untouched() PageRef {
 	r.Counts = Counts{}
 	return r

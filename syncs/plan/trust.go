@@ -21,7 +21,7 @@ const (
 	AllVersions
 )
 
-// Trust returns which recorded file versions remain valid after the change.
+// Trust returns which of the saved file versions are still valid.
 func (c *SourceChange) Trust(spec *Spec) Trust {
 	evidence := func(e place.End, moved bool) TrustLevel {
 		switch {
@@ -45,8 +45,7 @@ func (e TrustLevel) includes(v *content.Version) bool {
 	return e == AllVersions || (e == HashedVersions && strings.Trim(digits, "0") != "")
 }
 
-// Apply returns the entries for previously synced files, with untrusted source versions cleared so that the next sync run
-// compares their content. Destination versions are kept, since they show which files the sync wrote.
+// Apply returns the entries of previously synced files, clearing any state that is no longer valid.
 func (t Trust) Apply(entries []Entry) (own []Entry) {
 	for _, e := range entries {
 		if e.Synced == nil || e.Removed {
@@ -62,9 +61,8 @@ func (t Trust) Apply(entries []Entry) (own []Entry) {
 			synced.Announced = false
 			synced.Proven = false
 		}
-		// A file in the new source, such as the next snapshot of a tree, may have the same size and time but
-		// different content. Clear the time and ETag to force a content comparison. See
-		// TestSourceChangeForcesComparison.
+		// A file in the new source may have the same size and time as the old one but different content. Clear the time and ETag to
+		// force a comparison. See TestSourceChangeForcesComparison.
 		if !sameDestination || !t.Source.includes(&synced.Source) {
 			synced.Superseded = synced.isArrival()
 			synced.Source = content.Version{Kind: synced.Source.Kind, Size: synced.Source.Size, Mode: synced.Source.Mode}

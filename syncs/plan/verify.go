@@ -64,7 +64,7 @@ func (e *Entry) audit(found *content.Version, read bool) {
 	}
 }
 
-// VerifyCRC64 completes the Verify action of an entry from [Audit], given the destination's checksum.
+// VerifyCRC64 marks e as failed if crc differs from the checksum recorded when the file was copied.
 func (e *Entry) VerifyCRC64(crc uint64) {
 	e.Action = NoAction
 	if crc != e.Synced.CRC64 {

@@ -49,10 +49,8 @@ const (
 	Equal
 )
 
-// Compare compares two versions of a file. ETags take precedence over times. Times are compared only for
-// equality, because a new version may have an earlier time.
-//
-// A result of Equal guarantees identical content only if [Version.Stable] is true for the earlier version.
+// Compare compares two versions of a file by size and ETag, or by modification time if there is no ETag. Equal implies identical
+// content only if the earlier version is [Version.Stable].
 func (v *Version) Compare(o *Version) Match {
 	equalIf := func(equal bool) Match {
 		if equal {
@@ -131,12 +129,8 @@ const (
 	maxBehind = 13 * time.Hour
 )
 
-// Stable reports whether later changes to the file are guaranteed to be detected. scheme is the file's URL scheme, or zero if
-// unknown.
-//
-// This is not the case for a file that was just modified, because a second write within the same second does not change the
-// modification time. nginx, Apache and Nextcloud derive their ETags from that time, so only ETags from object stores and Hugging
-// Face are trusted immediately.
+// Stable reports whether any later change to the file would also change its version. This is not true of a file that was just
+// modified, since a second write within the same second keeps the modification time. scheme is zero if unknown.
 func (v *Version) Stable(scheme place.Scheme) bool {
 	age := v.Seen.Sub(v.ModTime)
 	switch {
@@ -145,6 +139,7 @@ func (v *Version) Stable(scheme place.Scheme) bool {
 	case v.ETag == "":
 		return !v.ModTime.IsZero() && age >= strongAge
 	case scheme.IsStore(), scheme.Hashes, v.ModTime.IsZero():
+		// Only these ETags can be trusted immediately. nginx, Apache and Nextcloud derive theirs from the modification time.
 		return true
 	}
 	return age >= tagResolution || age <= -MaxAhead

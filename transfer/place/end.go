@@ -36,8 +36,7 @@ func (e End) HasConnection() bool { return len(e.Headers) > 0 || e.Network != Ne
 // Qualified returns a string that uniquely identifies e's location across servers; see [Account.Qualify].
 func (e End) Qualified() string { return e.Account.Qualify(e.url) }
 
-// UserKey returns a hash of the user name, or "" if it is unknown. The name is hashed because some servers accept a token as the
-// user name. An empty name does not imply anonymous access, since credentials are not included in data from other nodes.
+// UserKey returns a hash of the user name, or "" if it is unknown. It is hashed because some servers take a token as the name.
 func (e End) UserKey() string {
 	name, _, _ := BasicLogin(e.Headers)
 	if e.Account.Remote != "" || name == "" {
@@ -57,7 +56,7 @@ func (e End) SharesStore(other End) bool {
 	return e.Scheme().HasBuckets() && e.scheme == other.scheme && e.Account == other.Account
 }
 
-// MovedTo returns a copy of e with its URL set to p. The account is cleared if p is on a different server or object store.
+// MovedTo returns a copy of e that points to p, dropping the account if p is on another server.
 func (e End) MovedTo(p Place) End {
 	sameStore := e.scheme == p.scheme && p.Scheme().HasBuckets()
 	if !sameStore && OriginOf(e.url) != OriginOf(p.url) {

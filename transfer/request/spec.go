@@ -49,11 +49,8 @@ const (
 	CostAlways           CostPolicy = "ALWAYS"
 )
 
-// Spec holds the user's settings for a transfer. Only update commands change it. Treat all fields as secret
-// by default, since URLs and headers may contain credentials.
-//
-// The "api", "record" and "option" struct tags map fields to protobuf fields; see package protofield. Tagged fields are shown to
-// users and stored unencrypted. Fields with a "template" tag can be changed with UpdateSync.
+// Spec holds the user's settings for a transfer. Treat its fields as secret, since URLs and headers may contain credentials.
+// Fields with a struct tag are shown to users and stored unencrypted; see package protofield.
 type Spec struct {
 	// ID, Group and CompletionGroup get a namespace prefix when the transfer is created; see [Spec.In].
 	ID        string
@@ -63,8 +60,7 @@ type Spec struct {
 	// Mirrors lists alternative sources for the same content, tried in order. They use Source's network
 	// settings.
 	Mirrors []place.Place
-	// Destination is a local file or object for a download, or a server URL for an upload. Unless the transfer is between two
-	// servers, headers and network settings are set only on the side returned by [Spec.Server].
+	// Destination is the location to write to.
 	Destination place.End
 	// NameLater indicates that the destination file name is a placeholder until the server provides the real name.
 	NameLater bool `record:"name_later"`
@@ -80,14 +76,13 @@ type Spec struct {
 	ContinueFrom place.Place `record:"continue_from"`
 	// Previous is the location of the previous version of the file, if each version is stored under a different name.
 	Previous place.Place `record:"previous"`
-	// Site identifies the object store endpoints that the transfer uses; see [place.Scheme.SiteIn]. It is empty if no object
-	// store is used or the transfer was created by an older version.
+	// Site records the object store endpoints in use when the transfer was created. It may be empty.
 	Site string `record:"site"`
 	// SourceMount and DestinationMount are the mount points of the local source and destination at creation time. They are empty
 	// if no particular disk is required or the job was created by an older version.
 	SourceMount      string `record:"source_mount"`
 	DestinationMount string `record:"destination_mount"`
-	// SourceUUID and DestinationUUID are the file system UUIDs; see [Disks]. Syncs determine them anew for each run.
+	// SourceUUID and DestinationUUID identify the file systems of a local source and destination.
 	SourceUUID      string `record:"source_uuid"`
 	DestinationUUID string `record:"destination_uuid"`
 	// Settings is a hash of the settings of the command that created the transfer. It is zero if the transfer was created on a
@@ -111,14 +106,13 @@ type Spec struct {
 	NoMetadata bool `option:"no_metadata" template:"no_metadata"`
 	// RemoveSource removes the source once its copy is durable.
 	RemoveSource bool `option:"remove_source"`
-	// ReplaceETag, if set, allows overwriting the destination only if it has this ETag. It is used by syncs; see also [NoObject].
+	// ReplaceETag, if set, allows overwriting the destination only if it has this ETag.
 	ReplaceETag string `record:"replace_etag"`
-	// OfMove is true if the transfer is part of a sync that deletes the source object afterwards; see [Spec.KeepsAttributes].
+	// OfMove is true if the transfer is part of a sync that deletes the source afterwards.
 	OfMove bool `record:"of_move"`
 	// ParentDelayed is true if the transfer is part of a sync that was delayed, for example by an outage.
 	ParentDelayed bool `record:"parent_waited"`
-	// ParentScheduled is true if the transfer is part of a scheduled sync, which may overwrite newer files even after a delay. It
-	// is only needed, and only set, if RetryFor is set.
+	// ParentScheduled is true if the transfer is part of a scheduled sync. It is set only if RetryFor is set.
 	ParentScheduled bool `record:"parent_scheduled"`
 	// Stream is true if the client sends the content after creating the transfer. Source then refers to a temporary file, and its
 	// URL is incomplete until the content arrives.
@@ -198,7 +192,7 @@ func (s Spec) In(ns string) Spec {
 // LocatedSource returns the source with its object store endpoint filled in, so that it can be compared with other locations.
 func (s *Spec) LocatedSource() place.End { return s.Source.AtSite(s.Site) }
 
-// LocatedDestination is like LocatedSource, for the destination.
+// LocatedDestination returns the destination with its object store endpoint filled in.
 func (s *Spec) LocatedDestination() place.End { return s.Destination.AtSite(s.Site) }
 
 // OnOneServer reports whether the source and destination accounts use the same server.
@@ -206,8 +200,7 @@ func (s *Spec) OnOneServer() bool {
 	return s.LocatedSource().Account.SameServer(s.LocatedDestination().Account)
 }
 
-// DefaultPlaces is like [Spec.Places], but omits locations that use a custom endpoint. It is on a hot path and must remain
-// inlinable to avoid a heap allocation.
+// DefaultPlaces returns the locations that do not use a custom endpoint. Keep it inlinable, so that the slice is not allocated.
 func (s *Spec) DefaultPlaces() []place.Place { return s.appendDefaultPlaces(make([]place.Place, 0, 4)) }
 
 func (s *Spec) appendDefaultPlaces(places []place.Place) []place.Place {
@@ -272,11 +265,10 @@ func (s *Spec) appendPlaces(places []place.Place) []place.Place {
 	return places
 }
 
-// MayGrow reports whether a source may grow while it is read.
+// MayGrow reports whether the source is allowed to grow while it is being read.
 func (s *Spec) MayGrow(source place.Place) bool { return s.IgnoreSize && !source.Scheme().Immutable }
 
-// ContinuesDestination reports whether the download resumes an existing partial file at the destination. The file is replaced
-// only if it matches the beginning of the source.
+// ContinuesDestination reports whether the download resumes an existing partial file at the destination.
 func (s *Spec) ContinuesDestination() bool {
 	return s.IfExists == IfExistsFail && !s.ContinueFrom.IsZero() && s.ContinueFrom == s.Destination.Place
 }
@@ -284,7 +276,7 @@ func (s *Spec) ContinuesDestination() bool {
 // Replaces reports whether the result may replace an existing object.
 func (s *Spec) Replaces() bool { return s.IfExists == IfExistsOverwrite || s.ContinuesDestination() }
 
-// NoObject is a special ReplaceETag value that requires the destination not to exist. It is kept for backward compatibility.
+// NoObject is a ReplaceETag value that requires the destination not to exist. It is kept for backward compatibility.
 const NoObject = "-"
 
 // KeepsAttributes reports whether all attributes of the source object must be copied because the source is
@@ -304,7 +296,7 @@ type Pin struct {
 	ETag     string    `record:"etag"`
 	Size     int64     `record:"size"`
 	Modified time.Time `record:"modified"`
-	// Original is the modification time stored in the object's metadata, or zero if it equals Modified.
+	// Original is the modification time stored in the object's metadata, if it differs from the upload time.
 	Original time.Time `record:"original"`
 }
 
@@ -325,8 +317,7 @@ const DefaultRetries = 10
 
 // Fingerprint holds hashes of a command's settings.
 type Fingerprint struct {
-	// Local is a hash of the general settings. Identity is a hash of the S3 and SFTP credential settings, or "" if neither is
-	// used.
+	// Local is a hash of the general settings, and Identity is a hash of the credential settings.
 	Local    string `record:"local_settings"`
 	Identity string `record:"identity_settings"`
 }

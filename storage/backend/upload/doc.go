@@ -1,6 +1,2 @@
-// Package upload defines the argument and result types for backend.StreamWriter methods: [Upload],
-// [Progress], [Answer] and [Failure].
-//
-// Package web/httpupload implements these methods for HTTP servers, and package fileserver for SFTP,
-// FTP and WebDAV servers.
+// Package upload defines the types shared by the backends that upload files as a stream, such as HTTP, SFTP and FTP.
 package upload
