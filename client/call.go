@@ -9,6 +9,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
+// largeRequest is the size in bytes above which a request may wait on the server for other large requests.
+const largeRequest = 3 << 19
+
 // operation describes a call, for error messages and for failover.
 type operation struct {
 	name, id string
@@ -65,7 +68,11 @@ func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Mes
 	began := time.Now()
 	if !op.noTimeout {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.cfg.CallTimeout)
+		timeout := c.cfg.CallTimeout
+		if proto.Size(req) > largeRequest {
+			timeout *= 10
+		}
+		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
 	response, err := s.unary(ctx, req)

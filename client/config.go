@@ -58,7 +58,7 @@ type Config struct {
 	// Intercept, if not nil, is called in place of each non-streaming call. The function call sends the request,
 	// with all retries. The response must be the one that call has returned.
 	Intercept func(ctx context.Context, request proto.Message, call func() (proto.Message, error)) (proto.Message, error)
-	// CallTimeout limits a single attempt of a non-streaming call.
+	// CallTimeout limits a single attempt of a non-streaming call. Requests over 1.5 MiB get ten times as long.
 	CallTimeout time.Duration
 	// RepeatFor is how long an idempotent call is retried while no server responds; 0 means a few
 	// attempts on each server.

@@ -56,6 +56,7 @@ func (n *Node) openAPI() error {
 		RetryFor:      n.cfg.RetryFor,
 		Slots:         n.cfg.Slots,
 		LocalState:    n.state.Dir != "",
+		TempDir:       n.cfg.DataDir,
 		Attach:        n.role.foreground,
 		NoService:     n.role.foreground,
 		Logger:        n.cfg.Logger,

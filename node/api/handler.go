@@ -91,6 +91,8 @@ type Config struct {
 	Slots int
 	// LocalState means that the state store is on a disk of this node.
 	LocalState bool
+	// TempDir is the folder in which large requests are buffered; "" is the system's temporary folder.
+	TempDir string
 	// Attach enables [AttachPath].
 	Attach bool
 	// NoService means that the node runs for a command or a program, and refuses the calls that need a service.
@@ -163,6 +165,7 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 		connect.WithRecover(svc.recovered),
 	)
 	withLists := connect.WithHandlerOptions(options, connect.WithReadMaxBytes(apigate.MaxListRequest))
+	budget := apigate.NewBudget(cfg.TempDir)
 	closed := http.NewServeMux()
 	serve := func(path string, make func() http.Handler) {
 		closed.Handle(path, apigate.WhenStarted(cfg.Started, onDemand(make)))
@@ -173,7 +176,7 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 		serve("/"+name+"/", func() http.Handler {
 			_, rpc := make()
 			return apigate.CheckRequest(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				guard.Authorize(apigate.RouteOf(r.URL.Path), rpc).ServeHTTP(w, r)
+				guard.Authorize(apigate.RouteOf(r.URL.Path), budget.ReadBody(rpc)).ServeHTTP(w, r)
 			}))
 		})
 	}

@@ -36,7 +36,9 @@ class Node:
     def post(self, method: str, request: Object) -> Object:
         """Call a method without a stream."""
         headers = {"Content-Type": "application/json"}
-        with self._request("POST", f"/godwit.v1.{method}", _encode(request), headers) as response:
+        body = _encode(request)
+        delay = len(body) // _MIN_SPOOL_RATE  # a large request may wait on the node for other large requests
+        with self._request("POST", f"/godwit.v1.{method}", body, headers, delay) as response:
             return parse(response.read())
 
     def stream(self, method: str, request: Object) -> Generator[bytes, None, None]:

@@ -2,6 +2,7 @@ package apigate
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"io"
 	"mime"
@@ -31,7 +32,7 @@ func serveStream(next http.Handler, w http.ResponseWriter, r *http.Request) {
 }
 
 func streamedBody(w http.ResponseWriter, r *http.Request) io.Reader {
-	return bufio.NewReaderSize(&deadlineBody{body: r.Body, deadline: http.NewResponseController(w)}, streamBuffer)
+	return bufio.NewReaderSize(newDeadlineBody(w, r, time.Time{}), streamBuffer)
 }
 
 // ContentBody returns the body of a request that sends a file, with a timeout for each read. It refuses
@@ -49,15 +50,31 @@ func ContentBody(w http.ResponseWriter, r *http.Request) (io.Reader, *errcode.Er
 	return streamedBody(w, r), nil
 }
 
+// deadlineBody is a request body that fails if the client stalls or loses its rights.
 type deadlineBody struct {
+	ctx      context.Context
 	body     io.Reader
 	deadline *http.ResponseController
+	// end is the deadline for the whole body, or zero for none.
+	end time.Time
 }
 
-// Read implements [io.Reader]. Time between reads does not count towards the timeout.
+func newDeadlineBody(w http.ResponseWriter, r *http.Request, end time.Time) *deadlineBody {
+	return &deadlineBody{ctx: r.Context(), body: r.Body, deadline: http.NewResponseController(w), end: end}
+}
+
+// Read implements [io.Reader]. Time between reads does not count towards bodyTimeout.
 func (b *deadlineBody) Read(p []byte) (int, error) {
-	// The error is ignored, because only tests have connections without deadlines.
-	_ = b.deadline.SetReadDeadline(time.Now().Add(bodyTimeout))
+	until := time.Now().Add(bodyTimeout)
+	if !b.end.IsZero() && b.end.Before(until) {
+		until = b.end
+	}
+	// Errors are ignored, because only tests have connections without deadlines.
+	_ = b.deadline.SetReadDeadline(until)
+	if err := Revoked(b.ctx); err != nil {
+		_ = b.deadline.SetReadDeadline(time.Now()) // the server would wait for the rest before it sends the error
+		return 0, err
+	}
 	n, err := b.body.Read(p)
 	if err == nil || errors.Is(err, io.EOF) {
 		_ = b.deadline.SetReadDeadline(time.Time{})

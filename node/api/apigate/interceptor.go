@@ -27,6 +27,9 @@ func (Interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 				return nil, err
 			}
 		}
+		if m, ok := req.Any().(proto.Message); ok {
+			collectBefore(int64(proto.Size(m)))
+		}
 		res, err := next(ctx, req)
 		if err == nil {
 			describe(event, res.Any())

@@ -2,6 +2,7 @@ package apigate
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
@@ -54,7 +56,7 @@ var framings = map[string]framing{
 	"application/grpc-web+json":  {json: true, enveloped: true},
 }
 
-// CheckRequest refuses calls that do not exactly match the API description. It runs before the
+// CheckRequest refuses calls whose headers do not match the API description. It runs before the
 // protocol's handler, which would ignore some faults and could not name others.
 func CheckRequest(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -69,18 +71,40 @@ func CheckRequest(next http.Handler) http.Handler {
 			return
 		}
 		frame, e := mediaType(r)
-		streamed := method.IsStreamingClient()
-		switch {
-		case e != nil:
-		case streamed:
+		if e == nil && method.IsStreamingClient() {
 			e = checkStream(r, frame)
-		default:
-			e = checkBody(w, r, frame)
+		}
+		if e != nil {
+			Refuse(w, r, e.Code.Info().HTTP, e)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// ReadBody reads and checks the body of a call that has passed [CheckRequest] and [Guard.Authorize]. A large body
+// counts against the budget until next returns.
+func (b *Budget) ReadBody(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		method := methodOf(r.URL.Path)
+		if method.IsStreamingClient() {
+			serveStream(next, w, r)
+			return
+		}
+		memory := b.unary
+		if method.IsStreamingServer() {
+			memory = b.streaming
+		}
+		body, e := b.receive(w, r, method, memory)
+		if len(body) > MaxRequest {
+			defer memory.Release(int64(len(body)))
+		}
+		if e == nil {
+			e = checkBody(r, method, body)
 		}
 		switch {
-		case e == nil && streamed:
-			serveStream(next, w, r)
 		case e == nil:
+			r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(body))) // MultiReader drops the bytes once they are read
 			WithStatus(next, w, r)
 		case errors.Is(e.Err, os.ErrDeadlineExceeded):
 			Refuse(w, r, http.StatusRequestTimeout, e)
@@ -125,29 +149,36 @@ func checkStream(r *http.Request, frame framing) *errcode.Error {
 	return nil
 }
 
-// checkBody reads the body, checks that it is one message, and puts it back. A JSON message must
-// strictly match the called method. A client that never ends its body times out, because these
-// calls carry only one message.
-func checkBody(w http.ResponseWriter, r *http.Request, frame framing) *errcode.Error {
+// receive returns the body of a call that has one request message. A client that never ends its body times out.
+// The length of a body larger than MaxRequest has been acquired from memory.
+func (b *Budget) receive(w http.ResponseWriter, r *http.Request, method protoreflect.MethodDescriptor, memory *semaphore.Weighted) ([]byte, *errcode.Error) {
 	limit := int64(MaxRequest)
 	timeout := bodyTimeout
-	if slices.Contains(listCalls, methodOf(r.URL.Path).Name()) {
+	if slices.Contains(listCalls, method.Name()) {
 		limit = MaxListRequest
 		timeout = listTimeout
 	}
-	deadline := http.NewResponseController(w)
-	// The error is ignored, because only tests have connections without deadlines.
-	_ = deadline.SetReadDeadline(time.Now().Add(timeout))
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
-	_ = deadline.SetReadDeadline(time.Time{})
-	var tooLarge *http.MaxBytesError
-	switch {
-	case errors.As(err, &tooLarge):
-		return errcode.Errorf(errcode.TooLarge, "request exceeds %d bytes", limit)
-	case err != nil:
-		return &errcode.Error{Code: errcode.JSON, Message: "request body was truncated or timed out", Err: err}
+	source := http.MaxBytesReader(w, io.NopCloser(newDeadlineBody(w, r, time.Now().Add(timeout))), limit)
+	body, err := io.ReadAll(io.LimitReader(source, MaxRequest+1))
+	if err == nil && len(body) > MaxRequest {
+		body, err = b.load(r.Context(), io.MultiReader(bytes.NewReader(body), source), memory)
 	}
-	r.Body = io.NopCloser(bytes.NewReader(body))
+	if err == nil {
+		return body, nil
+	}
+	if e, ok := errors.AsType[*errcode.Error](cmp.Or(Revoked(r.Context()), err)); ok {
+		_, _ = io.Copy(io.Discard, source) // a client that is still sending may miss the response
+		return nil, e
+	}
+	if errors.As(err, new(*http.MaxBytesError)) {
+		return nil, errcode.Errorf(errcode.TooLarge, "request exceeds %d bytes", limit)
+	}
+	return nil, &errcode.Error{Code: errcode.JSON, Message: "request body was truncated or timed out", Err: err}
+}
+
+// checkBody checks that a body is one message. A JSON message must strictly match the called method.
+func checkBody(r *http.Request, method protoreflect.MethodDescriptor, body []byte) *errcode.Error {
+	frame, _ := mediaType(r) // CheckRequest has accepted it
 	message := body
 	if frame.enveloped {
 		var e *errcode.Error
@@ -158,7 +189,7 @@ func checkBody(w http.ResponseWriter, r *http.Request, frame framing) *errcode.E
 	if !frame.json {
 		return nil
 	}
-	return translate.CheckJSON(message, methodOf(r.URL.Path).Input())
+	return translate.CheckJSON(message, method.Input())
 }
 
 // unwrap takes the only message out of its envelope.

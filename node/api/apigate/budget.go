@@ -1,0 +1,103 @@
+package apigate
+
+import (
+	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"runtime/debug"
+
+	"golang.org/x/sync/semaphore"
+
+	"godwit/transfer/errcode"
+)
+
+const (
+	maxBuffered = 1 << 30 // total bytes of the request bodies that a node keeps on disk
+	bufferStep  = 1 << 20 // bytes of maxBuffered that a body reserves at a time
+)
+
+// errBusy does not use the code server.overloaded, because released clients do not retry after it.
+var errBusy = errcode.Errorf(errcode.NotOwner, "node is busy with other large requests")
+
+// Budget limits the resources used by request bodies larger than [MaxRequest]. A body is first received into a
+// temporary file, so a slow sender uses no memory, and a waiting call does not block its HTTP/2 connection.
+// Budget is safe for concurrent use.
+type Budget struct {
+	dir  string
+	disk *semaphore.Weighted
+	// unary and streaming count the body bytes of the calls being parsed or handled. They are separate because
+	// a comparison can run for hours, and must not keep a sync from being created.
+	unary, streaming *semaphore.Weighted
+}
+
+// NewBudget returns a budget that creates its temporary files in dir.
+func NewBudget(dir string) *Budget {
+	return &Budget{
+		dir:       dir,
+		disk:      semaphore.NewWeighted(maxBuffered),
+		unary:     semaphore.NewWeighted(MaxListRequest),
+		streaming: semaphore.NewWeighted(MaxListRequest),
+	}
+}
+
+// load receives a body of at most MaxListRequest bytes, waits until memory has capacity for it, and returns it.
+// Unless load fails, the caller must release len(body) from memory.
+func (b *Budget) load(ctx context.Context, r io.Reader, memory *semaphore.Weighted) (body []byte, err error) {
+	defer func() {
+		if failed, ok := errors.AsType[*fs.PathError](err); ok {
+			err = errcode.Errorf(errcode.StoreUnavailable, "failed to buffer the request in the node's data folder: %v", failed.Err)
+		}
+	}()
+	file, err := os.CreateTemp(b.dir, ".godwit-request-")
+	if err != nil {
+		return nil, err
+	}
+	var size int64
+	defer func() {
+		_ = file.Close() // the content is no longer needed
+		b.disk.Release(size)
+	}()
+	// A request may contain credentials, which are never stored in plain text. The key is used only once.
+	block, err := aes.NewCipher([]byte(rand.Text())[:24])
+	if err = errors.Join(err, os.Remove(file.Name())); err != nil {
+		return nil, err
+	}
+	iv := make([]byte, aes.BlockSize)
+	encrypted := cipher.StreamReader{S: cipher.NewCTR(block, iv), R: r}
+	for err == nil {
+		if !b.disk.TryAcquire(bufferStep) { // if partial bodies waited, they could deadlock
+			return nil, errBusy
+		}
+		var n int64
+		n, err = io.CopyN(file, encrypted, bufferStep)
+		b.disk.Release(bufferStep - n)
+		size += n
+	}
+	if errors.Is(err, io.EOF) {
+		err = memory.Acquire(ctx, size)
+	}
+	if err != nil {
+		return nil, err
+	}
+	collectBefore(size)
+	body = make([]byte, size)
+	if _, err := file.ReadAt(body, 0); err != nil {
+		memory.Release(size)
+		return nil, err
+	}
+	cipher.NewCTR(block, iv).XORKeyStream(body, body)
+	return body, nil
+}
+
+// collectBefore frees garbage before a very large request is parsed or handled. Both steps make several copies
+// of the request at once, which would overshoot GOMEMLIMIT if the heap were already near it.
+func collectBefore(size int64) {
+	if size > MaxListRequest/4 {
+		debug.FreeOSMemory()
+	}
+}

@@ -1,0 +1,126 @@
+package apigate
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"golang.org/x/sync/semaphore"
+
+	"godwit/transfer/errcode"
+)
+
+const (
+	createSync    = "/godwit.v1.SyncService/CreateSync"
+	comparePlaces = "/godwit.v1.PlaceService/ComparePlaces"
+	largeBody     = 2 << 20
+)
+
+// smallBudget returns a budget with memory for one large body of each kind.
+func smallBudget(t *testing.T) *Budget {
+	b := NewBudget(t.TempDir())
+	b.unary = semaphore.NewWeighted(largeBody)
+	b.streaming = semaphore.NewWeighted(largeBody)
+	return b
+}
+
+// heldCall is a call whose handler runs until the call is canceled.
+type heldCall struct {
+	*httptest.ResponseRecorder
+	received chan []byte
+	cancel   func()
+}
+
+// startCall sends a body of unknown length, and returns when the call is blocked or has finished.
+func startCall(t *testing.T, b *Budget, path string, body io.Reader) heldCall {
+	ctx, cancel := context.WithCancel(t.Context())
+	call := heldCall{httptest.NewRecorder(), make(chan []byte, 1), cancel}
+	r := httptest.NewRequestWithContext(ctx, http.MethodPost, path, io.NopCloser(body))
+	r.Header.Set("Content-Type", "application/proto")
+	go b.ReadBody(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		received, _ := io.ReadAll(r.Body)
+		call.received <- received
+		<-ctx.Done()
+	})).ServeHTTP(call, r)
+	synctest.Wait()
+	return call
+}
+
+func (c heldCall) handled() bool { return len(c.received) > 0 }
+
+func bodyOfSize(size int) *bytes.Reader { return bytes.NewReader(bytes.Repeat([]byte("x"), size)) }
+
+func TestLargeCallsWaitForTheBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := smallBudget(t)
+		first := startCall(t, b, createSync, bodyOfSize(largeBody))
+		abandoned := startCall(t, b, createSync, bodyOfSize(largeBody))
+		content := bytes.Repeat([]byte("0123456789abcdef"), largeBody/16)
+		second := startCall(t, b, createSync, bytes.NewReader(content))
+		if !first.handled() || abandoned.handled() || second.handled() {
+			t.Fatalf("handled: %t, %t, %t; want only the first call", first.handled(), abandoned.handled(), second.handled())
+		}
+		if !startCall(t, b, createSync, bodyOfSize(MaxRequest)).handled() {
+			t.Error("a small call waits")
+		}
+		if names, err := os.ReadDir(b.dir); err != nil || len(names) > 0 {
+			t.Errorf("a crash would leave %v behind (%v)", names, err)
+		}
+		abandoned.cancel()
+		synctest.Wait()
+		first.cancel()
+		if !bytes.Equal(<-second.received, content) {
+			t.Error("the handler received a different body")
+		}
+		second.cancel()
+		synctest.Wait()
+		if !b.unary.TryAcquire(largeBody) || !b.disk.TryAcquire(maxBuffered) {
+			t.Error("the budget was not released")
+		}
+	})
+}
+
+func TestLongCallsDoNotBlockLargeCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := smallBudget(t)
+		stalled, sender := io.Pipe()
+		defer func() { _ = sender.Close() }()
+		startCall(t, b, createSync, io.MultiReader(bodyOfSize(largeBody), stalled))
+		if !startCall(t, b, comparePlaces, bodyOfSize(largeBody)).handled() {
+			t.Error("a comparison waits for a stalled sender")
+		}
+		if !startCall(t, b, createSync, bodyOfSize(largeBody)).handled() {
+			t.Error("a call waits for a stalled sender or a comparison")
+		}
+		if startCall(t, b, comparePlaces, bodyOfSize(largeBody)).handled() {
+			t.Error("a second comparison exceeds the budget")
+		}
+	})
+}
+
+func TestBodyThatCannotBeBufferedGetsARetryableError(t *testing.T) {
+	for code, prepare := range map[errcode.Code]func(*Budget){
+		errcode.NotOwner:         func(b *Budget) { b.disk = semaphore.NewWeighted(MaxRequest) },
+		errcode.StoreUnavailable: func(b *Budget) { b.dir = filepath.Join(b.dir, "missing") },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := smallBudget(t)
+			prepare(b)
+			body := bodyOfSize(largeBody)
+			call := startCall(t, b, createSync, body)
+			if call.Code != http.StatusServiceUnavailable || !strings.Contains(call.Body.String(), string(code)) || body.Len() > 0 {
+				t.Errorf("got %d %s with %d unread bytes, want 503 and %s", call.Code, call.Body, body.Len(), code)
+			}
+			if !b.disk.TryAcquire(MaxRequest) {
+				t.Errorf("%s: the budget was not released", code)
+			}
+		})
+	}
+}
