@@ -30,6 +30,9 @@ func (c *Client) Read(ctx context.Context, id string, offset int64) io.ReadClose
 // unknownRestarts is the value of reader.restarts until something has been read.
 const unknownRestarts = -1
 
+// unverifiedRestarts matches no number of restarts, so the reader does not continue on a second stream.
+const unverifiedRestarts = -2
+
 // reader is an io.ReadCloser for one goroutine.
 type reader struct {
 	c      *Client
@@ -103,7 +106,14 @@ func (r *reader) verifyContent() *Error {
 	at := r.c.servers[r.retry.at]
 	answer, _, err := r.c.try(r.ctx, at, operation{}, &pb.GetTransferRequest{Id: r.id})
 	if err != nil {
-		return r.failure(err)
+		failure := r.failure(err)
+		if failure.Code != CodeAuth || r.restarts != unknownRestarts {
+			return failure
+		}
+		// The token expired while the first stream waited for data. That stream is still valid.
+		r.restarts = unverifiedRestarts
+		r.verified = true
+		return nil
 	}
 	now := answer.(*pb.Transfer).GetProgress().GetRestarts()
 	if r.restarts != unknownRestarts && r.restarts != now {

@@ -90,10 +90,9 @@ func (s *service) requestSubject(r *http.Request, ns string) (string, error) {
 func (s *service) signLink(ctx context.Context, target linkTarget, ttl time.Duration) *pb.LinkContentResponse {
 	access := apigate.AccessOf(ctx)
 	expires := time.Now().Add(ttl).Truncate(time.Second)
-	var signerExpires int64
-	if !access.Expires.IsZero() {
-		signerExpires = access.Expires.Unix()
-		expires = time.Unix(min(expires.Unix(), signerExpires), 0)
+	// The expiry of a stored token ends its owner's access. That of an OIDC token only requires a renewal.
+	if !access.Expires.IsZero() && !access.OIDC {
+		expires = time.Unix(min(expires.Unix(), access.Expires.Unix()), 0)
 	}
 	key := s.pages.keys()[0]
 	query := target.query
@@ -104,7 +103,7 @@ func (s *service) signLink(ctx context.Context, target linkTarget, ttl time.Dura
 	}
 	query.Set("signature", signature(key, target.subject, query.Get("expires")))
 	if grant.Source != 0 {
-		query.Set("signer", signer(key, query.Get("signature"), grant, signerExpires))
+		query.Set("signer", signer(key, query.Get("signature"), grant, 0))
 	}
 	if ns := caller.Namespace(ctx); ns != namespace.Default {
 		query.Set("namespace", ns)
@@ -124,8 +123,8 @@ func signature(key []byte, subject, expires string) string {
 // accept the link during an upgrade.
 const needsSigner = "0"
 
-// signer binds the link with a signature to the grant of a token, without revealing either. The token
-// expires at a Unix time, or never if that is 0.
+// signer binds the link with a signature to the grant of a token, without revealing either. Unless expires
+// is 0, downloads are cut off at that Unix time; only version 0.8.0 and earlier set it.
 func signer(key []byte, signature string, grant auth.Grant, expires int64) string {
 	m := hmac.New(sha256.New, key)
 	fmt.Fprintf(m, "signer of a link\n%s\n%d\n%d", signature, grant.Source, expires)

@@ -16,6 +16,8 @@ type Access struct {
 	// Namespace is where the call works. Explicit reports whether the request has named it.
 	Namespace string
 	Explicit  bool
+	// OIDC reports whether the caller's token comes from an issuer, which renews it when it expires.
+	OIDC bool
 	// Role is the caller's highest role in the namespace. rights combines the rights of all the
 	// caller's roles there.
 	Role   auth.Role

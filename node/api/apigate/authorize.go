@@ -64,14 +64,15 @@ func (g Guard) Authorize(route string, next http.Handler) http.Handler {
 			refuseCall(w, r, err)
 			return
 		}
+		token := bearer(r.Header)
+		access.OIDC = auth.IsJWT(token)
 		ctx = caller.WithNamespace(context.WithValue(ctx, accessKey{}, access), access.Namespace)
 		ctx = caller.WithUser(ctx, who.User)
 		if g.Tokens == nil {
 			next.ServeHTTP(w, r.WithContext(ctx))
 			return
 		}
-		token := bearer(r.Header)
-		ctx, stop := supervise(caller.WithName(ctx, who.Name), w, func(ctx context.Context) error { return g.recheck(ctx, access, token, route) })
+		ctx, stop := supervise(caller.WithName(ctx, who.Name), w, func(ctx context.Context) error { return g.recheck(ctx, access, token, r.Method, route) })
 		defer stop()
 		next.ServeHTTP(w, r.WithContext(ctx))
 	})
@@ -115,7 +116,7 @@ func (g Guard) identifyStored(ctx context.Context, token string) (who auth.Ident
 		return who, err
 	case !found:
 		return who, errcode.Errorf(errcode.Auth, "unknown or revoked token")
-	case !who.Expires.IsZero() && !time.Now().Before(who.Expires):
+	case expired(who):
 		return who, errcode.Errorf(errcode.Auth, "token expired at %s", who.Expires.UTC().Format(time.RFC3339))
 	}
 	return who, nil
@@ -149,8 +150,8 @@ func (g Guard) find(ctx context.Context, has func(*auth.Snapshot) bool) (bool, e
 }
 
 // recheck returns why a call in progress must end, or nil.
-func (g Guard) recheck(ctx context.Context, access Access, token, route string) error {
-	who, err := g.identify(ctx, token)
+func (g Guard) recheck(ctx context.Context, access Access, token, method, route string) error {
+	who, err := g.identifyAgain(ctx, access, token, canReconnect(method, route))
 	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.Auth {
 		// After this error code, clients reopen the stream with their current token.
 		return errcode.Errorf(errcode.AuthExpired, "token became invalid during the call: %s", e.Message)
@@ -169,5 +170,7 @@ func refuseCall(w http.ResponseWriter, r *http.Request, err error) {
 	if e.Code == errcode.Auth {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="godwit"`)
 	}
+	// The server discards the start of the unread body, and would wait forever for a client that stalls.
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
 	Refuse(w, r, e.Code.Info().HTTP, e)
 }

@@ -18,7 +18,7 @@ type SignedLink struct {
 	// MadeWith reports whether the link was made with a grant. It is nil for a link that depends on
 	// no credential.
 	MadeWith func(auth.Grant) bool
-	// SignerExpires is when the token that made the link expires, zero for never.
+	// SignerExpires is when the token that made the link expires, or zero. Only version 0.8.0 and earlier sign it.
 	SignerExpires time.Time
 }
 

@@ -223,3 +223,20 @@ func asksForJSON(args []string, lookup func(string) (string, bool)) bool {
 	v, _ := lookup(EnvVariable("output"))
 	return v == "json"
 }
+
+// LostAccess reports whether err, returned while waiting for a job, means that the server no longer accepts the token.
+func LostAccess(err error) bool {
+	codes := []errcode.Code{errcode.Auth, errcode.AuthExpired, errcode.Denied, errcode.NamespaceNotFound}
+	return slices.Contains(codes, errcode.Code(client.CodeOf(err)))
+}
+
+// StillRunning adds a hint to an error for which [LostAccess] is true: the job continues, and command follows it.
+// It returns other errors unchanged.
+func StillRunning(err error, job, command string) error {
+	if !LostAccess(err) {
+		return err
+	}
+	m := Describe(err)
+	hint := "The " + job + " continues on the server. To follow it with a valid token: " + command
+	return &Error{Code: m.GetCode(), Message: m.GetMessage(), Advice: hint, Err: err}
+}

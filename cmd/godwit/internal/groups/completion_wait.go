@@ -74,6 +74,9 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 			adviseEnabling(c.a, last)
 		}
 		c.printNextSteps(s, id, err)
+		if last != nil {
+			err = cli.StillRunning(err, "completion group", cli.SameCommand(c.a.Args))
+		}
 		return err
 	}
 	if err := printCompletion(c.a, last); err != nil {

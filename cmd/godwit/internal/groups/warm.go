@@ -54,7 +54,8 @@ func newWarmRun(a *cli.App) *cobra.Command {
 			if err != nil || !wait {
 				return found, err
 			}
-			return s.WaitWarmSet(ctx, name)
+			found, err = s.WaitWarmSet(ctx, name)
+			return found, cli.StillRunning(err, "run", a.CommandLine("warm", "show", name))
 		},
 		Print: func(a *cli.App, found *pb.WarmSet) error {
 			if err := printWarmSet(a, found); err != nil || !wait {

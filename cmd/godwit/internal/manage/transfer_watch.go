@@ -64,7 +64,7 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 	}
 	last, err := w.follow(ctx, s, ids)
 	if err != nil {
-		return err
+		return cli.StillRunning(err, "job", cli.SameCommand(w.a.Args))
 	}
 	w.printResult(last)
 	ended := slices.Collect(maps.Values(last))

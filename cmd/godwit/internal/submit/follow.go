@@ -42,7 +42,7 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 	d.Show(t)
 	for next, err := range s.WatchAndResume(ctx, t.GetId()) {
 		if err != nil {
-			return t, withReason(err, t, why)
+			return t, cli.StillRunning(withReason(err, t, why), "transfer", "godwit transfer watch "+cli.Quote(t.GetId()))
 		}
 		why = lastReason(why, t, next)
 		if waits := repairAdvice(next); waits != "" && waits != repairAdvice(t) {

@@ -81,6 +81,9 @@ func isRoutine(t *pb.Transfer) bool {
 
 func (o *outcome) unfinished() bool { return o.id != "" && !client.Terminal(o.status) }
 
+// lostAccess reports whether the transfer was submitted, but the command may no longer watch it.
+func (o *outcome) lostAccess() bool { return o.unfinished() && cli.LostAccess(o.err) }
+
 func (o *outcome) failure() error {
 	if o.err != nil {
 		return o.err
@@ -91,7 +94,7 @@ func (o *outcome) failure() error {
 // ended reports whether the request completed or failed, as opposed to being pending or interrupted.
 func (o *outcome) ended() bool {
 	if o.err != nil {
-		return !cli.StoppedWaiting(o.err)
+		return !cli.StoppedWaiting(o.err) && !o.lostAccess()
 	}
 	return client.Terminal(o.status)
 }

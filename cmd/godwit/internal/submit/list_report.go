@@ -51,9 +51,12 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 			fmt.Fprintln(w)
 		}
 	})
+	lost := slices.IndexFunc(all, (*outcome).lostAccess)
 	switch {
 	case ctx.Err() != nil:
 		return stopError(context.Cause(ctx), all)
+	case lost >= 0:
+		return cli.StillRunning(all[lost].err, "job", cli.SameCommand(r.App.Args))
 	case err == nil && sum.Failed > 0 && results.isSingle():
 		return r.explain(cmp.Or(all[0].last, all[0].want.Message()), all[0].failure())
 	case r.Detached() || r.NoStart:

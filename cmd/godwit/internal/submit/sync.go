@@ -404,7 +404,7 @@ func (f syncFollower) watch(ctx context.Context, name string, run int32) (last *
 			err = cli.WithAdvice(err, vanishedAdvice)
 		}
 		if err != nil {
-			return nil, cmp.Or(context.Cause(ctx), err)
+			return nil, cmp.Or(context.Cause(ctx), cli.StillRunning(err, "sync", f.command("watch", name)))
 		}
 		started = cmp.Or(started, m.GetRunTime())
 		m.RunTime = started // a replacement run's counts include this run
