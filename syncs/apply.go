@@ -24,7 +24,7 @@ type Context struct {
 }
 
 // Apply handles one event and returns the new state and the effects to execute, in order. The caller must not use s afterwards.
-// If it returns an error, the state is unchanged.
+// If it returns an error, the state is unchanged and there are no effects.
 func Apply(s Sync, ev Event, c Context) (Sync, []Effect, *errcode.Error) {
 	m := &machine{Sync: s, Context: c}
 	if err := m.handle(ev); err != nil {
@@ -117,7 +117,8 @@ func (m *machine) adjustScheduleToClock() {
 	}
 }
 
-// checkInterruption clears the Interrupted flag if there is nothing to resume, since the flag blocks scheduled runs.
+// checkInterruption clears the Interrupted flag if there is nothing to resume, since the flag blocks scheduled runs. Without a
+// server, the flag stays set until the user resumes the sync.
 func (m *machine) checkInterruption() {
 	active := m.Active()
 	unfinished := active != nil && m.Work.Ending == "" && (active.Requested || m.Work.Approved)

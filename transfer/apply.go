@@ -421,7 +421,8 @@ func (m *machine) findLostUpload() {
 	}
 }
 
-// lostUploadSearch returns an effect that finds an upload whose ID was never saved, by repeating the call that started it.
+// lostUploadSearch returns an effect that finds an upload whose ID was never saved, by repeating the call that started it. The size
+// is 0 to avoid reserving space.
 func (m *machine) lostUploadSearch() Begin {
 	return Begin{Token: m.Gen.Token, Retry: true, Since: m.Created}
 }

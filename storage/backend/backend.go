@@ -185,7 +185,8 @@ type ListOptions struct {
 	Concurrency int
 	// SplitPoints, if not nil, suggests where to split a large bucket into key ranges. It affects only performance.
 	SplitPoints SplitPoints
-	// Retry is the retry policy for each page of a bucket listing, so that one failed request does not restart the whole listing.
+	// Retry is the retry policy for each page of a bucket listing, so that one failed request does not restart the whole listing. It
+	// is passed *errcode.Error values.
 	Retry retry.Policy
 	// SortFirst buffers and sorts a whole S3 listing before yielding entries, for servers that do not sort.
 	SortFirst bool
@@ -195,7 +196,7 @@ type ListOptions struct {
 	FollowLinks, FollowOutside bool
 	// Unfollowed, if not nil, reports whether a symlink must not be followed. It may be called concurrently.
 	Unfollowed func(path string) bool
-	// Avoided is the path of a folder that the listing must not enter by following a symlink, or "".
+	// Avoided is a resolved folder path, or "". Symlinks into this folder or to one of its parents are not followed.
 	Avoided string
 }
 

@@ -31,8 +31,8 @@ type Limits struct {
 	// Fenced reports whether the store prevents a node from completing an upload that another node has taken over. This is true
 	// for S3, which verifies the ETags of all parts.
 	Fenced bool
-	// InOrder is true if the store accepts parts only sequentially, in multiples of MinPart. Such a store must be Buffered, does not
-	// support ListParts or CopyPart, and makes the last part durable only in Complete.
+	// InOrder is true if the store accepts parts only sequentially, in multiples of MinPart except the last. Such a store must be
+	// Buffered, does not support ListParts or CopyPart, and makes the last part durable only in Complete.
 	InOrder bool
 	// Checkpoint is the interval at which a running transfer saves its progress.
 	Checkpoint time.Duration
@@ -122,8 +122,8 @@ type CompleteOptions struct {
 	Replace bool
 	// ReplaceETag, if set, makes the write fail with ErrMismatch unless the existing object has this ETag. Local files ignore it.
 	ReplaceETag string
-	// TrustServer lets the store rely on a conditional write instead of first checking whether the file exists. For local files, it
-	// makes Put return ErrExists even if the file was written by an earlier attempt.
+	// TrustServer means the caller has checked that the file does not exist, so the store may rely on a conditional write alone. For
+	// local files, it makes Put return ErrExists even if the file was written by an earlier attempt.
 	TrustServer bool
 	// OnlyCondition disables the client-side existence check. It is used to test whether a server supports conditional writes.
 	OnlyCondition bool
@@ -138,7 +138,8 @@ type CompleteOptions struct {
 	Header    http.Header
 	// ExactMode applies the permissions in Metadata to a local or SFTP file without masking them.
 	ExactMode bool
-	// BeforeEnd, if not nil, is called just before Put sends the last byte. Returning an error aborts the upload.
+	// BeforeEnd, if not nil, is called just before Put sends the last byte, after the precondition is rechecked. An error aborts the
+	// upload.
 	BeforeEnd func() error
 }
 
@@ -156,16 +157,17 @@ type PartSink interface {
 	// Flush makes the bytes written so far visible to ReadBack, but does not commit them. It does
 	// nothing if parts are buffered.
 	Flush() error
-	// Commit stores the part and releases its memory. If it fails, the caller must either retry it or call Discard. Only the last
-	// part may be left shorter than its declared size.
+	// Commit stores the part and releases its memory. If it fails, the caller must either retry it or call Discard. A part shorter
+	// than its declared size must be the last one, or be extended with ContinuePart.
 	Commit(ctx context.Context) (Part, error)
 	// Discard drops the part and releases the writer's memory. It is a no-op
 	// after Commit.
 	Discard()
 }
 
-// PartWriter is a Backend that assembles files from parts and publishes them atomically. Its write methods are safe to retry.
-// Errors can be tested with errors.Is against sentinels such as ErrNotFound.
+// PartWriter is a Backend that assembles files from parts and publishes them atomically. Parts may be written in any order unless
+// [Limits] says otherwise. Begin, Commit, Complete, Put, Abort and Remove are safe to retry after an unknown outcome. Errors can be
+// tested with errors.Is against sentinels such as ErrNotFound.
 type PartWriter interface {
 	Backend
 	Remover
@@ -189,10 +191,11 @@ type PartWriter interface {
 	// ReadBack reads the first size bytes of an unfinished upload. Ranges that were not written have arbitrary content. It returns
 	// ErrUnsupported if the store cannot read unfinished uploads.
 	ReadBack(ctx context.Context, up Upload, size int64) (io.ReadCloser, error)
-	// Complete assembles the parts and publishes the object. It returns ErrExists if the name is taken and opts.Replace is false,
-	// ErrNoUpload if the upload no longer exists, and ErrPartLost if a part is missing or corrupt.
+	// Complete assembles the parts and publishes the object. It returns ErrExists if a different object has the name and opts.Replace
+	// is false, ErrNoUpload if the upload no longer exists and no object has opts.Token, and ErrPartLost if a part is missing or
+	// corrupt.
 	Complete(ctx context.Context, up Upload, parts []Part, opts CompleteOptions) (Info, error)
-	// Put writes a whole object in a single request. It returns ErrExists if the name is taken and opts.Replace is false. If content
+	// Put writes a whole object in a single request. It returns ErrExists as Complete does. If content
 	// is nil, Put writes nothing and returns ErrNoUpload unless an earlier call succeeded.
 	Put(ctx context.Context, at Location, content []byte, opts CompleteOptions) (Info, error)
 	// Abort removes the upload and its parts. It returns nil if the upload no longer exists or was
@@ -217,6 +220,7 @@ type Copier interface {
 	// part's ETag.
 	CopyPart(ctx context.Context, from CopySource, up Upload, part Part) (etag string, err error)
 	// Duplicate copies a file and its metadata within the store, falling back to download and upload if the server cannot copy it.
-	// It does not allocate from the buffer pool, so it is safe to call while holding buffers.
+	// It does not allocate from the buffer pool, so it is safe to call while holding buffers. It uses only Token, Replace,
+	// TrustServer, Inherited, Header and non-empty Metadata from opts.
 	Duplicate(ctx context.Context, from CopySource, to Location, opts CompleteOptions) error
 }

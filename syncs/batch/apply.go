@@ -31,6 +31,8 @@ const (
 const NotFound = errcode.TaskNotFound
 
 // Apply handles one event and returns the new state and the effects to execute, in order. The caller must not use s afterwards.
+// Requests other than Delete fail with [NotFound] if the batch does not exist, and with server.overloaded while it is being
+// deleted.
 func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	m := machine{State: s, Context: c}
 	var err *errcode.Error

@@ -19,7 +19,8 @@ type Confirmation struct {
 	Run int64
 	// After is the last path that has already been reported.
 	After string
-	// OneEvent postpones the files that do not fit in one notification. Blocked postpones all files.
+	// OneEvent postpones the files that do not fit in one notification. Blocked postpones all files, because an earlier notification
+	// is undelivered or the run will be repeated.
 	OneEvent, Blocked bool
 	// LastRun is set if the sync will not run again, so no files can be postponed.
 	LastRun bool
@@ -85,7 +86,8 @@ func (s *EventSize) Add(path string) {
 	s.text += len(path)
 }
 
-// EventEnd returns the last path that fits in one notification, rounded to a page boundary, or "" if all copied files fit.
+// EventEnd returns the last path that fits in one notification, rounded to a page boundary, or "" if all copied files fit. The
+// first page with copied files is always included.
 func EventEnd(run int64, pages iter.Seq2[[]Entry, error]) (string, error) {
 	var size EventSize
 	var last string

@@ -43,7 +43,8 @@ const (
 	Held
 )
 
-// Deletions decides whether the planned deletions are safe. complete reports whether both folders were listed without errors.
+// Deletions decides whether the planned deletions are safe, once all other actions have finished. complete reports whether both
+// folders were listed without errors.
 func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v DeletionResult, reason string) {
 	n := counts.Deletable.Files
 	switch {
@@ -56,7 +57,8 @@ func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v 
 		return Refused, "a listing was incomplete"
 	case counts.Done[Failed].Files > counts.Blocked+counts.Misnamed || counts.Pending.Files > 0:
 		// A file may have been renamed at the source and failed to copy under its new name. Deleting the old copy would leave the
-		// destination without the file, so delete nothing. See TestNext, case "a failure prevents deletions".
+		// destination without the file, so delete nothing. See TestNext, case "a failure prevents deletions". Blocked files do not count,
+		// because they can be copied only after the deletions.
 		return Refused, "not all files were copied"
 	case limit.Off:
 		return Proceed, ""

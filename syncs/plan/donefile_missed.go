@@ -9,6 +9,7 @@ import (
 
 // This file tracks failed copies, so that a marker such as _SUCCESS is never copied while one of its files is missing.
 
+// id identifies a version of a marker file. It is never 0, which means no marker.
 func (f *File) id() uint64 {
 	v := &f.Version
 	digest := fnv.New64a()

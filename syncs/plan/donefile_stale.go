@@ -31,7 +31,7 @@ func (r *Rules) OlderDoneFiles(page *Page, found map[string]File) (older []Entry
 	return older
 }
 
-// isStale reports whether the marker file was written for an earlier version of e.
+// isStale reports whether the marker file belongs to an earlier delivery than e.
 func (r *Rules) isStale(doneFile *File, e *Entry, indexed map[string]Entry) bool {
 	if !r.policy().mayPostdateDoneFile(e, doneFile) {
 		return false

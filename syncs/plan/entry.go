@@ -18,7 +18,8 @@ type Synced struct {
 	Recent, RecentDestination bool
 	// Verified is a hash of the expected checksum that the content was verified against, or 0.
 	Verified uint64
-	// Arrived is the number of the run that copied the file. It is set only with --remove-source or --outbox.
+	// Arrived is the run that copied the file or compared its content, with --remove-source or --outbox. Otherwise it is 0, and the
+	// source must not be removed.
 	Arrived int64
 	// Announced is set once the copy has been included in a notification.
 	Announced bool
@@ -129,7 +130,7 @@ type Entry struct {
 	FilesDelivered bool
 	// DoneFileID identifies the version of the marker file that covers this file, or is 0.
 	DoneFileID uint64
-	// FailedEarlier is set if an earlier attempt to copy the file failed.
+	// FailedEarlier is set if an earlier copy failed under the same DoneFileID, which holds back that marker file.
 	FailedEarlier bool
 	// Variant distinguishes between the IDs of several transfers for the same file.
 	Variant uint8
@@ -252,7 +253,7 @@ func (e *Entry) Skip() {
 	e.Outcome = Skipped
 }
 
-// Fail marks the pending action as failed.
+// Fail marks the pending action as failed. It keeps Synced, so that the next run finds the same difference.
 func (e *Entry) Fail(err *errcode.Error) {
 	e.Action = NoAction
 	e.Outcome = Failed
@@ -274,7 +275,7 @@ type Counts struct {
 	Done [outcomes]Amount
 	// Pending counts the entries that have not been processed yet. Deletable counts the planned deletions.
 	Pending, Deletable Amount
-	// Verified counts the files that match their expected checksum. Blocked counts the files that failed due to a name conflict.
+	// Verified counts the files that match their expected checksum. Blocked counts the failures that a deletion may fix.
 	Verified, Blocked int64
 	// Misnamed counts the files that failed only because their names are invalid. These failures do not prevent deletions.
 	Misnamed int64
@@ -286,8 +287,8 @@ type Counts struct {
 	Removed int64
 	// Stripped counts the moved files whose attributes could not be preserved at the destination.
 	Stripped int64
-	// Arrived counts the newly copied files. Removable and Removing count the source files that are safe to remove and those that
-	// are being removed.
+	// Arrived counts the files that the run's events report. Removable and Removing count the source files that are safe to remove and
+	// those that are being removed.
 	Arrived, Removable, Removing int64
 	// UnremovedBytes is the total size of the files that were copied but could not be removed from the source.
 	UnremovedBytes int64

@@ -128,7 +128,7 @@ func (s *Spec) ForPage(entries []Entry, rules *Rules) *Spec {
 			kept[listed[i]] = true
 		}
 	}
-	// An empty list would select every file, so always keep at least one path.
+	// An empty list would select every file, and one that the patterns exclude entirely would be rejected.
 	keepFirstWith("")
 	if i := slices.IndexFunc(listed, rules.Filter.Leaves); i >= 0 {
 		kept[listed[i]] = true

@@ -37,7 +37,8 @@ const (
 	sourceRemoved
 )
 
-// removalRules specifies, for each state, whether the source may be removed and what must be checked first.
+// removalRules specifies, for each state, whether the source may be removed and what must be checked first. With --outbox,
+// needsCopy does not apply.
 var removalRules = [...]struct{ allowed, needsProof, needsCopy bool }{
 	sourceWaiting:   {},
 	sourceCopied:    {allowed: true, needsProof: true, needsCopy: true},
@@ -71,7 +72,7 @@ func (s *Synced) state() sourceState {
 
 func (s *Synced) isArrival() bool { return s != nil && s.Arrived != 0 }
 
-// ArrivedIn reports whether the file was copied during the given run.
+// ArrivedIn reports whether the given run of a move or feed delivered the file.
 func (e *Entry) ArrivedIn(run int64) bool { return e.Synced.isArrival() && e.Synced.Arrived == run }
 
 // AllowsRemoval reports whether the source file may be removed. s may be nil.

@@ -9,7 +9,8 @@ import (
 
 // This file detects stale listings, such as a cached index page that shows deleted files or old sizes.
 
-// MayListAgain reports whether it is safe to repeat the sync immediately.
+// MayListAgain reports whether it is safe to repeat the sync immediately. It is not if a file that keeps changing would fail or
+// overwrite its backup, or if every file would be uploaded again.
 func (s *Spec) MayListAgain() bool {
 	overwritesBackups := (s.BackupDir != "" || s.BackupSuffix != "") && !strings.Contains(s.BackupSuffix, timeVariable)
 	return !s.DeliversOnce() && s.IfExists != request.IfExistsFail && !overwritesBackups && !s.Rewrites()

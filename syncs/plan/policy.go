@@ -38,7 +38,7 @@ type policy interface {
 	finalSteps(s *Spec) []Step
 }
 
-// policy returns the policy that o selects.
+// policy returns the policy that o selects. It is fixed for a run, because changing the settings cancels the run.
 func (o *Options) policy() policy {
 	switch {
 	case o.RemoveSource:

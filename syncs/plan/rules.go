@@ -125,8 +125,8 @@ type Rules struct {
 	Now       func() time.Time
 }
 
-// Decide chooses the action for path. last is its entry from the previous run, or nil. keep is false if there is nothing to
-// record.
+// Decide chooses the action for path. source, destination and last (the previous run's entry) are nil if absent. keep is false if
+// there is nothing to record.
 func (r *Rules) Decide(path string, source, destination *content.Version, last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
 	if last != nil {
@@ -197,7 +197,8 @@ func (r *Rules) MayHide(path string) bool {
 	return hidesDots && (strings.HasPrefix(path, ".") || strings.Contains(path, "/."))
 }
 
-// placeholderVersion returns a placeholder for a destination file that the listing may have omitted.
+// placeholderVersion returns a placeholder for a destination file that the listing may have omitted. Every action must first ask
+// the server for the real version.
 func placeholderVersion(e *Entry) *content.Version {
 	switch {
 	case e.Source != nil:
@@ -242,8 +243,8 @@ func (r *Rules) InSync(source, destination content.Version) *Synced {
 	// A file that is rewritten with the same size within one second looks unchanged. If the file was modified just before it was
 	// copied, compare its content next time. See TestRecentSourceIsComparedAgain.
 	synced.Recent = packaged || (!source.ModTime.IsZero() && !source.Stable(r.SourceScheme))
-	// The copy could be overwritten within the same second without its timestamp changing, so compare its content next time. This is
-	// too expensive to do for local folders and buckets. See syncio's TestDestinationRewrittenWithinTheSecond.
+	// The copy could be overwritten within the same second without its timestamp changing, so compare its content next time. Rereading
+	// is expensive, so local folders, buckets and sub-second ETags are trusted. See syncio's TestDestinationRewrittenWithinTheSecond.
 	if r.DestinationScheme.HasHost() && !destination.ModTime.IsZero() {
 		destination.Seen = r.seen(&destination)
 		synced.RecentDestination = !destination.Stable(r.DestinationScheme) && !destination.HasFineTag()
@@ -300,7 +301,8 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	if err := r.CheckPath(e.Path); err != nil {
 		if s.Size != 0 && !r.Backups {
 			// Suppose "a" was renamed to "a:b", which the destination rejects. Deleting "a" would leave no copy, so report a regular
-			// failure, which blocks deletions. See TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy.
+			// failure, which blocks deletions. Empty or backed-up files lose nothing. See
+			// TestMisnamedFileHoldsBackDeletionsThatMayLoseItsCopy.
 			err.Reason = ""
 		}
 		e.Fail(err)

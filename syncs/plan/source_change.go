@@ -7,7 +7,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// SourceChange records that a sync now uses a different source folder, server or user. It is kept until the sync succeeds.
+// SourceChange records that a sync now uses a different source folder, server or user. It is kept until a full run with --delete
+// succeeds.
 type SourceChange struct {
 	// Pending is set until the saved state has been updated for the new source.
 	Pending bool `record:"pending"`
@@ -23,7 +24,8 @@ type SourceChange struct {
 	Mounts      []string  `record:"mounts"`
 	// PredecessorCanceled is set if the replaced sync was still running and had to be canceled.
 	PredecessorCanceled bool `record:"predecessor_canceled"`
-	// Files is the number of files copied from the old source, and Limit is how many of them may be deleted without approval.
+	// Files counts the files synced before the change, and Limit is how many files a run may delete without approval. While Pending is
+	// set, both belong to an earlier, unfinished change.
 	Files int64 `record:"files"`
 	Limit int64 `record:"limit"`
 }

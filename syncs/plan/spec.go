@@ -109,7 +109,7 @@ type Options struct {
 	ArchiveDir string `option:"archive_dir"`
 	// RemoveSourceDirs also removes empty source folders, including the source itself.
 	RemoveSourceDirs bool `option:"remove_source_dirs"`
-	// Outbox disables restoring missing destination files, for folders from which another program picks files up.
+	// Outbox treats a missing copy as picked up by another program, so it is not restored and a move may remove its source.
 	Outbox bool `option:"outbox"`
 	// DoneFile is the name pattern of the files, such as _SUCCESS, that mark other files as ready to copy. It may be empty.
 	DoneFile string `option:"done_file"`
@@ -190,7 +190,7 @@ func MovedEnds(from, to *request.Spec) (source, destination bool) {
 // Equal reports whether two normalized specs have the same settings.
 func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
 
-// HasRunLimit reports whether the sync has an overall rate or connection limit, which requires running one transfer at a time.
+// HasRunLimit reports whether the sync has an overall rate or connection limit, which requires running one batch at a time.
 func (s *Spec) HasRunLimit() bool { return s.Template.HasOwnRate() || s.Template.Connections > 0 }
 
 // ChangesFolders reports whether the sync creates or removes folders, or sets their permissions, after copying the files.
@@ -229,7 +229,8 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 	}
 }
 
-// File returns the spec for the transfer that copies e.
+// File returns the normalized spec for the transfer that copies e. It has no rate limit, and overwrites only if e has a
+// destination.
 func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	f := specForPath(s.Template, e.Path)
 	f.ID = namespace.Plain(id)

@@ -117,7 +117,7 @@ func (s *Spec) mayHaveRecipient() bool {
 // may empty the destination when it is notified.
 func (s *Spec) AwaitsEvents() bool { return s.RemoveSource && s.Task != nil && !s.Outbox }
 
-// MayRename reports whether s can move files by renaming them.
+// MayRename reports whether s can move files by renaming them. It cannot with an archive, which needs a second copy.
 func (s *Spec) MayRename() bool {
 	return s.RemoveSource && s.ArchiveDir == "" && s.Template.MayRename()
 }

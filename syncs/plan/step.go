@@ -14,7 +14,7 @@ const (
 	// StepRetry retries failed entries.
 	StepRetry  Step = "RETRY"
 	StepDelete Step = "DELETE"
-	// StepUnblock retries the files whose name conflicts were resolved by the deletions.
+	// StepUnblock retries the files that were blocked by a name conflict or a full disk until the deletions.
 	StepUnblock Step = "UNBLOCK"
 	// StepRemove removes the source files that earlier steps copied.
 	StepRemove Step = "REMOVE"

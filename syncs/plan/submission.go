@@ -17,7 +17,7 @@ type Submission struct {
 	// Resumed is set if the sync restarted after a pause, a crash or a long outage. Brief errors do not count, or every
 	// failed request would make deletions require approval.
 	Resumed bool `record:"resumed"`
-	// FirstRun is the number of the first run started for this request.
+	// FirstRun is the lowest [Entry.Run] of the files that were found to be in sync since this request.
 	FirstRun int64 `record:"first_run"`
 }
 
@@ -61,7 +61,7 @@ func (r *Rules) protectLaterChanges(e, last *Entry) {
 	}
 }
 
-// OwnCopy returns the last synced state if the sync is certain that it wrote the destination file, and nil otherwise.
+// OwnCopy returns the last synced state if the sync is certain that it wrote or adopted the destination file, and nil otherwise.
 func (e *Entry) OwnCopy() *Synced {
 	s := e.Synced
 	if s == nil || s.Source == unknownSource(s.Source.Kind) || (s.isArrival() && s.Superseded) {

@@ -38,7 +38,7 @@ func (t Table) Last() string {
 	return t[len(t)-1].Last
 }
 
-// Untouched returns r with its counts cleared.
+// Untouched returns r with its counts cleared, for a page that a partial run keeps without reading it.
 func (r PageRef) Untouched() PageRef {
 	r.Counts = Counts{}
 	return r

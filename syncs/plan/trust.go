@@ -45,7 +45,8 @@ func (e TrustLevel) includes(v *content.Version) bool {
 	return e == AllVersions || (e == HashedVersions && strings.Trim(digits, "0") != "")
 }
 
-// Apply returns the entries of previously synced files, clearing any state that is no longer valid.
+// Apply returns the entries of previously synced files, clearing any state that is no longer valid. The destination version is
+// always kept, because it shows whether the sync wrote the file.
 func (t Trust) Apply(entries []Entry) (own []Entry) {
 	for _, e := range entries {
 		if e.Synced == nil || e.Removed {

@@ -49,8 +49,8 @@ const (
 	Equal
 )
 
-// Compare compares two versions of a file by size and ETag, or by modification time if there is no ETag. Equal implies identical
-// content only if the earlier version is [Version.Stable].
+// Compare compares two versions of a file by size and ETag, or by time if either has no ETag. Times are compared only for equality,
+// since a new version may have an earlier time. Equal implies identical content only if the earlier version is [Version.Stable].
 func (v *Version) Compare(o *Version) Match {
 	equalIf := func(equal bool) Match {
 		if equal {

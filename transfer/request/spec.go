@@ -50,7 +50,8 @@ const (
 )
 
 // Spec holds the user's settings for a transfer. Treat its fields as secret, since URLs and headers may contain credentials.
-// Fields with a struct tag are shown to users and stored unencrypted; see package protofield.
+// Fields with a struct tag are shown to users and stored unencrypted; see package protofield. UpdateSync can change the fields
+// tagged "template".
 type Spec struct {
 	// ID, Group and CompletionGroup get a namespace prefix when the transfer is created; see [Spec.In].
 	ID        string
@@ -60,7 +61,7 @@ type Spec struct {
 	// Mirrors lists alternative sources for the same content, tried in order. They use Source's network
 	// settings.
 	Mirrors []place.Place
-	// Destination is the location to write to.
+	// Destination is the location to write to. Unless both sides are servers, only [Spec.Server] has headers and network settings.
 	Destination place.End
 	// NameLater indicates that the destination file name is a placeholder until the server provides the real name.
 	NameLater bool `record:"name_later"`
@@ -112,7 +113,8 @@ type Spec struct {
 	OfMove bool `record:"of_move"`
 	// ParentDelayed is true if the transfer is part of a sync that was delayed, for example by an outage.
 	ParentDelayed bool `record:"parent_waited"`
-	// ParentScheduled is true if the transfer is part of a scheduled sync. It is set only if RetryFor is set.
+	// ParentScheduled is true if the transfer is part of a scheduled sync, which may overwrite newer files after a delay. It is set
+	// only if RetryFor is set.
 	ParentScheduled bool `record:"parent_scheduled"`
 	// Stream is true if the client sends the content after creating the transfer. Source then refers to a temporary file, and its
 	// URL is incomplete until the content arrives.
