@@ -13,7 +13,7 @@ readonly axe_version=4.14.1
 # Each list is installed from conda-forge into its own folder.
 readonly go_packages=("golangci-lint=$golangci_version" "kubernetes-helm=$helm_version" actionlint=1.7.12)
 readonly python_packages=(python=3.11 ruff=0.16.9 mypy=2.3.0 setuptools=84.0.0 pip)
-readonly s3_packages=(minio-server=2025.01.20.14.49.07 seaweedfs=4.18)
+readonly s3_packages=(minio-server=2025.01.20.14.49.07 seaweedfs=4.18 s5cmd=2.3.0)
 readonly proxy_packages=(oauth2-proxy=7.15.1)
 readonly nodejs_packages=(nodejs=22) # Debian's is too old for Azurite
 readonly kubernetes_packages=("kubernetes-server=$kubernetes_version" "kubernetes-client=$kubernetes_version" etcd=3.4.16)
@@ -109,7 +109,7 @@ install_servers() {
 # install_versitygw builds the S3 server of the integration tests, which neither Debian nor conda-forge has.
 install_versitygw() { install_from_source github.com/versity/versitygw/cmd/versitygw "$versitygw_version"; }
 
-# install_object_stores installs MinIO, SeaweedFS and the emulator of Azure Blob Storage, which only .ci/run all needs.
+# install_object_stores installs MinIO, SeaweedFS, s5cmd and the emulator of Azure Blob Storage, which only .ci/run all needs.
 install_object_stores() {
 	install_from_conda "${s3_packages[@]}"
 	[[ -x $azurite_dir/bin/azurite-blob ]] || install_from_npm "$azurite_dir" "azurite@$azurite_version"

@@ -123,7 +123,7 @@ bench() {
 
 # run_bench prints its progress only after a failure. Its files are not in $work, which Apache's user cannot enter.
 run_bench() {
-	PATH=$azurite_dir/bin:$nodejs_tools:$PATH go run ./bench "$@" 2>"$work/bench.log" || {
+	PATH=$azurite_dir/bin:$nodejs_tools:$PATH:$s3_tools go run ./bench "$@" 2>"$work/bench.log" || {
 		tail -n 50 "$work/bench.log"
 		return 1
 	}

@@ -42,6 +42,9 @@ func versionOf(ctx context.Context, name, path string) string {
 	if name == "nginx" || name == "apache2" {
 		args = []string{"-v"}
 	}
+	if name == "s5cmd" {
+		args = []string{"version"}
+	}
 	if name == "pure-ftpd" { // it knows no --version, and is a server without arguments
 		args = []string{"--help"}
 	}

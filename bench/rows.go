@@ -204,7 +204,7 @@ func treeRows() []row {
 			files: manyFiles(20_000, 4*kib),
 			from:  versityCopy,
 			to:    local,
-			tools: []tool{godwitSync, synced(rcloneSync)},
+			tools: []tool{godwitSync, synced(rcloneSync), synced(s5cmdCopy)},
 		},
 		{
 			name:  "s3-distant",
@@ -212,7 +212,7 @@ func treeRows() []row {
 			files: manyFiles(10_000, 4*kib),
 			from:  distantBucket(versityCopy),
 			to:    local,
-			tools: []tool{godwitSync, synced(rcloneSyncWith(256))},
+			tools: []tool{godwitSync, synced(rcloneSyncWith(256)), synced(s5cmdCopy)},
 			gauge: &connections,
 		},
 		{
@@ -221,7 +221,7 @@ func treeRows() []row {
 			files: manyFiles(10_000, 4*kib),
 			from:  local,
 			to:    distantBucket(versity),
-			tools: []tool{godwitSync, rcloneSyncWith(256)},
+			tools: []tool{godwitSync, rcloneSyncWith(256), s5cmdCopy},
 			gauge: &connections,
 		},
 		{
@@ -230,7 +230,7 @@ func treeRows() []row {
 			files: manyFiles(200, 20*mib),
 			from:  local,
 			to:    versityLogged,
-			tools: []tool{godwitSync, rcloneSync},
+			tools: []tool{godwitSync, rcloneSync, s5cmdCopy},
 			gauge: &requestsPerFile,
 		},
 		{

@@ -27,7 +27,7 @@ func s3Site(folder, addr string) *site {
 		rclone:   ":s3:" + s3Folder,
 		plainURL: endpoint + "/" + s3Folder,
 		env: []string{
-			"AWS_ENDPOINT_URL=" + endpoint, "AWS_REGION=us-east-1",
+			"AWS_ENDPOINT_URL=" + endpoint, "S3_ENDPOINT_URL=" + endpoint, "AWS_REGION=us-east-1",
 			"AWS_ACCESS_KEY_ID=" + accessKey, "AWS_SECRET_ACCESS_KEY=" + secretKey,
 		},
 		flags: map[string][]string{"rclone": {

@@ -1,5 +1,10 @@
 package main
 
+// s5cmdCopy copies a folder to or from S3. For a first copy, cp needs much less CPU time than s5cmd's sync.
+var s5cmdCopy = tool{"s5cmd cp", []string{"s5cmd"}, func(p programs, work workload) []string {
+	return []string{p["s5cmd"], "--log", "error", "cp", work.from.url + "*", work.to.url}
+}}
+
 // s3Tools fetch one file into an S3 bucket.
 func s3Tools() []tool {
 	return []tool{
