@@ -18,6 +18,9 @@ func (s *Syncer) Apply(ctx context.Context, entries []plan.Entry, hooks Hooks) e
 	if len(entries) > 0 && !s.rules.Outbox { // after a crash, an outbox may deliver the files in flight again
 		s.pool.PrepareUploads(ctx, len(entries), entries[0].Path)
 	}
+	if s.pool.PrepareDownloads(len(entries)) {
+		defer s.source.prefetchFolderModes(ctx, entries, s.destination)()
+	}
 	return s.applyEach(ctx, entries, hooks, false, pending, (*applier).apply)
 }
 

@@ -9,7 +9,9 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/syncs"
 	"godwit/syncs/filetree"
@@ -118,11 +120,46 @@ func (x *side) folderMode(ctx context.Context, folder string) (mode fs.FileMode,
 		mode, found = x.localFolderMode(folder)
 		return mode, found, nil
 	}
+	if prefetched, ok := x.folderModes.LoadAndDelete(folder); ok {
+		return prefetched.(fs.FileMode), true, nil
+	}
 	info, err := server.Describe(ctx, x.At(folder))
 	if err != nil && !filetree.IsRefused(err) {
 		return 0, false, err
 	}
 	return info.Mode, info.Dir && info.Mode != 0, nil
+}
+
+// prefetchedAtATime is how many folder modes are requested at a time.
+const prefetchedAtATime = 64
+
+// prefetchFolderModes requests, in the background, the modes of the folders that copying entries creates at a local
+// destination. Otherwise a downloaded file waits one round trip for each new folder above it. The caller must call stop.
+func (x *side) prefetchFolderModes(ctx context.Context, entries []plan.Entry, destination *side) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	folders := map[string]bool{}
+	for i := range entries {
+		for folder := range foldersOf(entries[i].Path) {
+			folders[folder] = folders[folder] || entries[i].Action == plan.Copy
+		}
+	}
+	maps.DeleteFunc(folders, func(_ string, needed bool) bool { return !needed })
+	var background sync.WaitGroup
+	background.Go(panics.Guard(ctx, func() {
+		panics.ForEach(ctx, prefetchedAtATime, slices.Sorted(maps.Keys(folders)), func(_ int, folder string) {
+			if _, exists := destination.localFolderMode(folder); exists || ctx.Err() != nil {
+				return
+			}
+			if mode, found, _ := x.folderMode(ctx, folder); found { // after an error, prepareFolder repeats the request
+				x.folderModes.Store(folder, mode)
+			}
+		})
+	}))
+	return func() {
+		cancel()
+		background.Wait()
+		x.folderModes.Clear()
+	}
 }
 
 func (x *side) localFolderMode(folder string) (mode fs.FileMode, found bool) {

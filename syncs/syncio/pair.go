@@ -31,6 +31,8 @@ type side struct {
 	// spelled has the folders whose spelling was checked, and prepared those that were created, and opened
 	// those in which files may be deleted.
 	spelled, prepared, opened perFolder
+	// folderModes holds the results of [side.prefetchFolderModes].
+	folderModes sync.Map
 	// firstSpellings has the first of those checked folders for each parent and folded name.
 	firstSpellings sync.Map
 	// writing has the locks of [side.lockSpellings].

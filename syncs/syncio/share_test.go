@@ -3,6 +3,8 @@ package syncio_test
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -64,7 +66,8 @@ func TestCostOfATree(t *testing.T) {
 	}{
 		"to OpenSSH":             {software: "OpenSSH_9.2", upload: true, trips: 28, requests: 20},
 		"to rclone":              {software: "rclone/v1.60.1", upload: true, trips: 85, requests: 16},
-		"from rclone":            {software: "rclone/v1.60.1", trips: 35, requests: 7},
+		"from OpenSSH":           {software: "OpenSSH_9.2", trips: 8, requests: 7},
+		"from rclone":            {software: "rclone/v1.60.1", trips: 27, requests: 7},
 		"from SFTPGo":            {software: "SFTPGo_2.6.4", trips: 64, requests: 8},
 		"from an unknown server": {software: "Go", trips: 300, requests: 8, unshared: true},
 	} {
@@ -99,6 +102,32 @@ func TestCostOfATree(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDownloadsDoNotWaitForFolderModes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, _ := newDistantPair(t, false)
+		var want []string
+		for i := range 16 {
+			name := fmt.Sprintf("a/b/c/d%d/e/f%02d", i/8, i)
+			p.from.put(name, name)
+			want = append(want, name+"=new")
+		}
+		const private = "a/b/c/d1"
+		must(t, os.Chmod(filepath.Join(p.from.folder, private), 0o700))
+		entries := p.plan()
+		began := time.Now()
+		p.finish(entries, syncio.Hooks{}, want...)
+		if trips := int(time.Since(began) / rtt); trips > 2 {
+			t.Errorf("copying took %d round trips, want 2: one to open the files and one to read them", trips)
+		}
+		p.to.expect(p.from.files())
+		info, err := os.Stat(filepath.Join(p.to.folder, private))
+		must(t, err)
+		if mode := info.Mode().Perm(); mode != 0o700 {
+			t.Errorf("private folder has mode %o, want 700", mode)
+		}
+	})
 }
 
 func TestSpellingsOnSFTP(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"math"
+	"net/url"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -439,6 +440,20 @@ func (c *Client) Close() {
 	for _, to := range accounts {
 		c.endIdle(to, func(*session) bool { return true })
 	}
+}
+
+// HasSharedSession reports whether a session is open for a location, on a server that is known to keep its files.
+// Many small downloads can then start at once, without a login.
+func (c *Client) HasSharedSession(at backend.Location) bool {
+	u, err := url.Parse(at.URL())
+	if err != nil {
+		return false
+	}
+	to := c.accountFor(at.Request(), u)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	g := c.groups[to]
+	return g != nil && slices.ContainsFunc(g.sessions, func(s *session) bool { return s.takesUsers() && s.keepsFiles })
 }
 
 // limitsOf returns the current limits of an account. The caller holds the lock.

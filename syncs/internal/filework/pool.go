@@ -33,8 +33,8 @@ type Pool struct {
 	// LoggedIn is set once the servers have accepted their logins. Until then one file is attempted at a time.
 	LoggedIn atomic.Bool
 
-	// packsUploads is set by [Pool.PrepareUploads].
-	packsUploads atomic.Bool
+	// packs is set by [Pool.PrepareUploads] and [Pool.PrepareDownloads].
+	packs atomic.Bool
 }
 
 // Concurrency returns the default number of files that use connections at a time. The user's limit only lowers it.

@@ -46,7 +46,7 @@ func (p *Pool) sharing() int {
 
 // mayPack reports whether the files go between shared connections and a local folder.
 func (p *Pool) mayPack() bool {
-	return p.packsUploads.Load() || (p.sharing() > 1 && p.Trees[len(p.Trees)-1].Local != nil)
+	return p.packs.Load() || (p.sharing() > 1 && p.Trees[len(p.Trees)-1].Local != nil)
 }
 
 // PrepareUploads lets many files from a local folder begin together, if their server accepts the login and shares
@@ -59,8 +59,21 @@ func (p *Pool) PrepareUploads(ctx context.Context, files int, path string) {
 	ctx = backend.OnUnshared(ctx, func(bool) { unshared.Store(true) })
 	if _, err := p.Trees[len(p.Trees)-1].Stat(ctx, path); err == nil && !unshared.Load() {
 		p.LoggedIn.Store(true)
-		p.packsUploads.Store(true)
+		p.packs.Store(true)
 	}
+}
+
+// PrepareDownloads lets many files start together if their server has a session that they can share, usually from the
+// listing, and reports whether it has. Copying the first file alone takes three round trips.
+func (p *Pool) PrepareDownloads(files int) bool {
+	source := p.Trees[0]
+	server, ok := source.Backend.(interface{ HasSharedSession(backend.Location) bool })
+	if !ok || files <= filesPerConnection || !p.mayPack() || !server.HasSharedSession(source.Root) {
+		return false
+	}
+	p.LoggedIn.Store(true)
+	p.packs.Store(true)
+	return true
 }
 
 // SourceKeepsFiles records that the source is no mailbox. Further downloads then take a part of a connection
@@ -69,7 +82,7 @@ func (it *Item) SourceKeepsFiles() { it.run.packs.Store(it.run.pool.mayPack()) }
 
 // weight returns the bytes that a small file takes of a connection.
 func (r *run) weight(size int64) int64 {
-	if r.packs.Load() || r.pool.packsUploads.Load() {
+	if r.packs.Load() || r.pool.packs.Load() {
 		return max(size, backend.SmallFile/packing)
 	}
 	return backend.SmallFile
