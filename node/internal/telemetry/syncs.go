@@ -47,7 +47,7 @@ func newSyncMetrics(m *Meter) *syncMetrics {
 		s.runs.WithLabelValues(string(status))
 	}
 	s.removed.WithLabelValues()
-	m.registry.MustRegister(s)
+	m.register(s)
 	return s
 }
 
