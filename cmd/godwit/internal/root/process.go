@@ -9,6 +9,7 @@ import (
 	"runtime/debug"
 	"slices"
 
+	"godwit/node"
 	"godwit/transfer/place"
 )
 
@@ -18,6 +19,9 @@ func Main() {
 	limitHeap()
 	addProcessors()
 	preloadCertificates(os.Args[1:])
+	if len(os.Args) > 1 && slices.Contains([]string{"get", "put", "cp", "mv"}, os.Args[1]) {
+		go node.Preload()
+	}
 	os.Exit(Run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 

@@ -1,0 +1,23 @@
+package node
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer"
+)
+
+// Preload builds the protobuf encoders that the first transfer needs, in the order of their use. Building them on
+// demand takes a tenth of the time of a small download, so a command calls Preload in the background while it starts.
+func Preload() {
+	for _, m := range []proto.Message{
+		&pb.Network{}, &pb.Transfer{}, &pb.Endpoint{}, &recordpb.Cluster{}, &recordpb.Envelope{},
+		&pb.ListTransfersRequest{}, &pb.ListTransfersResponse{}, &pb.CreateTransferRequest{},
+		&recordpb.Secret{}, &recordpb.Transfer{}, &recordpb.Spec{}, &recordpb.Generation{},
+	} {
+		proto.Size(m)
+	}
+	record.TransferFormat(&transfer.State{})
+}
