@@ -10,11 +10,11 @@ import (
 	"iter"
 	"maps"
 	"reflect"
-	"regexp"
 	"strings"
 	"time"
 
 	"godwit/client"
+	"godwit/internal/lazyregexp"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -113,13 +113,13 @@ func pathOf(end *pb.Endpoint) string {
 	if !isFile {
 		return ""
 	}
-	return escape.ReplaceAllStringFunc(path, func(escaped string) string {
+	return escape().ReplaceAllStringFunc(path, func(escaped string) string {
 		decoded, _ := hex.DecodeString(escaped[1:]) // the pattern has checked the digits
 		return string(decoded)
 	})
 }
 
-var escape = regexp.MustCompile(`%[[:xdigit:]]{2}`)
+var escape = lazyregexp.New(`%[[:xdigit:]]{2}`)
 
 // Wait waits for the end, also during a pause, and returns the last state, which is never nil. The error is nil only
 // if the transfer has completed. Unless the status is then Failed or Canceled, only the wait has ended.

@@ -4,10 +4,9 @@ import (
 	"fmt"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
-	"sync"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -31,18 +30,14 @@ type checksumLine struct {
 }
 
 // taggedLine matches the lines of BSD systems and OpenSSL: SHA256 (NAME) = HEX.
-var taggedLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([\w/-]+) ?\((.+)\) ?= ?(\S+)$`) })
+var taggedLine = lazyregexp.New(`^([\w/-]+) ?\((.+)\) ?= ?(\S+)$`)
 
 // powerShellRow matches a row of Get-FileHash, as a table or from Export-Csv: ALGORITHM HEX PATH. PowerShell
 // ends a cell that is too wide with an ellipsis.
-var powerShellRow = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^"?(MD5|SHA\d{1,3})["\s,;]+([[:xdigit:]]{16,}(?:\.\.\.|…)?)["\s,;]+(.+?)"?$`)
-})
+var powerShellRow = lazyregexp.New(`^"?(MD5|SHA\d{1,3})["\s,;]+([[:xdigit:]]{16,}(?:\.\.\.|…)?)["\s,;]+(.+?)"?$`)
 
 // powerShellItem matches the same three values as Format-List prints them.
-var powerShellItem = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`Algorithm +: (\w+)\s+Hash +: (\w+)\s+Path +: `)
-})
+var powerShellItem = lazyregexp.New(`Algorithm +: (\w+)\s+Hash +: (\w+)\s+Path +: `)
 
 // maxUnpackedChecksums bounds a compressed file of checksums after decompression, in bytes.
 const maxUnpackedChecksums = 256 << 20

@@ -1,11 +1,11 @@
 package manifest
 
 import (
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"unicode"
+
+	"godwit/internal/lazyregexp"
 )
 
 // role is the meaning of a field for a download.
@@ -59,15 +59,11 @@ var (
 
 var (
 	// algorithmName matches the digest algorithms that lists use, in words separated by spaces.
-	algorithmName = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`sha ?3 ?(?:224|256|384|512)|sha ?512 ?(?:224|256)|sha ?(?:2 )?(?:224|256|384|512|1)|md ?5|` +
-			`\b(?:md[24]|blake ?[23][bs]?(?: ?\d{3})?|b[23]sum|cksum|crc ?(?:32 ?c?|64 ?(?:nvme)?)?|adler ?32|xxh(?:ash)?\d*|` +
-			`(?:ripemd|rmd) ?\d+|whirlpool|streebog ?\d*|sm3|ed2k|btih|e ?tag)\b`)
-	})
+	algorithmName = lazyregexp.New(`sha ?3 ?(?:224|256|384|512)|sha ?512 ?(?:224|256)|sha ?(?:2 )?(?:224|256|384|512|1)|md ?5|` +
+		`\b(?:md[24]|blake ?[23][bs]?(?: ?\d{3})?|b[23]sum|cksum|crc ?(?:32 ?c?|64 ?(?:nvme)?)?|adler ?32|xxh(?:ash)?\d*|` +
+		`(?:ripemd|rmd) ?\d+|whirlpool|streebog ?\d*|sm3|ed2k|btih|e ?tag)\b`)
 	// joinedWords matches two words that are usually written as one.
-	joinedWords = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`\b(file|download|url|link|mirror)(hash|checksum|digest|size|name|url|\d+)\b`)
-	})
+	joinedWords = lazyregexp.New(`\b(file|download|url|link|mirror)(hash|checksum|digest|size|name|url|\d+)\b`)
 )
 
 // splitWords returns the words of a label in lower case, separated by single spaces.

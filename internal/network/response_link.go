@@ -2,20 +2,16 @@ package network
 
 import (
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
+
+	"godwit/internal/lazyregexp"
 )
 
 var (
 	// linkValue matches a link with its parameters, which end at a comma outside of quotes.
-	linkValue = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`<([^>]*)>((?:"(?:[^"\\]|\\.)*"|[^,<])*)`)
-	})
-	linkParameter = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`([^\s;=]+)\s*=\s*("(?:[^"\\]|\\.)*"|[^;]*)`)
-	})
+	linkValue     = lazyregexp.New(`<([^>]*)>((?:"(?:[^"\\]|\\.)*"|[^,<])*)`)
+	linkParameter = lazyregexp.New(`([^\s;=]+)\s*=\s*("(?:[^"\\]|\\.)*"|[^;]*)`)
 )
 
 // NextLink returns the target of the Link header with the relation "next" (RFC 8288), or "" if there

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"godwit/internal/lazyregexp"
 )
 
 // maxJumps bounds the jump hosts of a route.
@@ -175,7 +177,7 @@ func (s *search) paths(keyword string, h *Host) (all []string) {
 	return all
 }
 
-var variable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$\{\w+\}`) })
+var variable = lazyregexp.New(`\$\{\w+\}`)
 
 // path expands the name of a file, and makes it absolute.
 func (s *search) path(name string, h *Host) string {

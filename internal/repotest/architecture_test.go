@@ -79,7 +79,7 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 
 // layers says what the packages of each top-level folder may import from other folders. As in the
 // go command, "x/..." is x and all packages below it; "x/*" leaves x itself out. Every package may
-// import panics.
+// import panics and lazyregexp.
 var layers = map[string][]string{
 	"cmd":      {"client", "node/...", "internal/...", "syncs", "syncs/filter", "syncs/plan", "storage/disk", "transfer/...", "protos/..."},
 	".":        {"client", "internal/abspath", "internal/journal", "protos/godwit/v1"},
@@ -125,7 +125,7 @@ func mayImport(from, to string) bool {
 		return true
 	case supports.MatchString(to):
 		return false
-	case under(to, folder), to == "internal/panics":
+	case under(to, folder), to == "internal/panics", to == "internal/lazyregexp":
 		return true
 	case to == "client" && slices.Contains(clientsInNode, from):
 		return true
@@ -273,7 +273,7 @@ var pure = regexp.MustCompile(`^(transfer(/.*)?|syncs(/batch|/filter|/plan)?)$`)
 // purely are all packages that the pure ones may import besides each other and the standard
 // library; acts are those of the standard library that act on the world.
 var (
-	purely = []string{"github.com/robfig/cron/v3", "golang.org/x/net/idna", "golang.org/x/net/http/httpguts", "golang.org/x/text/cases", "golang.org/x/text/unicode/norm"}
+	purely = []string{"godwit/internal/lazyregexp", "github.com/robfig/cron/v3", "golang.org/x/net/idna", "golang.org/x/net/http/httpguts", "golang.org/x/text/cases", "golang.org/x/text/unicode/norm"}
 	acts   = []string{"context", "io", "io/fs", "log", "log/slog", "math/rand", "math/rand/v2", "crypto/rand", "os", "os/exec", "runtime", "sync", "sync/atomic", "syscall", "testing"}
 )
 

@@ -4,15 +4,15 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"regexp"
 	"strings"
-	"sync"
 
 	"go.yaml.in/yaml/v3"
+
+	"godwit/internal/lazyregexp"
 )
 
 // parserComplaint matches the parser's message about a line, up to the quoted part of the line.
-var parserComplaint = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`line \d+: (?:[^"']|'.')+`) })
+var parserComplaint = lazyregexp.New(`line \d+: (?:[^"']|'.')+`)
 
 // YAML parses the only document of a YAML or JSON file. It returns nil for a file without content.
 // Errors give the line number but do not quote the line.

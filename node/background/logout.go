@@ -4,15 +4,16 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"godwit/internal/lazyregexp"
 )
 
 var cgroupFile = "/proc/self/cgroup" // tests replace it
 
-var loginCgroup = regexp.MustCompile(`/user-(\d+)\.slice/(user@|session-)`)
+var loginCgroup = lazyregexp.New(`/user-(\d+)\.slice/(user@|session-)`)
 
 // login says where systemd keeps a process of a user: in a login session, or below the user's own manager, as with the
 // terminals of a desktop and the login unit. It is zero for any other process.
@@ -24,7 +25,7 @@ type login struct {
 // readLogin takes a file with the cgroup of a process. The lock of a keeper is such a file.
 func readLogin(path string) login {
 	cgroup, _ := os.ReadFile(path) // only Linux has cgroups
-	if m := loginCgroup.FindStringSubmatch(string(cgroup)); m != nil {
+	if m := loginCgroup().FindStringSubmatch(string(cgroup)); m != nil {
 		return login{uid: m[1], managed: m[2] == "user@"}
 	}
 	return login{}

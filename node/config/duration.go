@@ -3,16 +3,14 @@ package config
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
-	"sync"
 	"time"
+
+	"godwit/internal/lazyregexp"
 )
 
 // durationPattern matches a duration with optional weeks and days in front of Go's own units.
-var durationPattern = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(?:([0-9]{1,4})w)?(?:([0-9]{1,5}(?:\.[0-9]+)?)d)?([0-9.].*)?$`)
-})
+var durationPattern = lazyregexp.New(`^(?:([0-9]{1,4})w)?(?:([0-9]{1,5}(?:\.[0-9]+)?)d)?([0-9.].*)?$`)
 
 // ParseDuration is [time.ParseDuration] with the additional units w and d: "90m", "7d", "1w2d12h".
 func ParseDuration(s string) (time.Duration, error) {

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"regexp"
-	"sync"
+
+	"godwit/internal/lazyregexp"
 )
 
 // ErrInvalidName is wrapped by the errors for names and hosts that cannot be used.
@@ -20,14 +20,13 @@ const (
 
 var (
 	// nodeName matches names of nodes, which also name folders.
-	nodeName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`) })
+	nodeName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 	// hostName matches DNS names and wildcards. Underscores are accepted because names of
 	// containers have them.
-	hostName = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^(\*\.)?([A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?\.)*[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$`)
-	})
+	hostName = lazyregexp.New(`^(\*\.)?([A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?\.)*` +
+		`[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$`)
 	// numeric matches texts that look like an IP address but are not one.
-	numeric = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|\.)[0-9]+$`) })
+	numeric = lazyregexp.New(`(^|\.)[0-9]+$`)
 )
 
 func checkName(name string) error {

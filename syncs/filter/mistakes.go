@@ -3,10 +3,10 @@ package filter
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/place"
 )
 
@@ -44,9 +44,9 @@ func (p Patterns) Mistakes() (mistakes []string) {
 
 var (
 	// needlessEscape matches the backslash in \.git and *\.tmp, which separates no folders.
-	needlessEscape = regexp.MustCompile(`(^|[/*])\\\.`)
+	needlessEscape = lazyregexp.New(`(^|[/*])\\\.`)
 	// regexpSigns matches what shows that a pattern is meant as a regular expression.
-	regexpSigns = regexp.MustCompile(`[$^+|(]|\.\*`)
+	regexpSigns = lazyregexp.New(`[$^+|(]|\.\*`)
 )
 
 // mistake returns the end of a sentence about a pattern that is mistaken in any folder, or "".
@@ -58,8 +58,8 @@ func (s *Selection) mistake(text string, exclude bool) string {
 	}
 	text = withoutSign(text, exclude)
 	escapes := strings.ReplaceAll(text, `\\`, "")
-	if !regexpSigns.MatchString(text) {
-		escapes = needlessEscape.ReplaceAllString(escapes, "")
+	if !regexpSigns().MatchString(text) {
+		escapes = needlessEscape().ReplaceAllString(escapes, "")
 	}
 	switch {
 	case hasInvalidName(alternatives[0].example(0)):

@@ -6,11 +6,11 @@ import (
 	"encoding/hex"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"godwit/internal/lazyregexp"
 	"godwit/syncs/filter"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -134,11 +134,11 @@ func DeriveName(template *request.Spec) string {
 
 // generatedName matches names from [DeriveName] and those that the CLI and web UI generate for folder copies
 // and moves.
-var generatedName = regexp.MustCompile(`^(sync|get|cp|mv|copy|move)-[0-9a-f]{16}$`)
+var generatedName = lazyregexp.New(`^(sync|get|cp|mv|copy|move)-[0-9a-f]{16}$`)
 
 // OneOff reports whether a sync has a generated name and no schedule.
 func (s *Spec) OneOff() bool {
-	return generatedName.MatchString(namespace.Plain(s.Name)) && s.Every == 0 && s.Cron == ""
+	return generatedName().MatchString(namespace.Plain(s.Name)) && s.Every == 0 && s.Cron == ""
 }
 
 func (s *Spec) compareMode() CompareMode {

@@ -3,8 +3,9 @@ package content
 import (
 	"errors"
 	"math/big"
-	"regexp"
 	"strings"
+
+	"godwit/internal/lazyregexp"
 )
 
 // UnknownSize is used when the number of bytes is not known.
@@ -16,12 +17,12 @@ var ErrSize = errors.New("must be a size such as 1048576, 256M or 1.5GiB, in pow
 // units are powers of 1024.
 const units = "KMGTP"
 
-var sizePattern = regexp.MustCompile(`^([0-9]{1,19})(\.[0-9]{1,9})?(?:([KMGTPkmgtp])i?)?[Bb]?$`)
+var sizePattern = lazyregexp.New(`^([0-9]{1,19})(\.[0-9]{1,9})?(?:([KMGTPkmgtp])i?)?[Bb]?$`)
 
 // ParseSize reads a number of bytes: "512", "64K", "1.5GiB". A fraction of a byte is
 // dropped. It fails with [ErrSize].
 func ParseSize(text string) (int64, error) {
-	m := sizePattern.FindStringSubmatch(text)
+	m := sizePattern().FindStringSubmatch(text)
 	if m == nil {
 		return 0, ErrSize
 	}

@@ -2,8 +2,9 @@ package errcode
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
+
+	"godwit/internal/lazyregexp"
 )
 
 // Records have no fields for the reason and the advice of an error, and released versions read both
@@ -54,7 +55,7 @@ func HasAdvice(message string) bool { return WithoutAdvice(message) != message }
 
 // WithoutAdvice returns the part of a message that says what has happened.
 func WithoutAdvice(message string) string {
-	for _, at := range semicolon.FindAllStringIndex(message, -1) {
+	for _, at := range semicolon().FindAllStringIndex(message, -1) {
 		if message[at[0]:at[1]] == adviceMark {
 			return message[:at[0]]
 		}
@@ -64,7 +65,7 @@ func WithoutAdvice(message string) string {
 
 // semicolon matches adviceMark, together with the next word if that continues a name such as "Smith; Jones.txt"
 // or "a; b.txt". No advice begins with a capitalized word, a word that is not ASCII, or a file name.
-var semicolon = regexp.MustCompile(adviceMark + `([A-Z][a-z]{2}|\w*[^[:ascii:]]|[\w-]+[./]\w)?`)
+var semicolon = lazyregexp.New(adviceMark + `([A-Z][a-z]{2}|\w*[^[:ascii:]]|[\w-]+[./]\w)?`)
 
 // WithoutNames removes the elements of paths from a message if [HasAdvice] could mistake them for advice.
 func WithoutNames(message string, paths ...string) string {

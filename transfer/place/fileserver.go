@@ -1,10 +1,10 @@
 package place
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/errcode"
 )
 
@@ -23,7 +23,7 @@ func pathOnServer(scheme Scheme, path string) string {
 }
 
 // explicitPort matches a host with a port.
-var explicitPort = regexp.MustCompile(`:\d+$`)
+var explicitPort = lazyregexp.New(`:\d+$`)
 
 // NormalizeRemote is [NormalizeURL] for a file on any server. The URL of a file server has no query
 // and no fragment.
@@ -56,7 +56,7 @@ func normalizeFile(raw, field string) (string, *errcode.Error) {
 	if path = pathOnServer(scheme, path); path == "~" && scheme.SSH {
 		path = "~/" // the home folder
 	}
-	if isAlias := !strings.EqualFold(name, scheme.Name); isAlias && !explicitPort.MatchString(host) {
+	if isAlias := !strings.EqualFold(name, scheme.Name); isAlias && !explicitPort().MatchString(host) {
 		host += ":" + strconv.Itoa(scheme.PlainPort)
 	}
 	canonical, err := normalizeURL(scheme.Name+"://"+host+"/"+path, field, Scheme.ServesFiles)

@@ -4,19 +4,21 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"godwit/internal/lazyregexp"
 )
 
 // These patterns match a parameter of a query. signatureTerms has those that accompany a signature or a token.
 var (
-	signatureParameter = regexp.MustCompile(`(?i)^(sig|signature|hmac|x-(amz|goog)-signature)=`)
-	tokenParameter     = regexp.MustCompile(`(?i)^((access|auth)?_?token|auth|jwt)=`)
-	signatureTerms     = regexp.MustCompile(`(?i)^(x-(amz|goog)-[a-z-]+|exp(ires?|iry)?|ts|timestamp|nonce|policy|key-pair-id|` +
+	signatureParameter = lazyregexp.New(`(?i)^(sig|signature|hmac|x-(amz|goog)-signature)=`)
+	tokenParameter     = lazyregexp.New(`(?i)^((access|auth)?_?token|auth|jwt)=`)
+	signatureTerms     = lazyregexp.New(`(?i)^(x-(amz|goog)-[a-z-]+|exp(ires?|iry)?|ts|timestamp|nonce|policy|key-pair-id|` +
 		`(awsaccesskey|googleaccess)id|s[eiprstv]|sip|spr|srt|sk([estv]|oid|tid))=`)
 )
 
 // WithoutSignature returns a URL without the parameters that change when it is signed again. Unlike [CutSignature], it
 // keeps all other parameters, because they may select the file.
-func WithoutSignature(url string) string { return withoutProof(url, signatureParameter) }
+func WithoutSignature(url string) string { return withoutProof(url, signatureParameter()) }
 
 // IsRenewal reports whether two URLs differ at most in a signature or an access token.
 func IsRenewal(a, b string) bool {
@@ -24,7 +26,7 @@ func IsRenewal(a, b string) bool {
 }
 
 func withoutToken(url string) string {
-	rest := withoutProof(url, tokenParameter)
+	rest := withoutProof(url, tokenParameter())
 	if !strings.Contains(rest, "?") && Nameless(rest) {
 		return url // in download?token=1, only the token can select the file
 	}
@@ -39,7 +41,7 @@ func withoutProof(url string, proof *regexp.Regexp) string {
 		return url
 	}
 	parameters = slices.DeleteFunc(parameters, proof.MatchString)
-	parameters = slices.DeleteFunc(parameters, signatureTerms.MatchString)
+	parameters = slices.DeleteFunc(parameters, signatureTerms().MatchString)
 	if len(parameters) == 0 {
 		return path
 	}

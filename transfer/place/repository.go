@@ -2,10 +2,10 @@ package place
 
 import (
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 )
@@ -39,7 +39,7 @@ var repoTypes = []string{"models", "datasets", "spaces"}
 
 // repoPattern matches ORG/NAME[@REVISION][/PATH]. A revision may contain unescaped slashes only if
 // it has the form refs/pr/N or refs/convert/NAME.
-var repoPattern = regexp.MustCompile(`^(\w[\w.-]*/\w[\w.-]*)(?:@(refs/pr/\d+|refs/convert/[\w.-]+|[^/]+))?(?:/(.*))?$`)
+var repoPattern = lazyregexp.New(`^(\w[\w.-]*/\w[\w.-]*)(?:@(refs/pr/\d+|refs/convert/[\w.-]+|[^/]+))?(?:/(.*))?$`)
 
 // ParseRepoPath parses an hf:// URL. Errors name the field and never repeat the URL.
 func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
@@ -57,7 +57,7 @@ func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
 	case first == "buckets", first == "kernels":
 		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "%s are not supported, only models, datasets and spaces", first)
 	}
-	m := repoPattern.FindStringSubmatch(rest)
+	m := repoPattern().FindStringSubmatch(rest)
 	if m == nil {
 		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "invalid repository URL: expected %[1]sORG/NAME[@REVISION][/PATH] or %[1]sdatasets/ORG/NAME[@REVISION][/PATH]", hubPrefix)
 	}

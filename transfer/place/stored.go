@@ -4,10 +4,10 @@ import (
 	"encoding/hex"
 	"net/netip"
 	"path"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 )
@@ -113,7 +113,7 @@ func keyLength(field string) *errcode.Error {
 
 // lowerEscape matches the escape of a byte above ASCII that has a lower-case digit. If that byte is not
 // UTF-8, the percent sign is more likely part of a name such as "100%effort".
-var lowerEscape = regexp.MustCompile(`%([a-f][[:xdigit:]]|[89A-F][a-f])`)
+var lowerEscape = lazyregexp.New(`%([a-f][[:xdigit:]]|[89A-F][a-f])`)
 
 // normalizeLocal returns the canonical URL of a local file or folder. The path is percent-decoded. A
 // percent sign that does not start an escape is kept, and "?" and "#" belong to the name.
@@ -126,7 +126,7 @@ func normalizeLocal(raw, field string) (string, *errcode.Error) {
 	case !chars.Plain(rest):
 		return "", errcode.Invalid(errcode.PathInvalid, field,
 			"URL contains a control character or invalid UTF-8; percent-encode it, as in %%0D")
-	case !utf8.ValidString(decoded) && lowerEscape.MatchString(rest):
+	case !utf8.ValidString(decoded) && lowerEscape().MatchString(rest):
 		err = errcode.Invalid(errcode.PathInvalid, field, "path is not valid UTF-8")
 	}
 	if err != nil && err.Code == errcode.PathInvalid && decoded != rest {

@@ -1,9 +1,9 @@
 package place
 
 import (
-	"regexp"
 	"strings"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/errcode"
 )
 
@@ -34,7 +34,7 @@ func NormalizeWebTarget(raw, field string) (string, *errcode.Error) {
 }
 
 // restOfName matches an apparent query that is really the end of a file name.
-var restOfName = regexp.MustCompile(`^[^=&/:]*\.[A-Za-z][A-Za-z0-9]{0,4}$`)
+var restOfName = lazyregexp.New(`^[^=&/:]*\.[A-Za-z][A-Za-z0-9]{0,4}$`)
 
 // CheckTarget refuses a destination URL in which part of the file name would be taken for a query
 // or a fragment.
@@ -45,7 +45,7 @@ func CheckTarget(url, field string) *errcode.Error {
 	case fragment:
 		return errcode.Invalid(errcode.URLInvalid, field,
 			"destination URL contains #, which would truncate the file name; encode it as %%23, or remove the fragment")
-	case restOfName.MatchString(query):
+	case restOfName().MatchString(query):
 		return errcode.Invalid(errcode.URLInvalid, field,
 			"destination URL contains ?, which would truncate the file name; encode it as %%3F, or append & if it starts a query")
 	}

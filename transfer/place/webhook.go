@@ -2,9 +2,10 @@ package place
 
 import (
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"godwit/internal/lazyregexp"
 )
 
 // RedactWebhook is like [RedactURL], but also masks path segments that may be secret. For the
@@ -34,14 +35,14 @@ const (
 
 var (
 	// alphanumeric matches the parts of a segment between punctuation.
-	alphanumeric = regexp.MustCompile(`[\pL\pN]+`)
+	alphanumeric = lazyregexp.New(`[\pL\pN]+`)
 	// readablePart matches either a small number, or words in lower case or camel case that may be
 	// followed by a small number. With anchors, compiling the pattern would delay every command.
-	readablePart = regexp.MustCompile(`\p{Lu}?\p{Ll}{2,}(?:\p{Lu}\p{Ll}{2,})*\d{0,2}|\d{1,4}`)
+	readablePart = lazyregexp.New(`\p{Lu}?\p{Ll}{2,}(?:\p{Lu}\p{Ll}{2,})*\d{0,2}|\d{1,4}`)
 	// unpronounceable matches more consonants in a row than words have.
-	unpronounceable = regexp.MustCompile(`(?i)[b-df-hj-np-tv-xz]{6}`)
+	unpronounceable = lazyregexp.New(`(?i)[b-df-hj-np-tv-xz]{6}`)
 	// camelWord matches each word of a part in camel case.
-	camelWord = regexp.MustCompile(`\p{Lu}?\p{Ll}+`)
+	camelWord = lazyregexp.New(`\p{Lu}?\p{Ll}+`)
 )
 
 // LooksSecret reports whether a segment of a path may be a token or a random id. A segment counts
@@ -57,7 +58,7 @@ func LooksSecret(segment string) bool {
 		return true
 	}
 	abbreviations := 0 // such as "n8n", "v2" or "CI"
-	for _, part := range alphanumeric.FindAllString(segment, -1) {
+	for _, part := range alphanumeric().FindAllString(segment, -1) {
 		switch {
 		case isReadable(part):
 		case len(part) < maxShortSegment && abbreviations == 0:
@@ -71,10 +72,10 @@ func LooksSecret(segment string) bool {
 
 // isReadable reports whether letters and digits are words or a small number.
 func isReadable(part string) bool {
-	if readablePart.FindString(part) != part || unpronounceable.MatchString(part) {
+	if readablePart().FindString(part) != part || unpronounceable().MatchString(part) {
 		return false
 	}
-	words := camelWord.FindAllString(part, -1)
+	words := camelWord().FindAllString(part, -1)
 	return !slices.ContainsFunc(words, func(word string) bool {
 		return len(word) > maxWord || (len(words) > 1 && !strings.ContainsAny(word, "aeiouyAEIOUY"))
 	})

@@ -2,10 +2,10 @@ package webpage
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strings"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -22,7 +22,7 @@ var complaints = []string{
 }
 
 // noError matches the field in which an API says that all is well.
-var noError = regexp.MustCompile(`"errors?"\s*:\s*(null|false|0|""|\[\])`)
+var noError = lazyregexp.New(`"errors?"\s*:\s*(null|false|0|""|\[\])`)
 
 // judgeText is [Judge] for a response that is no HTML.
 func judgeText(spec *request.Spec, response *Content, previous *Previous) (Result, *errcode.Error) {
@@ -71,7 +71,7 @@ func isComplaint(head []byte) bool {
 	if len(head) > longestComplaint {
 		return false
 	}
-	text := noError.ReplaceAllString(strings.ToLower(string(head)), "")
+	text := noError().ReplaceAllString(strings.ToLower(string(head)), "")
 	return slices.ContainsFunc(complaints, func(words string) bool { return strings.Contains(text, words) })
 }
 

@@ -2,8 +2,9 @@ package webpage
 
 import (
 	"path"
-	"regexp"
 	"strings"
+
+	"godwit/internal/lazyregexp"
 )
 
 // kind is the kind of content that a name or a declared type indicates. Each kind is less like a page than the one before.
@@ -48,7 +49,7 @@ const (
 
 // archivePart matches the parts of a split archive, such as a.7z.001, a.tar.gz.part-aa and a.z01. A number alone is
 // not enough, because many DOIs end in one.
-var archivePart = regexp.MustCompile(`\.((7z|zip|rar|tar|t?gz|bz2|xz|zst|iso|img|gguf)[._-](part[._-]?)?([0-9]+|[a-z]{2})|[rz][0-9]{2})$`)
+var archivePart = lazyregexp.New(`\.((7z|zip|rar|tar|t?gz|bz2|xz|zst|iso|img|gguf)[._-](part[._-]?)?([0-9]+|[a-z]{2})|[rz][0-9]{2})$`)
 
 func nameKind(name string) kind {
 	switch {
@@ -58,7 +59,7 @@ func nameKind(name string) kind {
 		return kindText
 	case hasExtension(name, dataExtensions):
 		return kindData
-	case hasExtension(name, binaryExtensions), archivePart.MatchString(strings.ToLower(path.Base(name))):
+	case hasExtension(name, binaryExtensions), archivePart().MatchString(strings.ToLower(path.Base(name))):
 		return kindBinary
 	}
 	return kindUnknown

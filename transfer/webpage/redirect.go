@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"net/http"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -16,19 +16,19 @@ import (
 
 var (
 	// loginPath matches the URLs of the usual login forms.
-	loginPath = regexp.MustCompile(`(?i)[^/]/((wp-|service)?log-?[io]n|sign[-_]?in|authorize|openid-connect|saml2|sso)([./;]|$)`)
+	loginPath = lazyregexp.New(`(?i)[^/]/((wp-|service)?log-?[io]n|sign[-_]?in|authorize|openid-connect|saml2|sso)([./;]|$)`)
 	// fileExtension matches a name with any extension, but not a number such as 2301.07041v2.
-	fileExtension = regexp.MustCompile(`(?i)\.[0-9]?[a-z][a-z0-9]{0,7}$`)
-	loginForm     = regexp.MustCompile(`(?i)<input\s[^>]*type\s*=\s*["']?password`)
+	fileExtension = lazyregexp.New(`(?i)\.[0-9]?[a-z][a-z0-9]{0,7}$`)
+	loginForm     = lazyregexp.New(`(?i)<input\s[^>]*type\s*=\s*["']?password`)
 	// nameHash matches what a command adds to a name that several URLs share.
-	nameHash = regexp.MustCompile(`-[0-9a-f]{12}`)
+	nameHash = lazyregexp.New(`-[0-9a-f]{12}`)
 )
 
 // guess returns why the user may not want a page against which there is no evidence, or "", and what to do about it.
 func guess(spec *request.Spec, response *Content) (reason, advice string) {
 	source := spec.Source.URL()
 	final := response.Redacted.ActualURL
-	hasOwnName := nameHash.ReplaceAllString(path.Base(spec.Destination.URL()), "") != place.FileName(source)
+	hasOwnName := nameHash().ReplaceAllString(path.Base(spec.Destination.URL()), "") != place.FileName(source)
 	switch {
 	case !response.isShownAsPage():
 	case leadsToLogin(source, final), losesExtension(source, final):
@@ -47,7 +47,7 @@ func NeedsWholeHead(source string, shown content.Response) bool {
 
 // leadsToLogin reports whether redirects have led from another URL to a login address.
 func leadsToLogin(asked, final string) bool {
-	return loginPath.MatchString(final) && !loginPath.MatchString(place.RedactURL(asked))
+	return loginPath().MatchString(final) && !loginPath().MatchString(place.RedactURL(asked))
 }
 
 // isPersonal reports whether a response is private or cannot be cached, as a login page is, and a manual's page about
@@ -62,7 +62,7 @@ func isPersonal(r *content.Response) bool {
 // losesExtension reports whether redirects have led from a name with an extension to a URL without it. A portal
 // does that to a file, but so does the resolver of a DOI.
 func losesExtension(source, final string) bool {
-	extension := strings.ToLower(fileExtension.FindString(place.FileName(source)))
+	extension := strings.ToLower(fileExtension().FindString(place.FileName(source)))
 	if final == "" || extension == "" || asksForPage(source) || place.Nameless(source) {
 		return false
 	}
@@ -87,7 +87,7 @@ func JudgeUpload(url string, writesFile, interceptable bool, response *content.R
 	} else if !isPage {
 		return nil, nil
 	}
-	isLogin := isPage && nameKind(place.FileName(url)) != kindHTML && loginForm.Match(body) // a server may echo an uploaded page
+	isLogin := isPage && nameKind(place.FileName(url)) != kindHTML && loginForm().Match(body) // a server may echo an uploaded page
 	lostName := isPage && place.FileName(final) != place.FileName(url)
 	switch {
 	case leadsToLogin(url, final), writesFile && (isLogin || lostName):

@@ -206,7 +206,7 @@ func objection(spec *request.Spec, response *Content) string {
 		return ""
 	case asksForFile(source):
 		return "the URL looks like a file download"
-	case leadsToLogin(source, response.Redacted.ActualURL) && (loginForm.Match(response.Head) || isPersonal(&response.Redacted)):
+	case leadsToLogin(source, response.Redacted.ActualURL) && (loginForm().Match(response.Head) || isPersonal(&response.Redacted)):
 		return "the request was redirected to login page " + response.Redacted.ActualURL
 	}
 	return ""

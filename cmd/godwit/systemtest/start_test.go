@@ -19,7 +19,7 @@ func TestInitializationAllocatesLittle(t *testing.T) {
 	if speedtest.Race {
 		t.Skip("the race detector enlarges allocations")
 	}
-	const budget = 1 << 20
+	const budget = 512 << 10
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^$")
 	cmd.Env = cloudtest.Environ(os.Environ(), "GODEBUG=inittrace=1")
 	trace, err := cmd.CombinedOutput()

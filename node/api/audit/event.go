@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/internal/lazyregexp"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -239,7 +239,7 @@ func (l *line) addDetail(key, value string) {
 }
 
 // misplaced matches a stored token or a JWT that a caller has put where a name belongs.
-var misplaced = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`gwt_[A-Z2-7]{20,}|eyJ[\w-]+\.eyJ[\w.-]+`) })
+var misplaced = lazyregexp.New(`gwt_[A-Z2-7]{20,}|eyJ[\w-]+\.eyJ[\w.-]+`)
 
 // shorten makes a text from a caller suitable for the log.
 func shorten(text string) string {

@@ -7,15 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 )
@@ -305,7 +304,7 @@ func isDuration(fd protoreflect.FieldDescriptor) bool {
 }
 
 // durationPattern is how the JSON mapping of protobuf writes a duration.
-var durationPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]{1,9})?s$`) })
+var durationPattern = lazyregexp.New(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]{1,9})?s$`)
 
 // duration accepts a number of seconds followed by "s". Eleven digits are more than any field
 // accepts.

@@ -7,10 +7,9 @@ import (
 	"errors"
 	"net/url"
 	"os"
-	"regexp"
 	"strings"
-	"sync"
 
+	"godwit/internal/lazyregexp"
 	"godwit/storage/backend/account"
 	"godwit/transfer/place"
 	"godwit/transfer/sasurl"
@@ -61,13 +60,9 @@ func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
 var (
 	// routeSuffix follows the account in the host names for its second region and for its routing preferences.
-	routeSuffix = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(-secondary|-microsoftrouting|-internetrouting)+$`)
-	})
+	routeSuffix = lazyregexp.New(`(-secondary|-microsoftrouting|-internetrouting)+$`)
 	// dataLakeHost matches the host names of the Data Lake API, also those of a private link or a DNS zone.
-	dataLakeHost = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^(\w+://[^./]+(?:\.privatelink|\.z\d+)?)\.dfs\.(core|storage)\.`)
-	})
+	dataLakeHost = lazyregexp.New(`^(\w+://[^./]+(?:\.privatelink|\.z\d+)?)\.dfs\.(core|storage)\.`)
 )
 
 // blobEndpoint converts an endpoint of the Data Lake API to the one that serves the same account as blobs.

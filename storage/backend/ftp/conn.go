@@ -7,12 +7,11 @@ import (
 	"errors"
 	"io"
 	"net"
-	"regexp"
 	"strings"
-	"sync"
 	"time"
 
 	"godwit/internal/hostgate"
+	"godwit/internal/lazyregexp"
 	"godwit/internal/network"
 	"godwit/internal/panics"
 	"godwit/storage/backend/fileserver"
@@ -184,7 +183,7 @@ func (c *conn) inStep() bool {
 }
 
 // timeArgument matches a name that MDTM would interpret as a time to set, followed by another name.
-var timeArgument = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{8}\S* `) })
+var timeArgument = lazyregexp.New(`^\d{8}\S* `)
 
 // stat requests the size and the modification time of a file. If the server refuses one of the
 // requests, that value stays unknown, and refusal is the most informative of the negative replies.

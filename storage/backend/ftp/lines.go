@@ -1,12 +1,11 @@
 package ftp
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
+	"godwit/internal/lazyregexp"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 )
@@ -56,9 +55,8 @@ func parseMLSD(line string, _ time.Time) (backend.Info, bool) {
 }
 
 // factWithoutSpaces matches facts whose last value cannot contain a space.
-var factWithoutSpaces = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)(^|;)(type=[a-z]+|(size|sizd|modify|create|perm|unique|unix\.(mode|uid|gid))=[^;]*|unix\.(owner|group)=\d+)$`)
-})
+var factWithoutSpaces = lazyregexp.New(`(?i)(^|;)(type=[a-z]+|(size|sizd|modify|create|perm|unique|unix\.(mode|uid|gid))=[^;]*|` +
+	`unix\.(owner|group)=\d+)$`)
 
 // splitFacts splits a line of MLSD before the name. The first space should begin the name, but some
 // servers put spaces into the name of an owner or group, or into the target of a link. Other servers
@@ -84,15 +82,12 @@ func parseSize(digits string) int64 {
 
 var (
 	// unixLine matches what ls -l prints: the type, the size, a date and the name.
-	unixLine = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^([-dlbcpsD])[-rwxsStTlL]{9}.*?\s(\d+) +` +
-			`((?i:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) +\d{1,2} +(?:\d{1,2}:\d\d|\d{4})|\d{4}-\d\d-\d\d \d\d:\d\d) (.+)$`)
-	})
+	unixLine = lazyregexp.New(`^([-dlbcpsD])[-rwxsStTlL]{9}.*?\s(\d+) +` +
+		`((?i:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) +\d{1,2} +(?:\d{1,2}:\d\d|\d{4})|\d{4}-\d\d-\d\d \d\d:\d\d) (.+)$`)
 	// dosLine matches what IIS prints: a date, a time, <DIR> or the size, and the name.
-	dosLine = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^(\d\d-\d\d-\d\d(?:\d\d)?|\d{4}-\d\d-\d\d) +(\d{1,2}:\d\d(?: ?[AP]M)?) +(?:(<DIR>|<JUNCTION>|<SYMLINKD?>) +|([\d,]+) )(.+)$`)
-	})
-	totalLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?i:total) +[\d.]+[KMGT]?$`) })
+	dosLine = lazyregexp.New(`^(\d\d-\d\d-\d\d(?:\d\d)?|\d{4}-\d\d-\d\d) +(\d{1,2}:\d\d(?: ?[AP]M)?) +` +
+		`(?:(<DIR>|<JUNCTION>|<SYMLINKD?>) +|([\d,]+) )(.+)$`)
+	totalLine = lazyregexp.New(`^(?i:total) +[\d.]+[KMGT]?$`)
 )
 
 // parseLIST parses a line in the format of Unix or DOS.

@@ -4,13 +4,12 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -129,11 +128,9 @@ func cutCode(line string) (code int, last bool, text string) {
 
 var (
 	// passivePort matches the port in a reply to EPSV, "(|||1234|)", or to PASV, "h1,h2,h3,h4,p1,p2".
-	passivePort = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`\([^\d\s]{3}(\d+)[^\d\s]\)|(?:\d+, ?){4}(\d{1,3}), ?(\d{1,3})\b`)
-	})
+	passivePort = lazyregexp.New(`\([^\d\s]{3}(\d+)[^\d\s]\)|(?:\d+, ?){4}(\d{1,3}), ?(\d{1,3})\b`)
 	// announcedSize matches the usual preliminary reply to RETR: "150 Opening ... (1234 bytes)".
-	announcedSize = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`.*\((\d+) [Bb]ytes\)`) })
+	announcedSize = lazyregexp.New(`.*\((\d+) [Bb]ytes\)`)
 )
 
 // port returns the port in a reply to EPSV or PASV, or 0. The address in the reply is never used.

@@ -4,12 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"strings"
-	"sync"
 
 	"github.com/minio/minio-go/v7"
 
+	"godwit/internal/lazyregexp"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3/aws"
@@ -109,8 +108,8 @@ func isLocked(err error) bool {
 
 // InvalidRequest has many causes, which only the message tells apart.
 var (
-	truncatedMessage        = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)^$|\bbody\b`) })
-	tooManyChecksumsMessage = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)\b(one|single|multiple)\b.*checksum`) })
+	truncatedMessage        = lazyregexp.New(`(?i)^$|\bbody\b`)
+	tooManyChecksumsMessage = lazyregexp.New(`(?i)\b(one|single|multiple)\b.*checksum`)
 )
 
 // reportsDamage reports whether a response may mean that the request was truncated or changed in transit.

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/lazyregexp"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
@@ -141,10 +142,8 @@ var disconnects = sync.OnceValues(func() (disconnect, temporary *regexp.Regexp) 
 })
 
 // lockout returns a pattern for disconnects that blame the login, even if they also ask to try again later.
-var lockout = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)\blocked\b|failed (log[io]n|attempt)|(log[io]n|authentication|password) (attempts|failures)|` +
-		`(wrong|invalid|incorrect) password`)
-})
+var lockout = lazyregexp.New(`(?i)\blocked\b|failed (log[io]n|attempt)|(log[io]n|authentication|password) (attempts|failures)|` +
+	`(wrong|invalid|incorrect) password`)
 
 // outcomes describes what the server has accepted and refused.
 func (l *login) outcomes() (details []string) {

@@ -5,10 +5,9 @@ package address
 import (
 	"net/url"
 	"os"
-	"regexp"
 	"strings"
-	"sync"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/chars"
 	"godwit/transfer/place"
 )
@@ -49,12 +48,10 @@ func CompleteExact(arg string) string {
 
 // hostPrefix matches an argument that begins with a host: either localhost or a dotted name
 // followed by a path, or any name with a port.
-var hostPrefix = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^([[:alnum:]-]+(\.[[:alnum:]-]+)+|localhost)/|^[[:alnum:].-]+:\d+(/|$)`)
-})
+var hostPrefix = lazyregexp.New(`^([[:alnum:]-]+(\.[[:alnum:]-]+)+|localhost)/|^[[:alnum:].-]+:\d+(/|$)`)
 
 // scpAddress matches NAME@HOST:PATH, the scp syntax for a file.
-var scpAddress = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([^/:@\s]+@[[:alnum:].-]+):(/?)([^/].*|)$`) })
+var scpAddress = lazyregexp.New(`^([^/:@\s]+@[[:alnum:].-]+):(/?)([^/].*|)$`)
 
 // IsFile reports whether path is a regular file on this machine.
 func IsFile(path string) bool {

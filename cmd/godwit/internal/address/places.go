@@ -3,7 +3,6 @@ package address
 import (
 	"context"
 	"os"
-	"regexp"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -11,6 +10,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/internal/lazyregexp"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -70,14 +70,14 @@ func (p *Places) Locate(place string) (*pb.Endpoint, error) {
 }
 
 // timeStamped matches a path whose first colon belongs to a time of day, such as db-2026-12-26T03:00.sql.
-var timeStamped = regexp.MustCompile(`^([^:]*(\dT|[-_.]))?([01]\d|2[0-3]):[0-5]\d(\D|$)`)
+var timeStamped = lazyregexp.New(`^([^:]*(\dT|[-_.]))?([01]\d|2[0-3]):[0-5]\d(\D|$)`)
 
 // Check refuses NAME:PATH if NAME could be a remote and is none, so that a mistyped remote does not
 // become a local folder. It accepts the place if its first element exists in the current folder, or if
 // the colon belongs to a time of day.
 func (p *Places) Check(place string) error {
 	name, _, ok := remote.Cut(place)
-	if !ok || p.get == nil || timeStamped.MatchString(place) {
+	if !ok || p.get == nil || timeStamped().MatchString(place) {
 		return nil
 	}
 	first, _, _ := strings.Cut(place, "/")

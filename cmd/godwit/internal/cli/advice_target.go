@@ -1,21 +1,19 @@
 package cli
 
 import (
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
+
+	"godwit/internal/lazyregexp"
 )
 
 // targetFlags say where a command finds its state.
 var targetFlags = []string{"server", "namespace", "data-dir", "keys-dir", "api-token-file", "tls-ca", "tls-cert", "tls-key"}
 
 // advisedCommand matches a subcommand in quotes or after a colon, up to the punctuation that follows it.
-var advisedCommand = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?m)('|: |then )godwit ([a-z]+ [a-z]+(?: [^\s',;]+)*)('|[,;] |$)`)
-})
+var advisedCommand = lazyregexp.New(`(?m)('|: |then )godwit ([a-z]+ [a-z]+(?: [^\s',;]+)*)('|[,;] |$)`)
 
 // WithTarget adds to the subcommands that a text advises the flags with which they reach the same server or
 // data folder as this command.

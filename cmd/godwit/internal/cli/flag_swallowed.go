@@ -2,25 +2,23 @@ package cli
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
-	"sync"
 	"unicode"
 
 	"github.com/spf13/pflag"
+
+	"godwit/internal/lazyregexp"
 )
 
 // switchLetters are the short flags without a value that users of rsync, rclone, cp and rm combine.
 const switchLetters = "acfghilnpqrtuvxyzDHLPR"
 
 // flagShape matches an argument that has the form of a flag, or of the end of flags.
-var flagShape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(--|(--[a-z][a-z0-9-]*|-[A-Za-z]+)(=.*)?)$`) })
+var flagShape = lazyregexp.New(`^(--|(--[a-z][a-z0-9-]*|-[A-Za-z]+)(=.*)?)$`)
 
 // curlSwitches matches the switches that users of curl write after its -O, which takes no value. Letters that also
 // make names, such as "svg" and "f4", count only beside L, J or #. "C-" is the end of a group such as -OLC-.
-var curlSwitches = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^([fksvRS]+|[fksvRS]*C-|[gqIN]|[fgiknqsvINRSZ46]*[JL#][fgiknqsvIJLNRSZ46#]*(C-?)?)$`)
-})
+var curlSwitches = lazyregexp.New(`^([fksvRS]+|[fksvRS]*C-|[gqIN]|[fgiknqsvINRSZ46]*[JL#][fgiknqsvIJLNRSZ46#]*(C-?)?)$`)
 
 // swallowed is a value of a flag that was probably meant as another flag.
 type swallowed struct {

@@ -2,10 +2,10 @@ package cli
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
+
+	"godwit/internal/lazyregexp"
 )
 
 // This file finds all flags of other programs in a command line, so that one message can name their equivalents.
@@ -107,7 +107,7 @@ func (a *App) unknownFlags(arg, next string) (all []foreignFlag) {
 }
 
 // sampleValue matches the braces in an advice. Its groups are the flag before them, the name of a header, and the sample.
-var sampleValue = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?:--([a-z-]+) )?\{([\w-]+: )?(.*?)}`) })
+var sampleValue = lazyregexp.New(`(?:--([a-z-]+) )?\{([\w-]+: )?(.*?)}`)
 
 // withValue puts the user's value in the place of the sample in an advice. The sample stays if the value is missing,
 // may be a secret, or does not suit the advised flag.

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+
+	"godwit/internal/lazyregexp"
 )
 
 // maxNameWidth is the widest name that shares a line with its description. The description of a
@@ -90,7 +92,7 @@ func wordsOf(text string) []string {
 	return word().FindAllString(strings.ReplaceAll(text, "\n", " "), -1)
 }
 
-var word = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`'godwit [^']{1,28}'\S*|\S+`) })
+var word = lazyregexp.New(`'godwit [^']{1,28}'\S*|\S+`)
 
 // wrap fills lines with words. A word that is longer than the width gets a line of its own.
 func wrap(words []string, width int) (lines []string) {

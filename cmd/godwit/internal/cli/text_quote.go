@@ -2,11 +2,11 @@ package cli
 
 import (
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/place"
 )
 
@@ -20,19 +20,20 @@ func SameCommand(args []string) string {
 }
 
 // secretShorthand matches -H, -F, -b, -u and -x, also after other short flags, as in -qu.
-var secretShorthand = regexp.MustCompile(`^-[A-Za-z]*[HFbux]`)
+var secretShorthand = lazyregexp.New(`^-[A-Za-z]*[HFbux]`)
 
 // mayBeSecret reports whether an argument can carry a credential: headers, cookies, bodies, parts of forms, logins,
 // proxies, resolvers, and URLs with a query or with userinfo.
 func mayBeSecret(arg string) bool {
 	name, _, _ := strings.Cut(arg, "=")
 	name = strings.NewReplacer("--source-", "--", "--dest-", "--").Replace(name)
-	if hasWord("--header --s3-header --cookie --data-raw --data-binary --form --user --proxy --resolver", name) || secretShorthand.MatchString(arg) {
+	if hasWord("--header --s3-header --cookie --data-raw --data-binary --form --user --proxy --resolver", name) ||
+		secretShorthand().MatchString(arg) {
 		return true
 	}
 	value := flagValue(arg)
 	if !strings.Contains(value, "://") {
-		return secretInURL.MatchString(value)
+		return secretInURL().MatchString(value)
 	}
 	u, err := url.Parse(value)
 	return err != nil || u.User != nil || u.RawQuery != "" || u.Fragment != ""
@@ -47,14 +48,14 @@ func flagValue(arg string) string {
 }
 
 // secretInURL matches a URL with a password or a query, also if its scheme is missing.
-var secretInURL = regexp.MustCompile(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*@|^[^/\s]+/.*\?.*=`)
+var secretInURL = lazyregexp.New(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*@|^[^/\s]+/.*\?.*=`)
 
 // maskArguments removes passwords and queries from the arguments that a message repeats. A user may
 // mistakenly put a URL anywhere, even in place of a command, a file or a number.
 func maskArguments(message string, args []string) string {
 	for _, arg := range args {
 		value := flagValue(arg)
-		if !secretInURL.MatchString(value) || place.SchemeOf(value).IsStore() {
+		if !secretInURL().MatchString(value) || place.SchemeOf(value).IsStore() {
 			continue
 		}
 		shown := place.RedactURL(value)

@@ -2,9 +2,9 @@ package create
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 
+	"godwit/internal/lazyregexp"
 	"godwit/transfer/place"
 )
 
@@ -46,14 +46,14 @@ var digestApplies = condition{
 }
 
 // algorithmName matches what a user may mean as the algorithm of --digest, supported or not.
-var algorithmName = regexp.MustCompile(`^(?i:(md|sha|crc|blake|xxh)-?[0-9][0-9a-z-]*)?$`)
+var algorithmName = lazyregexp.New(`^(?i:(md|sha|crc|blake|xxh)-?[0-9][0-9a-z-]*)?$`)
 
 // JoinDigest returns the arguments of the program with "--digest ALGORITHM" as one argument, because
 // the parser accepts an optional value only after "=".
 func JoinDigest(args []string) []string {
 	args = slices.Clone(args)
 	for i := 0; i+1 < len(args) && args[i] != "--"; i++ {
-		if args[i] == "--digest" && algorithmName.MatchString(args[i+1]) {
+		if args[i] == "--digest" && algorithmName().MatchString(args[i+1]) {
 			args = slices.Replace(args, i, i+2, "--digest="+args[i+1])
 		}
 	}

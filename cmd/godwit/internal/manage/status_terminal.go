@@ -8,12 +8,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"google.golang.org/protobuf/proto"
 
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
+	"godwit/internal/lazyregexp"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -29,11 +29,9 @@ const (
 
 var (
 	// opening matches a status, a remark in parentheses, and an age or a percentage. Each may be missing.
-	opening = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^([a-z-]*)(?: \(([^)]*)\))?[,:]? ?(\w+ ago|\d+%)?[,;]? ?`)
-	})
+	opening = lazyregexp.New(`^([a-z-]*)(?: \(([^)]*)\))?[,:]? ?(\w+ ago|\d+%)?[,;]? ?`)
 	// generatedID matches the random ID of a transfer.
-	generatedID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^t[a-z2-7]{26}$`) })
+	generatedID = lazyregexp.New(`^t[a-z2-7]{26}$`)
 )
 
 // statusTable prints the rows of the status on a terminal. A row has a line with the result, the name, the age or

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
+	"godwit/internal/lazyregexp"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
@@ -132,7 +131,7 @@ func (r *Runner) adviceFor(t *pb.Transfer, e *client.Error) string {
 }
 
 // curlRange matches a curl-style URL range such as [1-9] and captures its bounds.
-var curlRange = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[(\d+|[a-zA-Z])-(\d+|[a-zA-Z])\]`) })
+var curlRange = lazyregexp.New(`\[(\d+|[a-zA-Z])-(\d+|[a-zA-Z])\]`)
 
 // typedRange returns the first curl-style range, such as [1-9], in a download URL. It returns nil if there is none or --globoff
 // is set.

@@ -2,13 +2,12 @@ package submit
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
+	"godwit/internal/lazyregexp"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -29,9 +28,7 @@ const (
 
 // wantsPassword matches SSH errors caused by a wrong or missing password. It is a fallback for errors without a
 // reason field, such as those from version 0.8.0 servers.
-var wantsPassword = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`; it has refused [^;]*the password|no password (and no key to try|was given)$`)
-})
+var wantsPassword = lazyregexp.New(`; it has refused [^;]*the password|no password (and no key to try|was given)$`)
 
 // hasOwnAdvice reports whether an error message already includes a hint. A second hint could be misleading, since the error may be
 // about a redirect target or jump host.

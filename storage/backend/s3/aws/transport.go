@@ -7,7 +7,6 @@ import (
 	"encoding/xml"
 	"io"
 	"net/http"
-	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,6 +16,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"godwit/internal/hostgate"
+	"godwit/internal/lazyregexp"
 	"godwit/internal/network"
 )
 
@@ -138,9 +138,7 @@ func (t *Transport) sendOnce(req *http.Request, region string, changed bool) (_ 
 }
 
 // regionalHost matches the hosts of S3 at AWS that name a region.
-var regionalHost = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(.*\bs3(?:\.dualstack)?\.)[a-z0-9-]+(\.amazonaws\.com(?:\.cn)?)$`)
-})
+var regionalHost = lazyregexp.New(`^(.*\bs3(?:\.dualstack)?\.)[a-z0-9-]+(\.amazonaws\.com(?:\.cn)?)$`)
 
 // hostIn returns the equivalent of host in the given region. minio-go does not know the newest
 // regions.

@@ -6,16 +6,15 @@ import (
 	"io"
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/atom"
 
+	"godwit/internal/lazyregexp"
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
@@ -362,9 +361,8 @@ func (p *htmlPage) nextPage() string {
 }
 
 // columns matches the time and the size after a link. A unit after the size means that it is rounded.
-var columns = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^\s*(\d\d-\w{3}-\d{4} \d\d:\d\d|\d{4}-(?:\d\d|\w{3})-\d\d \d\d:\d\d)(?::\d\d)?\s+(?:(\d+)(\S| [KMGTPkmgtp]i?[Bb]?\b)?)?`)
-})
+var columns = lazyregexp.New(`^\s*(\d\d-\w{3}-\d{4} \d\d:\d\d|\d{4}-(?:\d\d|\w{3})-\d\d \d\d:\d\d)(?::\d\d)?\s+` +
+	`(?:(\d+)(\S| [KMGTPkmgtp]i?[Bb]?\b)?)?`)
 
 // flush ends the current link.
 func (p *htmlPage) flush() error {
