@@ -20,7 +20,7 @@ const (
 	// statePrefix begins the names of all records in the S3 server.
 	statePrefix = "state/cluster/"
 	// rollbackReport begins the message with which a node reports a rollback.
-	rollbackReport = "the state store has gone back in time"
+	rollbackReport = "state store was rolled back"
 )
 
 // mixReplica is a replica of the state store. The load acts on the end of some work only when the replica has it.

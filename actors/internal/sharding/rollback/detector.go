@@ -16,7 +16,7 @@ import (
 // generationSize is how many writes a Detector remembers at least. It remembers twice as many at most.
 const generationSize = 4096
 
-var errOutdated = errors.New("the state store has gone back in time")
+var errOutdated = errors.New("state store was rolled back")
 
 // Detector is a store that notices when a record of a shard has a version that this node has replaced.
 // It finds the rollbacks that are too short to undo a renewal of the lease. It is safe for concurrent use.
