@@ -21,8 +21,7 @@ type gossip struct {
 
 	mu   sync.Mutex
 	meta []byte
-	// foreign holds the errors of recently rejected joins. memberlist returns only the error string,
-	// so the caller of a join looks up the typed error here.
+	// rejectedJoins holds the errors of recently rejected joins, because memberlist passes on only the error text.
 	foreign []*ForeignError
 }
 
@@ -154,7 +153,8 @@ func (c *Cluster) spread() {
 	for _, other := range others[:min(len(others), spreadTo)] {
 		c.wg.Go(func() { c.ping(other) })
 	}
-	// These nodes may have been declared dead by mistake. The first ping tells a live one so, and its second reply refutes it.
+	// These nodes may have been declared dead by mistake. Ping twice: a live node learns of the mistake from the first ping, and
+	// refutes it in its second reply, before the topology is updated.
 	for _, other := range givenUp {
 		c.wg.Go(func() {
 			if c.ping(other) {

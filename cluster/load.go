@@ -25,10 +25,10 @@ const loadFanout = 7
 type loadTable struct {
 	mu sync.Mutex
 	// payload is this node's encoded load report, or nil if none was set yet.
-	payload []byte
-	byID    map[string]reportedLoad
-	// cursor is the round-robin position. cursorAtChange is its value when the load last changed.
-	cursor, cursorAtChange int
+	payload        []byte
+	byID           map[string]reportedLoad
+	cursor         int // round-robin position in the list of peers
+	cursorAtChange int // value of cursor when the load last changed
 }
 
 type reportedLoad struct {
@@ -46,7 +46,8 @@ func (c *Cluster) SetLoad(load placement.Load) {
 	c.sendLoad(c.gossip.loads.recipients(c.id, c.instances.others(c.id), isPartner))
 }
 
-// recipients returns the peers that should receive the next load report, chosen round-robin. others must be sorted by ID.
+// recipients returns the peers that should receive the next load report: the next few in round-robin order, plus those for which
+// isPartner returns true. others must be sorted by ID.
 func (t *loadTable) recipients(self string, others []instance, isPartner func(instance, placement.Load) bool) (to []instance) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -67,26 +67,25 @@ const (
 
 // Node is a single godwit server instance. Create one with New and start it with Run.
 type Node struct {
-	cfg       config.Config
-	role      role
-	state     config.StateStore
-	sealer    *secret.Sealer
-	metrics   *telemetry.Meter
-	tokens    *auth.FileTokens
-	cert      *config.Certificate
-	engine    *engine
-	access    auth.Rules
-	objects   *s3.Backend
-	accounts  accounts
-	fileStore *file.Backend
-	buffers   *backend.BufferPool
-	routes    *network.Routes
-	gates     *hostgate.Gates
-	servers   reach.Servers
-	backends  *backend.Resolver
-	// namespaces holds the namespace settings. scopes holds the resources that each namespace may use.
-	namespaces  namespace.Directory
-	scopes      *scopes
+	cfg         config.Config
+	role        role
+	state       config.StateStore
+	sealer      *secret.Sealer
+	metrics     *telemetry.Meter
+	tokens      *auth.FileTokens
+	cert        *config.Certificate
+	engine      *engine
+	access      auth.Rules
+	objects     *s3.Backend
+	accounts    accounts
+	fileStore   *file.Backend
+	buffers     *backend.BufferPool
+	routes      *network.Routes
+	gates       *hostgate.Gates
+	servers     reach.Servers
+	backends    *backend.Resolver
+	namespaces  namespace.Directory // namespace settings
+	scopes      *scopes             // resources that each namespace may use
 	taskActions taskActions
 	links       *actors.Links
 	metered     *metered.Watcher
@@ -95,17 +94,15 @@ type Node struct {
 	hostLimits atomic.Uint32
 	warnings   warnings
 	// callers tracks the CLI processes that share this node. It is nil for a service.
-	callers   *attach.Registry
-	remotes   *remoteRegistry
-	shortages *shortage.Watcher
-	roots     *fileroot.Watcher
-	// lastSeen is used to detect state store rollbacks, which are signaled on rolledBack. It is nil in CLI commands.
-	lastSeen   *lastSeen
-	rolledBack chan struct{}
-	// teams is the namespace registry, or nil in CLI commands. audit is nil if audit logging is disabled.
-	teams   *auth.Registry
-	issuers auth.Issuers
-	audit   *audit.Log
+	callers    *attach.Registry
+	remotes    *remoteRegistry
+	shortages  *shortage.Watcher
+	roots      *fileroot.Watcher
+	lastSeen   *lastSeen      // used to detect state store rollbacks; nil in CLI commands
+	rolledBack chan struct{}  // signaled when a rollback is detected
+	teams      *auth.Registry // namespace registry; nil in CLI commands
+	issuers    auth.Issuers
+	audit      *audit.Log // nil if audit logging is disabled
 	// traces is nil if tracing is disabled.
 	traces    *telemetry.Traces
 	gossipKey []byte
@@ -132,8 +129,7 @@ type Node struct {
 // role describes how a node is run: as a service, in a CLI command or as a library.
 type role struct {
 	listener net.Listener
-	// foreground is set if the node runs on behalf of a local user. Such a node may access anything
-	// that the user can.
+	// foreground is set if the node runs with a local user's full permissions, rather than as a shared service.
 	foreground bool
 	// library is set if the node is embedded in another program; see [EmbedConfig.Library].
 	library bool

@@ -1,3 +1,3 @@
-// Package systemtest has the tests that use package godwit as an application does, with the godwit program behind it.
-// They run on Linux. All but the journeys in journey_linux_test.go need the build tag integration.
+// Package systemtest contains end-to-end tests of package godwit, using the real godwit binary. They run on Linux and, except for
+// those in journey_linux_test.go, require the integration build tag.
 package systemtest

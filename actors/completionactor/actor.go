@@ -267,7 +267,7 @@ func (a *aggregator) Idle() (bool, time.Time) {
 func (a *aggregator) expiry() time.Time {
 	due := a.ExpiresAt(a.state.Finished)
 	last := a.state.Finished.Add(request.MaxKeep)
-	// Keep a failed group longer on request, so that it can still be retried.
+	// If the user asked to keep a failed group, delay its deletion so that it can still be retried.
 	if a.state.Failed > 0 && a.state.Spec.Labels[request.KeepLabel] == "true" && last.After(due) {
 		return last
 	}

@@ -64,7 +64,7 @@ func (s *shard) superviseTransfer(sys *actor.ActorSystem, sup actor.Supervisor, 
 
 // countCrash increments and returns the number of recent crashes.
 func (t *transferRow) countCrash(now time.Time) int {
-	// A restart may only requeue the transfer and proves nothing, so reset the count only after a period without crashes.
+	// A transfer may be requeued between crashes, so reset the count only after a long enough period without one.
 	if t.crashed != nil && now.Sub(*t.crashed) > owner.CrashWindow {
 		t.crashes = 0
 	}
@@ -128,7 +128,7 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 	}, nil
 }
 
-// onQuarantined marks a repeatedly crashing transfer as failed in the index, so that the user can retry it.
+// onQuarantined updates the index once a crashing transfer's failure has been saved, so that the user can retry the transfer.
 func (s *shard) onQuarantined(msg *quarantinedRecord) {
 	t, ok := s.transfers[msg.id]
 	if !ok || msg.err != nil {

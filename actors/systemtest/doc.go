@@ -1,4 +1,3 @@
-// Package systemtest runs whole actor systems for tests, mostly in virtual time. [InBubble] sets up one node, and
-// [InCluster] several. The tests of transferactor, syncactor, completionactor and taskactor use it. Its own tests are
-// those of what the actors share: takeovers, leases, slots and lists.
+// Package systemtest runs complete actor systems for tests, mostly in virtual time. [InBubble] starts one node and [InCluster]
+// starts several. The package's own tests cover behavior shared by all actors, such as failover, leases and scheduling.
 package systemtest

@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// Package json copies or decodes each value, which takes up to a hundred times the memory of its text. The functions
-// of this file only find where values end. They do not check the syntax.
+// This file splits JSON text into values without decoding or validating them. Decoding with encoding/json can take up to a hundred
+// times as much memory as the text.
 
-// betweenValues are the characters that separate JSON values.
+// betweenValues holds the characters that separate JSON values.
 const betweenValues = " \t\r\n,:"
 
-// valueScanner finds the end of one JSON value, whose text may come in parts.
+// valueScanner finds the end of a JSON value that may span several chunks.
 type valueScanner struct {
 	depth           int
 	quoted, escaped bool
@@ -53,7 +53,7 @@ func (s *valueScanner) end(part []byte) int {
 	return -1
 }
 
-// valuesOf yields the JSON values that follow each other in a text.
+// valuesOf yields the consecutive JSON values in text.
 func valuesOf(text []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for rest := bytes.TrimLeft(text, betweenValues); len(rest) > 0; {

@@ -14,8 +14,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// CheckProxy rejects a proxy early if it has a literal address that the policy denies. A proxy's
-// host name is checked at every dial.
+// CheckProxy returns an error if the policy denies the proxy's IP address. Host names are checked later, on each dial.
 func CheckProxy(p Policy, raw string) error {
 	u, e := parseProxy(raw)
 	if e != nil {
@@ -32,12 +31,12 @@ func CheckProxy(p Policy, raw string) error {
 	return p.CheckAddr(netip.AddrPortFrom(addr, uint16(port)))
 }
 
-// proxyPort returns the port of a proxy, or the default of its scheme.
+// proxyPort returns the proxy's port, or the default port for its scheme.
 func proxyPort(u *url.URL) string {
 	return cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443", "socks5": "1080"}[u.Scheme])
 }
 
-// proxySetting returns the proxy that is set for URLs of a scheme, "" for none.
+// proxySetting returns the proxy configured for a URL scheme, or "" if there is none.
 func proxySetting(n place.Network, scheme string) string {
 	if n.Proxy != "" {
 		return n.Proxy
@@ -55,20 +54,19 @@ func proxySetting(n place.Network, scheme string) string {
 	return ""
 }
 
-// proxyOf is the proxy for a URL, nil for none.
+// proxyOf returns the proxy to use for u, or nil if there is none.
 func proxyOf(n place.Network, u *url.URL) (*url.URL, *errcode.Error) {
 	raw := proxySetting(n, u.Scheme)
 	if raw == "" {
 		return nil, nil
 	}
-	// Spaces separate entries too, and the dot at the end of a name makes no difference.
+	// Also accept spaces as separators, and ignore trailing dots in host names.
 	noProxy := strings.NewReplacer(" ", ",", ".,", ",", ". ", ",").Replace(n.NoProxy + ",")
 	judge := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: n.NoProxy + "," + noProxy}
 	// Package httpproxy supports only http and https, so map other schemes to one of these.
 	scheme := place.SchemeNamed(u.Scheme)
 	used, err := judge.ProxyFunc()(&url.URL{Scheme: cmp.Or(scheme.Over, "https"), Host: u.Host})
-	// An explicit proxy for all URLs also applies to this machine. A proxy from the environment
-	// never does.
+	// An explicitly configured proxy is used even for localhost, but one from the environment is not.
 	if err != nil || (used == nil && (n.Proxy == "" || !isLocal(u.Hostname()) || excluded(noProxy, u.Hostname()))) {
 		return nil, nil
 	}
@@ -79,7 +77,7 @@ func proxyOf(n place.Network, u *url.URL) (*url.URL, *errcode.Error) {
 	return proxy, e
 }
 
-// proxyVariables has the environment variable of each proxy setting.
+// proxyVariables maps each proxy setting to its environment variable.
 var proxyVariables = map[place.Proxy]string{
 	place.HTTPProxy:  "http_proxy",
 	place.HTTPSProxy: "https_proxy",
@@ -100,8 +98,7 @@ func excluded(noProxy, host string) bool {
 	})
 }
 
-// parseProxy parses the URL of a proxy, and returns nil for "". Like other tools, it treats
-// host:port as an HTTP proxy.
+// parseProxy parses a proxy URL, or returns nil if raw is empty. Like other tools, it treats host:port as an HTTP proxy.
 func parseProxy(raw string) (*url.URL, *errcode.Error) {
 	if raw == "" {
 		return nil, nil
@@ -124,8 +121,8 @@ func parseProxy(raw string) (*url.URL, *errcode.Error) {
 	return &url.URL{Scheme: u.Scheme, User: login, Host: u.Host}, nil
 }
 
-// cutProxyLogin returns the URL of a proxy without its login, and the login or nil. Like curl, and unlike package url,
-// it accepts logins such as CORP\bob:100%.
+// cutProxyLogin splits the credentials, if any, from a proxy URL. Like curl, and unlike net/url, it accepts unescaped credentials
+// such as CORP\bob:100%.
 func cutProxyLogin(raw string) (string, *url.Userinfo) {
 	scheme, rest, _ := strings.Cut(raw, "://")
 	authority := rest[:strings.IndexAny(rest+"/", "/?#")]
@@ -141,7 +138,7 @@ func cutProxyLogin(raw string) (string, *url.Userinfo) {
 	return raw, url.UserPassword(unescapeLogin(name), unescapeLogin(password))
 }
 
-// unescapeLogin decodes percent escapes, and keeps a percent sign that begins none.
+// unescapeLogin decodes percent escapes, leaving invalid ones unchanged.
 func unescapeLogin(s string) string {
 	pieces := strings.Split(s, "%")
 	for i := 1; i < len(pieces); i++ {

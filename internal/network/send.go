@@ -9,8 +9,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Auth is the state of authentication, at the server and at a proxy, for one request and its
-// repetitions. The zero value is ready.
+// Auth holds the server and proxy authentication state for a request and its retries. The zero value is ready to use.
 type Auth struct {
 	server, proxy digestLogin
 	// Repeat reports whether the last response is a challenge that resending the request with this
@@ -18,9 +17,8 @@ type Auth struct {
 	Repeat bool
 }
 
-// Send makes the request of an exchange with a transport of the route. A Basic login in the request
-// is sent as Digest to a server that asks for that. A proxy's refusal of its login is an error, and so
-// is a server's demand for Basic on a route that allows only Digest.
+// Send sends a request, switching from Basic to Digest authentication if the server requires it. It returns an error if the proxy
+// rejects its credentials, or if the server offers only Basic when Digest is required.
 func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, auth *Auth) (response *http.Response, err error) {
 	login := digestRequest{Method: r.Method, Target: r.URL.EscapedPath(), HasBody: r.ContentLength != 0}
 	if r.URL.RawQuery != "" || r.URL.ForceQuery {
@@ -42,7 +40,7 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		if e != nil {
 			return nil, e
 		}
-		// A proxy may refuse a request for other reasons before it looks at the password.
+		// A proxy may reject a request before checking the password, so only a successful response confirms it.
 		defer func() { attempt.endAtProxy(response != nil && response.StatusCode < http.StatusBadRequest, err) }()
 		t.proxy.authorize(r, login, &auth.proxy)
 		r = withForwarded(r)

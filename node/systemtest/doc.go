@@ -1,3 +1,3 @@
-// Package systemtest has the tests that use whole nodes through their API alone. They need the build tag integration,
-// or the race detector. The parity tests check the rows of docs/gen/testdata/parity.md.
+// Package systemtest contains end-to-end tests of a node's API, including the features listed in docs/gen/testdata/parity.md. They
+// require the integration build tag or the race detector.
 package systemtest

@@ -1,3 +1,3 @@
-// Package systemtest has the tests that run whole command lines, as a process or within the test. Most of them
-// need the build tag integration. script_test.go runs the testscripts in testdata/script.
+// Package systemtest contains end-to-end tests of the godwit command. Most require the integration build tag. script_test.go runs
+// the scripts in testdata/script.
 package systemtest

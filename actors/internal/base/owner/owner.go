@@ -22,7 +22,7 @@ type Logic interface {
 	Execute(ctx actor.Context, effect any)
 	// OnResult handles a message from a goroutine or a timer.
 	OnResult(ctx actor.Context, msg any)
-	// OnIdle is called when the queue is empty. lastSeen is the sequence number of the last request.
+	// OnIdle is called when there is no more work to do. lastSeen is the sequence number of the last request received.
 	OnIdle(ctx actor.Context, lastSeen int)
 	// OnStop is called when the actor stops. It must stop all timers and fail any outstanding requests that are not in Pending.
 	OnStop(ctx actor.Context)
@@ -226,7 +226,8 @@ func (a *Actor) onResult(ctx actor.Context, msg *workResult) {
 // Go runs work in a goroutine and passes a non-nil result to OnResult. A panic in work crashes the actor.
 func (a *Actor) Go(ctx actor.Context, work func(context.Context) any) { a.run(ctx, work, false) }
 
-// Await is like Go, but blocks the queue until the result arrives. work may return nil only if the actor is stopping.
+// Await is like Go, but blocks the queue until the result arrives. A nil result leaves the queue blocked, so work must return nil
+// only when the actor is stopping.
 func (a *Actor) Await(ctx actor.Context, work func(context.Context) any) {
 	a.awaiting = true
 	a.run(ctx, work, true)

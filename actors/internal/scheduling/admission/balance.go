@@ -19,11 +19,10 @@ const (
 	// tickInterval is how often a busy node checks its load. An idle node uses idleInterval instead.
 	tickInterval = 200 * time.Millisecond
 	idleInterval = time.Second
-	// turnoverTicks is the approximate duration of a shard move, in ticks.
+	// moveTicks is roughly how many ticks it takes to move a shard to another node.
 	turnoverTicks = 3
-	// settleTime is how long it takes for load reports to reflect a shard move. A move is abandoned after moveTimeout.
-	settleTime  = time.Second
-	moveTimeout = 10 * time.Second
+	settleTime    = time.Second      // time for load reports to reflect a shard move
+	moveTimeout   = 10 * time.Second // time after which a shard move is abandoned
 	// minStay is how long a node keeps a shard it received through load balancing, so that it has time to measure the new
 	// throughput.
 	minStay = 5 * time.Second
@@ -31,10 +30,10 @@ const (
 	nearlyDoneTime = 10 * time.Second
 	// returnAfter is how long a shard moved here by load balancing may be idle before it is returned to its default owner.
 	returnAfter = 30 * time.Second
-	// A node gives up its shards after being low on disk space or memory for shortageDelay. The delay gives other nodes time to
-	// report a shared problem, such as a full network disk. The node waits recoveryDelay before accepting shards again, since its
-	// own jobs may have caused the shortage.
+	// shortageDelay is how long a node must be low on disk space or memory before it gives up its shards. The delay lets other
+	// nodes report a shared problem, such as a full network disk.
 	shortageDelay = 6 * time.Second
+	// recoveryDelay is how long a node waits before accepting shards again, since its own jobs may have caused the shortage.
 	recoveryDelay = 30 * time.Second
 )
 
@@ -56,9 +55,9 @@ type Balancing struct {
 	Capacity func() (rate int64, closed bool)
 	// Transferred returns the total number of bytes transferred by this node.
 	Transferred func() int64
-	// Constrained reports whether the node is low on disk space or memory. SetDegraded is called with true when the node must give
-	// up its shards for that reason, and with false when it recovers.
+	// Constrained reports whether the node is low on disk space or memory.
 	Constrained func() bool
+	// SetDegraded is called with true when the node is too low on resources to keep its shards, and with false when it recovers.
 	SetDegraded func(bool)
 	// MoveShards starts moving shards and returns the ones that cannot be moved right now.
 	MoveShards func(ctx context.Context, shardMoves []ShardMove) (refused []int)
@@ -69,10 +68,9 @@ type ShardMove struct {
 	Shard int
 	To    ownership.Owner
 	// Running lists the shard's jobs that hold a slot. All of them are resumable.
-	Running []string
-	// Stuck lists the jobs that need a server only the target node can reach. If there are any, Reroutes is sent to that node.
-	Stuck    []string
-	Reroutes RerouteCounts
+	Running  []string
+	Stuck    []string      // jobs whose server is reachable only from the target node
+	Reroutes RerouteCounts // how often each job has been moved; sent to the target node
 }
 
 type (
@@ -89,16 +87,15 @@ type balancer struct {
 	// freed holds the number of slots freed in each recent tick.
 	freed       [turnoverTicks]freedSlots
 	speedometer placement.Speedometer
-	// straggler is the slower node that this node offers to take jobs from. anyBusy is true if any node has running jobs.
-	straggler string
-	anyBusy   bool
-	// lastHelpedAt is when the straggler was last seen handing off shards.
+	straggler   string // slower node that this node offers to take jobs from
+	anyBusy     bool   // whether any node has running jobs
+	// lastHelpedAt is the last time a slower node was seen handing off shards.
 	lastHelpedAt time.Time
 	// previousLoads holds the node loads from the previous tick if they were unbalanced, and is nil otherwise.
 	previousLoads map[string]placement.Load
 	// leaving maps each shard that is being moved off this node to the deadline of the move.
 	leaving map[int]time.Time
-	// noRequestsAt is the last time no other node was waiting to take over a shard from this node.
+	// noHandoffsAt is the last time this node had no pending shard handoffs.
 	noRequestsAt time.Time
 	// movingUntil is the time until which this node tells its peers that it is moving shards.
 	movingUntil time.Time
@@ -107,11 +104,10 @@ type balancer struct {
 	// refused maps shards whose move was rejected to the time when it may be retried.
 	refused map[int]time.Time
 	// placedJobs counts the new jobs assigned to each node recently, which load reports do not reflect yet.
-	placedJobs  map[string]int
-	placedSince time.Time
-	// degraded is true while the node is marked as low on resources. To debounce it, flipPendingSince records when a change began.
-	degraded         bool
-	flipPendingSince time.Time
+	placedJobs       map[string]int
+	placedSince      time.Time
+	degraded         bool      // whether the node is marked as low on resources
+	flipPendingSince time.Time // start of the delay before degraded is toggled, or zero
 }
 
 // residency records when a shard was moved to this node and when it last had jobs.
@@ -220,7 +216,8 @@ func (s *slots) updateDegraded(loads map[string]placement.Load, now time.Time) {
 // renewIfImbalanced renews the connection leases early if the load is unbalanced.
 func (s *slots) renewIfImbalanced(ctx actor.Context, loads map[string]placement.Load) {
 	for _, l := range loads {
-		// A node with both waiting jobs and free slots is short of connections. Moving them takes three renewals, so do not wait.
+		// A node with both waiting jobs and free slots needs more connections. Getting them from another node takes three lease
+		// renewals, which would be too slow at the normal interval.
 		if len(loads) > 1 && (l.Moving || (l.Waiting > 0 && l.Free() > 0)) {
 			s.renew(ctx)
 			return
@@ -319,6 +316,7 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	if _, refused := b.refused[w.Shard]; refused || b.rerouted[w.Shard] != nil {
 		return false
 	}
+	// This node just took on extra load, but moving a nearly finished job would only tie up another node.
 	if w.Running > 0 && w.Left < nearlyDoneTime && now.Sub(b.lastHelpedAt) < minStay {
 		return false
 	}

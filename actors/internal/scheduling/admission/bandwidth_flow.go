@@ -16,11 +16,10 @@ type tokenBucket struct {
 	tokens float64
 	at     time.Time
 	// rate is the cached rate of the network link.
-	rate    int64
-	checked time.Time
-	// requesting is true while a request for more tokens is in flight. After a failure, none is sent until fallbackUntil.
-	requesting    bool
-	fallbackUntil time.Time
+	rate          int64
+	checked       time.Time
+	requesting    bool      // whether a request for more tokens is in flight
+	fallbackUntil time.Time // when to try again after a failed request
 }
 
 // refillDelay is the approximate time it takes to reserve more bytes from a budget.

@@ -53,7 +53,7 @@ type linkState struct {
 	account  *bandwidthAccount
 	now      func() time.Time
 	down, up tokenBucket
-	// These buckets enforce the cluster-wide rate limit when this node hands out bandwidth to the other nodes.
+	// clusterDown and clusterUp limit the combined rate of all nodes. Only the node that coordinates the link uses them.
 	clusterDown, clusterUp tokenBucket
 }
 

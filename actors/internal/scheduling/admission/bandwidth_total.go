@@ -22,7 +22,7 @@ const (
 	totalRateTTL = time.Minute
 )
 
-// totalName returns the name of a transfer's total rate limit, or "" if it has none.
+// totalName returns the name of the limiter for a transfer's --total-rate flag, or "" if the flag is not set.
 func totalName(spec *request.Spec) string {
 	if spec.TotalRate == "" {
 		return ""

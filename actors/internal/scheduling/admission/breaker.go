@@ -10,13 +10,14 @@ import (
 )
 
 const (
-	// failureThreshold is the number of consecutive failures that open a circuit breaker. It exceeds one download's retries.
+	// failureThreshold is the number of consecutive failures that open a circuit breaker. It is high enough that the retries of a
+	// single download cannot reach it.
 	failureThreshold = 12
-	// An unresponsive host is given up on after abandonAfter, unless its jobs retry indefinitely. The shorter abandonUnknownAfter
-	// applies if the host has never responded while other hosts have sent at least minResponses responses.
+	// abandonAfter is how long a host may be unresponsive before its jobs fail, unless they retry indefinitely.
+	abandonAfter = 10 * time.Minute
+	// abandonUnknownAfter is the shorter timeout for a host that has never responded.
 	abandonUnknownAfter = 210 * time.Second
-	abandonAfter        = 10 * time.Minute
-	minResponses        = 5
+	minResponses        = 5 // responses from other hosts needed to conclude that the local network works
 	// forgetAfter is how long the failures of an unused host are remembered. It is short so that the next command starts afresh.
 	forgetAfter = 4 * time.Second
 	// noRoutePause is the maximum time a download waits before retrying when there is no route to its host.
@@ -43,11 +44,10 @@ type breakerKey struct {
 // breaker is the circuit breaker for one host. It is created on the first failure and removed on the next success.
 type breaker struct {
 	breakerKey
-	state breakerState
-	// failures counts consecutive failures. since is the time of the first one, and err is the most recent error.
-	failures int
-	since    time.Time
-	err      *errcode.Error
+	state    breakerState
+	failures int            // number of consecutive failures
+	since    time.Time      // time of the first failure
+	err      *errcode.Error // most recent error
 	// lastProbe is when the last probe started, or when the breaker opened.
 	lastProbe time.Time
 	// unresponsiveSince is when the host stopped responding while the local network was up, or zero.
@@ -61,15 +61,14 @@ type breakers struct {
 	byKey map[breakerKey]*breaker
 	// lastFailure maps a job ID to the host that failed its last attempt, which may be a redirect target.
 	lastFailure map[string]hostFailure
-	// wakeups holds the breakers that no longer delay jobs. The value reports whether those jobs should retry immediately.
-	wakeups map[breakerKey]bool
-	swept   time.Time
+	wakeups     map[breakerKey]bool // breakers that stopped delaying jobs; true if the jobs should also skip their backoff
+	swept       time.Time
 	// abandonsHosts enables giving up on unresponsive hosts.
 	abandonsHosts bool
 	hasResponded  map[string]bool
 	responses     int
-	// lastOutage is the last time a previously working host failed in a way that suggests the local network is down.
-	lastResponse, lastOutage time.Time
+	lastResponse  time.Time // when any host last responded
+	lastOutage    time.Time // when a failure last suggested that the local network is down
 }
 
 type hostFailure struct {
@@ -101,7 +100,7 @@ func (bs *breakers) abandon(b *breaker) {
 // close removes a host's circuit breaker.
 func (bs *breakers) close(key breakerKey, now time.Time) {
 	if b := bs.byKey[key]; b != nil && b.state != breakerClosed {
-		// Only a long outage cuts the jobs' backoff short. Otherwise every success would retry all broken URLs at once.
+		// After a short outage, let jobs keep their backoff, so that broken URLs are not all retried at once.
 		bs.wakeups[key] = now.Sub(b.since) >= errcode.LaterPause
 	}
 	delete(bs.byKey, key)
@@ -203,7 +202,7 @@ func (bs *breakers) deadline(b *breaker) time.Time {
 	return time.Time{}
 }
 
-// neverResponded reports whether host has never responded even though other hosts have.
+// neverResponded reports whether host has never responded even though the local network appears to work.
 func (bs *breakers) neverResponded(host string) bool {
 	return !bs.hasResponded[host] && bs.responses >= minResponses
 }
@@ -224,7 +223,7 @@ func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	case errcode.DNS: // the resolver responded, but names also disappear when a VPN drops
 		return lost
 	}
-	// If no other host responded either, the local network is probably down. But the last host of a URL list has no others to compare
-	// with, so keep blaming a host that was already known to be unresponsive.
+	// If no other host responded either, the local network is probably down. Make an exception for a host that was already
+	// unresponsive, since it may be the only one left at the end of a URL list.
 	return !bs.lastResponse.After(a.Began) && (lost || b.unresponsiveSince.IsZero())
 }

@@ -7,9 +7,10 @@ import (
 
 // claim describes a namespace's demand for and use of a resource, either a node's slots or the connections to a host.
 type claim struct {
-	name string
-	// weight and demand are at least 1. demand includes the units that are already in use.
-	weight, demand, inUse int
+	name   string
+	weight int // at least 1
+	demand int // units wanted, including those in use; at least 1
+	inUse  int
 	// share is the computed fair share of the resource.
 	share float64
 }

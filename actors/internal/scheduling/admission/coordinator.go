@@ -30,15 +30,13 @@ type coordinator struct {
 
 // demand is a node's request for connections to a host, or for a share of a namespace quota.
 type demand struct {
-	// host is the host name or, if quota is set, a key returned by quotaKey.
-	host string
-	// jobs is the number of running and waiting jobs. connections is the number of connections they have open or may
-	// open before the coordinator responds.
-	jobs, connections int
-	configured        hostlimit.Limits
-	// rate is the node's current limit in requests per second, and wantedRate is the rate it could use.
-	rate, wantedRate float64
-	warnings         []warning
+	host        string // host name, or the key of a namespace quota
+	jobs        int    // running and waiting jobs
+	connections int    // connections that are open or may be opened before the response arrives
+	configured  hostlimit.Limits
+	rate        float64 // current limit in requests per second
+	wantedRate  float64 // requests per second that the node could use
+	warnings    []warning
 	// pauses holds the Retry-After delays that the node received from the host.
 	pauses pauses
 	// quota is the cluster-wide limit on the namespace's running jobs.

@@ -6,10 +6,9 @@ import "time"
 type hostState struct {
 	name string
 	hostCounts
-	// smallFileCredit is the number of extra concurrent requests allowed because the host recently served small files.
+	// smallFileCredit is the number of extra concurrent requests to allow. It grows with each small file that the host serves.
 	smallFileCredit int
-	// ceilings counts the running jobs by their individual connection limit. It may be nil.
-	ceilings map[ceiling]int
+	ceilings        map[ceiling]int // number of running jobs for each per-job connection limit; may be nil
 	// blocked holds the jobs waiting for this host, or is nil if there are none.
 	blocked *queue
 	// capacityWaiter is the first job that could not start because the node was at capacity, or nil.
@@ -24,12 +23,13 @@ type hostState struct {
 
 // hostCounts counts the jobs of a host.
 type hostCounts struct {
-	// jobs is the total number of jobs, and queued is the number waiting for a slot or a connection.
-	jobs, queued int
-	// running is the number of running, non-idle jobs, and connections is how many connections they may have open.
-	running, connections int
-	// slotted counts jobs that hold a concurrency slot, pending counts jobs awaiting a response, and large counts large transfers.
-	slotted, pending, large int
+	jobs        int // all jobs
+	queued      int // jobs waiting for a slot or a connection
+	running     int // running jobs that are not idle
+	connections int // connections that running jobs may have open
+	slotted     int // jobs that count against the concurrency limit
+	pending     int // jobs waiting for their first response
+	large       int // transfers known to be large
 }
 
 func (h *hostState) hasOrAwaitsLease() bool {

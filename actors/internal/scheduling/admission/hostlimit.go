@@ -9,12 +9,10 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// leaseTTL is the lifetime of a connection lease, and renewInterval is how often it is renewed. After a membership
-// change, leases are renewed every fastRenewInterval for rebalanceTime, so that connections are reassigned quickly as
-// jobs move between nodes.
 const (
-	leaseTTL          = 4 * time.Second
-	renewInterval     = time.Second
+	leaseTTL      = 4 * time.Second // lifetime of a connection lease
+	renewInterval = time.Second
+	// Leases are renewed more often for a while after a node joins or leaves, so that connections quickly follow the jobs.
 	fastRenewInterval = 100 * time.Millisecond
 	rebalanceTime     = 3 * time.Second
 )
@@ -27,7 +25,7 @@ type hostLimit struct {
 	// pauses holds the Retry-After delays that any node received from the host.
 	pauses   pauses
 	warnings []postedWarning
-	// allLeasesKnownAt is when this coordinator finished learning about the leases granted by its predecessor, or zero.
+	// allLeasesKnownAt is when the previous coordinator's leases had all been renewed or had expired. It is zero until then.
 	allLeasesKnownAt time.Time
 	// window is the period over which the host is assumed to measure the request rate.
 	window   time.Duration
@@ -37,13 +35,13 @@ type hostLimit struct {
 // leaseParams holds the cluster-wide parameters for computing a lease.
 type leaseParams struct {
 	// limit is the number of connections or slots to divide.
-	limit int
-	// nodes counts the nodes that accept jobs, members counts all nodes, and unreachable counts the unreachable ones without a
-	// lease.
-	nodes, members, unreachable int
+	limit       int
+	nodes       int // nodes that accept jobs
+	members     int // all nodes that may be running
+	unreachable int // unreachable nodes without a lease
 	// unknownLeases is true while leases granted by a previous coordinator may still be valid, so no share can safely grow.
 	unknownLeases bool
-	// unknownRates is true if requests made under a previous coordinator's leases may still count against the host's rate limit.
+	// unknownRates is true shortly after a coordinator change, when the other nodes' recent request rates are not yet known.
 	unknownRates bool
 }
 
@@ -56,9 +54,8 @@ type nodeUse struct {
 	claims            []claim
 	expires           time.Time
 	incarnation       string
-	// rate is the node's maximum request rate, and wantedUnits is the rate it asked for, in units of about one request per second.
-	rate        float64
-	wantedUnits int
+	rate              float64 // maximum requests per second
+	wantedUnits       int     // requested rate, in units of about one request per second
 }
 
 func newHostLimit(now time.Time) *hostLimit {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A host's request rate limit is divided among nodes in equal units of at least one request per second. Each node spaces its
-// requests evenly, so the limit holds in every second, not just on average.
+// A host's request rate limit is divided among the nodes. Each node gets at least one request per second at a time and spaces its
+// requests evenly, so that the limit holds in every second and not just on average.
 
 // rateUnits returns the number of equal parts into which a request rate is split for distribution among nodes.
 func rateUnits(rate float64) int { return max(1, floorShare(rate)) }

@@ -14,20 +14,18 @@ import (
 // tinyBuffer is the largest first buffer that a job gets without waiting. The limit on running jobs bounds their total.
 const tinyBuffer = 256 << 10
 
-// Memory shares the node's buffers among jobs that hold small files in memory.
+// Memory limits the buffer memory of jobs that hold small files in memory. It is safe for concurrent use.
 //
-// A buffer is held until its source has been read and cannot be reclaimed. To keep a slow job from blocking others, a
-// job may hold at most as much memory as remains free, and a namespace at most three times as much. Memory is safe
-// for concurrent use.
+// Buffers cannot be taken back, so one slow job could block all others. To prevent that, a job may hold no more memory than
+// remains free, and a namespace no more than three times that amount.
 type Memory struct {
 	pool *backend.BufferPool
 	// limit is the number of pool bytes available for small files. The rest is reserved for parts of larger files.
 	limit int
 
-	mu sync.Mutex // guards the fields below
-	// used is the number of allocated bytes. jobs and namespaces break it down by name.
-	used             int
-	jobs, namespaces map[string]int
+	mu               sync.Mutex     // guards the fields below
+	used             int            // total allocated bytes
+	jobs, namespaces map[string]int // allocated bytes by job and by namespace
 	// waiting holds the pending requests in arrival order.
 	waiting []*memoryRequest
 }

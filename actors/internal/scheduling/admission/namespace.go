@@ -22,14 +22,12 @@ type namespaceState struct {
 	queuedIn, queuedHighIn map[int]int
 	usage                  usage
 	hosts                  map[string]hostUse
-	// avgRunning is the moving average of the number of running jobs, and lastSample is the most recent sample.
-	avgRunning float64
-	lastSample int
+	avgRunning             float64 // moving average of the number of running jobs
+	lastSample             int     // most recent sample for avgRunning
 	// hasRun is true once any job in this namespace has been started.
-	hasRun bool
-	// belowSince is when the namespace fell below its fair share, or zero. overdue is true once it may preempt other namespaces.
-	belowSince time.Time
-	overdue    bool
+	hasRun     bool
+	belowSince time.Time // when the namespace fell below its fair share, or zero
+	overdue    bool      // whether it has waited long enough to preempt other namespaces
 }
 
 // namespaceCounts holds a namespace's job counts.
@@ -48,10 +46,10 @@ func newNamespaceState(name string) *namespaceState {
 
 // hostUse counts a namespace's jobs for one host.
 type hostUse struct {
-	// jobs is the number of running jobs, open is how many connections they may have open, and
-	// wanted is how many they could use.
-	jobs, open, wanted int
-	queued             int
+	jobs   int // running jobs
+	open   int // connections that they may have open
+	wanted int // connections that they could use
+	queued int
 }
 
 // weightOf returns the weight of a namespace, which is at least 1.
@@ -87,7 +85,7 @@ func (s *scheduler) recordStart(t *namespaceState) {
 	if t.hasRun {
 		return
 	}
-	// A new namespace would have an average of zero and win every tie for a while, so start it at the lowest existing average.
+	// Start a new namespace at the lowest existing average usage, so that it gets no credit for the time before it had jobs.
 	least := math.Inf(1)
 	for _, other := range s.byNamespace {
 		if other.hasRun {

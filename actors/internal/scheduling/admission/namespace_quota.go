@@ -12,8 +12,8 @@ import (
 
 // quota is a namespace's limit on running jobs.
 type quota struct {
-	// maxRunning is the cluster-wide limit, or 0 if unlimited. limit is this node's share.
-	maxRunning, limit int
+	maxRunning int // cluster-wide limit, or 0 if unlimited
+	limit      int // this node's share of maxRunning
 	// requestedAt is when this node first requested a share of the quota, or zero.
 	requestedAt time.Time
 	lease       hostLease
@@ -62,7 +62,8 @@ func (s *scheduler) applyQuota(t *namespaceState, maxRunning int, now time.Time)
 	}
 }
 
-// checkQuotaChange reschedules blocked jobs when a namespace reaches its quota or drops below it.
+// checkQuotaChange reschedules blocked jobs when a namespace reaches its quota or drops below it, since a free connection may then
+// go to a different namespace.
 func (s *scheduler) checkQuotaChange(t *namespaceState, now time.Time) {
 	if t.wasCapped != t.capped() {
 		t.wasCapped = t.capped()

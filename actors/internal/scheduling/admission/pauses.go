@@ -19,7 +19,7 @@ const (
 // statusUnavailable is the HTTP status for which Retry-After applies to the whole service (RFC 9110, section 10.2.3).
 const statusUnavailable = 503
 
-// maxPauses limits the number of Retry-After delays, one per set of credentials, that are shared between jobs for a host.
+// maxPauses limits the number of Retry-After delays stored per host. Any further delay applies only to the job that received it.
 const maxPauses = 1000
 
 // hashCredentials returns a keyed hash that identifies the credentials across nodes. Without the key, it reveals nothing

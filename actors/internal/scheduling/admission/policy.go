@@ -11,12 +11,10 @@ import (
 // localDisks is the host name used for copies between local folders.
 const localDisks = ""
 
-// Estimated cost of a connection: its buffers, a socket and up to three local files. Connections may use half of the
-// file descriptors and 1/memoryParts of the memory budget.
 const (
-	connectionMemory = 64 << 10
-	connectionFiles  = 8
-	memoryParts      = 4
+	connectionMemory = 64 << 10 // estimated buffer memory per connection
+	connectionFiles  = 8        // a socket and three local files, doubled to leave half of the file descriptors free
+	memoryParts      = 4        // connections may use a quarter of the memory budget
 )
 
 // NodeConnections returns the maximum number of connections for a node, given its memory budget in bytes and its open
@@ -42,8 +40,8 @@ type policy struct {
 	hostConnections int
 	// nodeConnections is the maximum number of connections this node can open to all hosts combined.
 	nodeConnections int
-	// nodes is the number of nodes that accept jobs. members also includes nodes that are unreachable.
-	nodes, members int
+	nodes           int // nodes that accept jobs
+	members         int // all nodes, including unreachable ones
 	// clustered is true if there are other nodes, in which case leases must be requested from each host's coordinator.
 	clustered bool
 }
@@ -65,15 +63,15 @@ func (p policy) staticConnections(host string, stated hostlimit.Limits) int {
 	return hostlimit.BucketConnections
 }
 
-// maxPerHost returns how many connections this node may open per host, given the number of hosts in use.
+// maxPerHost divides this node's connection limit among the given number of hosts.
 func (p policy) maxPerHost(hosts int) int {
 	return max(hostlimit.ServerConnections, p.nodeConnections/max(1, hosts))
 }
 
-// allowance is a node's share of a host's limits. If the host has a request rate limit, a rate of 0 blocks all requests.
+// allowance is a node's share of a host's limits.
 type allowance struct {
 	connections int
-	rate        float64
+	rate        float64 // requests per second; 0 blocks all requests if the host has a rate limit
 }
 
 // equalShare returns each node's share of a host's limits when they are split equally.
@@ -93,7 +91,7 @@ func (p policy) initialShare(host string, stated hostlimit.Limits) allowance {
 	return allowance{connections: p.staticConnections(host, stated)}
 }
 
-// fallbackShare returns the limits that a node uses while it cannot reach the host's coordinator.
+// fallbackShare returns the limits that a node uses while it cannot reach the coordinator, which keeps that much in reserve.
 func (p policy) fallbackShare(host string, stated hostlimit.Limits) allowance {
 	part := p.initialShare(host, stated)
 	if stated.Connections > 0 {

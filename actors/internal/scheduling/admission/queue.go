@@ -59,8 +59,7 @@ const (
 type contender struct {
 	*namespaceState
 	inUse, rank int
-	// load breaks ties between contenders of the same rank.
-	load float64
+	load        float64 // usage relative to weight; breaks ties in rank
 }
 
 // choose returns the namespace that should get a free slot or connection, or nil if none can use it.

@@ -6,8 +6,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// A namespace's slots are divided first among transfer groups and then, within each group, among hosts. These
-// constants identify the two levels.
+// The levels of the scheduling tree. Capacity is divided first among transfer groups, then among the hosts in each group.
 const (
 	groupLevel = iota
 	hostLevel
@@ -67,18 +66,15 @@ type groupQueue struct {
 
 // branch is a tree node that holds the waiting jobs of one transfer group or host.
 type branch struct {
-	// The branch with the fewest running jobs (inUse) goes first. Ties between groups are broken in round-robin order using
-	// sequence: a new group sorts after all others except the one served last. Ties between hosts go to the oldest job.
-	inUse    int
+	inUse int // running jobs; the branch with the fewest goes first
+	// sequence breaks ties between groups in round-robin order. A new group goes just before the most recently served one.
 	sequence uint64
 	// first is the next job in this branch.
-	first *waiter
-	// Leaf branches hold jobs, and all other branches hold children. index is the branch's position in its parent's
-	// heap.
-	children map[string]*branch
+	first    *waiter
+	children map[string]*branch // empty in a leaf
 	order    branches
-	jobs     waiters
-	index    int
+	jobs     waiters // empty except in a leaf
+	index    int     // position in the parent's heap
 }
 
 func (b *branch) before(o *branch) bool {

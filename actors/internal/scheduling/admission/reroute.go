@@ -10,14 +10,14 @@ import (
 	"godwit/actors/record"
 )
 
-// A shard is rerouted when one of its jobs needs a server that only another node can reach. The move works like a
-// load balancing move, and the target node keeps the shard as long as it has jobs. See docs/adr/impairments.md.
+// If a job needs a server that only another node can reach, its shard is moved to that node and stays there as long as it has
+// jobs. See docs/adr/impairments.md.
 
 const (
 	// maxReroutes is how often one job may cause its shard to move to another node. Without a limit, a transfer whose source and
 	// destination are reachable only from different nodes would move between them forever.
 	maxReroutes = 3
-	// maxRerouteCounts limits how many per-job reroute counters are sent along when a shard moves.
+	// maxRerouteCounts limits the size of the move history that is sent to a shard's new node.
 	maxRerouteCounts = 100
 )
 
@@ -79,8 +79,8 @@ func (s *slots) onReroute(ctx actor.Context, msg Reroute, now time.Time) {
 		shardMoves[shard].Stuck = append(shardMoves[shard].Stuck, w.ID)
 	}
 	for id, g := range s.scheduler.running {
-		// A job that has not received a response yet loses nothing by moving, and it may be blocked behind the stuck job. If the
-		// shard was moved here to reach a server, its other jobs may need this node, so they must finish first.
+		// Interrupt a job that has no response yet: it loses nothing and may be blocked by the stuck job. Let other jobs finish first if
+		// the shard was moved here to reach a server, since they may work only on this node.
 		if shardMove := shardMoves[g.shard]; shardMove != nil && (!g.hasResponse() || (g.progress.Movable && b.rerouted[g.shard] == nil)) {
 			shardMove.Running = append(shardMove.Running, id)
 		}

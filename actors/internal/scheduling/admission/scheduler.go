@@ -24,25 +24,22 @@ type scheduler struct {
 	namespaces            namespace.Directory
 	byNamespace           map[string]*namespaceState
 	namespacesRefreshedAt time.Time
-	// hosts holds every host with a job, a lease or a pause. A URL list may contain 100,000 hosts, so hot paths iterate over the
-	// smaller indexes instead. Only [scheduler.reindex] modifies these sets.
-	hosts, inUse, withSlots, blockedHosts hostSet
+	hosts                 hostSet // every host with a job, a lease or a pause
+	// Subsets of hosts, maintained by reindex. Hot paths iterate over these, since a URL list may contain 100,000 hosts.
+	inUse, withSlots, blockedHosts hostSet
 	// hostsToLease lists the hosts for which a lease must be requested immediately.
-	hostsToLease []string
-	// limiters enforce the per-host limits on each request. limitersCheckedAt is when they were last scanned.
-	limiters          *hostgate.Gates
-	limitersCheckedAt time.Time
+	hostsToLease      []string
+	limiters          *hostgate.Gates // enforce the per-host limits on each request
+	limitersCheckedAt time.Time       // when limiters was last scanned
 	// maybeIdleHosts lists the hosts whose leases may no longer be needed.
 	maybeIdleHosts []string
 	// quotaDemands holds the quota requests to send immediately.
 	quotaDemands []demand
-	// A job that is not running is in one of five queues: waiting (for a slot), [hostState.blocked] (for its host),
-	// delayed (until its start time), migrating (while its shard moves) or commandQueues (while its command is at its
-	// slot limit).
-	waiting       *queue
-	commandQueues map[command]*queue
-	delayed       *waiters
-	migrating     map[int]*waiters
+	// A job that is not running is either in its host's queue or in one of the following.
+	waiting       *queue             // jobs waiting for a slot
+	commandQueues map[command]*queue // jobs whose command is at its concurrency limit
+	delayed       *waiters           // jobs waiting for their start time
+	migrating     map[int]*waiters   // jobs whose shard is moving to another node
 	byID          map[string]*waiter
 	running       map[string]*runningJob
 	// multiConnJobs holds the running jobs that may open more than one connection.
@@ -52,12 +49,11 @@ type scheduler struct {
 	// queuedSizes holds the queued jobs whose size is known.
 	queuedSizes map[*waiter]int
 	// loginKey returns the HMAC key used to hash credentials before they are sent to other nodes.
-	loginKey func() []byte
-	breakers *breakers
-	lists    lists
-	// inClass counts the running jobs by class. slotlessLimit is how many small transfers may currently run without a slot.
-	inClass       [classes]int
-	slotlessLimit int
+	loginKey      func() []byte
+	breakers      *breakers
+	lists         lists
+	inClass       [classes]int // number of running jobs in each class
+	slotlessLimit int          // how many small transfers may currently exceed the concurrency limit
 	freed         freedSlots
 	// meanSize is the average size of recent jobs in bytes, computed over sizeSamples jobs.
 	meanSize, sizeSamples int64
@@ -91,12 +87,10 @@ type hostLease struct {
 	connections int
 	rate        float64
 	// configured holds the limits that were in effect when the lease was granted.
-	configured hostlimit.Limits
-	expires    time.Time
-	// overShare lists the namespaces that use more than their fair share at the expense of another namespace. exceededSince is when
-	// this node started exceeding the lease while there were such namespaces.
-	overShare     []string
-	exceededSince time.Time
+	configured    hostlimit.Limits
+	expires       time.Time
+	overShare     []string  // namespaces that use more than their fair share at another's expense
+	exceededSince time.Time // when this node began to exceed the lease while overShare was not empty
 }
 
 func newScheduler(slots, hostConnections int) *scheduler {
@@ -272,12 +266,13 @@ func (s *scheduler) dropEmptyQueue(h *hostState) {
 	}
 }
 
-// highDominates reports whether high-priority jobs use at least half of the concurrency slots available to a namespace.
+// mostlyHighPriority reports whether high-priority jobs use at least half of the namespace's capacity.
 func (s *scheduler) highDominates(t *namespaceState) bool {
 	return 2*t.runningHigh >= min(t.limit, s.slots-(len(s.running)-t.running))
 }
 
-// unblockAll calls unblock for every host that has waiting jobs. Call it after a lease expires or a job starts or stops.
+// unblockAll rechecks every host that has waiting jobs. Call it when a lease expires or a job starts or stops, since that can
+// change which job is next.
 func (s *scheduler) unblockAll(now time.Time) {
 	for _, h := range s.blockedHosts {
 		s.unblock(h, now)
@@ -439,7 +434,8 @@ func (w *waiter) before(o *waiter) bool {
 
 func byTime(w, o *waiter) bool { return w.request.NotBefore.Before(o.request.NotBefore) }
 
-// startedBonus makes a partially transferred job start before others, whatever its priority, since its data takes up storage.
+// startedBonus moves a partially transferred job ahead in the queue, because its data takes up storage. It is large enough to
+// outweigh a low priority.
 const startedBonus = time.Hour
 
 func (w *waiter) rank() time.Time {

@@ -91,7 +91,7 @@ func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	return &err
 }
 
-// capBackoff shortens a job's backoff so that it does not sleep past the point where its host is declared dead.
+// capBackoff shortens a job's backoff, which can last minutes, so that the job fails as soon as its host is declared dead.
 func (s *scheduler) capBackoff(e *waiter, now time.Time) {
 	r := &e.request
 	b := s.breakers.byKey[r.breakerKey()]

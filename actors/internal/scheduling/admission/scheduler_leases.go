@@ -151,7 +151,8 @@ func (s *scheduler) demands(now time.Time) []demand {
 	return out
 }
 
-// dropUnneededLease drops a lease that no job needs. If it returns true, the caller must notify the coordinator.
+// dropUnneededLease drops a lease that no job needs. If it returns true, the caller must notify the coordinator, since other nodes
+// may be waiting for the connections.
 func (s *scheduler) dropUnneededLease(h *hostState) bool {
 	if !h.hasOrAwaitsLease() || s.needsLease(h) {
 		return false

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// A lease limits both how many jobs start and how many requests the per-host rate limiter allows. The limiter also covers
-// requests that the scheduler does not see, such as directory listings and writes to the destination of a copy.
+// This file applies leases to the per-host rate limiters. Limiting the number of jobs is not enough, because the scheduler does
+// not see requests such as directory listings or writes to the destination of a copy.
 
 // limiterUsage returns the current state of a host's rate limiter.
 func (s *scheduler) limiterUsage(host string) hostgate.Usage {

@@ -10,10 +10,8 @@ import (
 )
 
 const (
-	// The size of a job that has not started is estimated as a moving average over sizesAveraged jobs. Sizes are
-	// capped at maxSize bytes to prevent overflow.
-	sizesAveraged = 32
-	maxSize       = 1 << 42
+	sizesAveraged = 32      // number of recent jobs averaged to estimate an unknown size
+	maxSize       = 1 << 42 // cap on a job's size in bytes, to prevent overflow
 )
 
 // load returns the node's current load and a summary of each shard that can be moved to another node.

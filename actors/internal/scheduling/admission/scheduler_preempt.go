@@ -16,7 +16,7 @@ const (
 	preemptAfter = time.Second
 	// reclaimAfter is how long a namespace stays below its share before it preempts another namespace's job.
 	reclaimAfter = 30 * time.Second
-	// shareAfter is how long a host waits for its first slot before it preempts another host's job.
+	// hostStarvedAfter is how long a host may have no running job before another host's job is preempted for it.
 	shareAfter = 5 * time.Second
 	// releaseTimeout is how long to wait for a preempted job to stop before preempting another one.
 	releaseTimeout = 2 * time.Second
@@ -234,7 +234,7 @@ func (s *scheduler) hostShortfalls(now time.Time) (out []shortfall) {
 		}
 		claims := s.hostClaims(h, blocked)
 		divide(s.limit(h, now), claims)
-		// Jobs with several connections can close some and keep running, so only the number of jobs matters.
+		// Count jobs instead of connections: a job with several connections can close some without being preempted.
 		jobs := slices.Clone(claims)
 		for i := range jobs {
 			jobs[i].inUse = s.byNamespace[jobs[i].name].hosts[h.name].jobs

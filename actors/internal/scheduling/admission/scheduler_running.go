@@ -7,10 +7,10 @@ import "time"
 const (
 	// slowResponseAfter is how long a job may wait for its first response before it loses its slot.
 	slowResponseAfter = 3 * time.Second
-	// maxPending limits the jobs per host that may wait for a response on a busy node, so that a few unresponsive hosts cannot
-	// exhaust the file descriptors. Each small file downloaded from the host raises the limit by one.
+	// maxPending is the initial limit on unanswered requests per host when the node is busy. It keeps a few unresponsive hosts from
+	// exhausting the file descriptors.
 	maxPending = 4
-	// minExtraJobs is how many jobs may always run in addition to those holding a slot, even if the node's connection limit is low.
+	// minExtraJobs is the minimum number of jobs that may run beyond the concurrency limit, even if connections are scarce.
 	minExtraJobs = 32
 )
 
@@ -18,12 +18,9 @@ const (
 type class int
 
 const (
-	// A slotted job counts against the node's concurrency limit.
-	slotted class = iota
-	// A slotless job is exempt from the concurrency limit because it is expected to be small.
-	slotless
-	// An awaitingResponse job is exempt from the concurrency limit because its host is slow to respond.
-	awaitingResponse
+	slotted          class = iota // counts against the concurrency limit
+	slotless                      // exempt because it is expected to be small
+	awaitingResponse              // exempt because its host is slow to respond
 	classes
 )
 
@@ -116,7 +113,7 @@ func (s *scheduler) setProgress(p *Progress) bool {
 	return s.promoteIfLarge(g, now) || (first && g.host.capacityWaiter != nil)
 }
 
-// requeueBlocked requeues the jobs that could not start because the node was full, so that they can trigger preemption.
+// requeueBlocked requeues the jobs that could not start because the node was full. Only queued jobs can preempt running ones.
 func (s *scheduler) requeueBlocked(now time.Time) {
 	for _, h := range s.blockedHosts {
 		if h.capacityWaiter != nil {

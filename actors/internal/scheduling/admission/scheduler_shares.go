@@ -14,22 +14,20 @@ type runningJob struct {
 	host  *hostState
 	shard int
 	// since is when the job got its slot.
-	since time.Time
-	class class
-	// responded is when the host first responded, or zero. progress is the job's latest progress report.
-	responded time.Time
-	progress  Progress
-	// announced is the last connection limit sent to the job. open may be higher until the job has closed its excess connections.
-	announced *ConnectionsChanged
-	open      int
+	since     time.Time
+	class     class
+	responded time.Time           // when the host first responded, or zero
+	progress  Progress            // latest progress report
+	announced *ConnectionsChanged // last connection limit sent to the job
+	open      int                 // may exceed that limit until the job has closed its excess connections
 	// wanted is how many connections the job could use.
 	wanted int
 	// preempted is when the job was last asked to release its slot.
 	preempted time.Time
 	// idle is true if the job holds a slot but does not currently need a connection to its host.
-	idle bool
-	// singleConnection is true while the job is expected to be small. large is set once the job is known to be large.
-	singleConnection, large bool
+	idle             bool
+	singleConnection bool // whether the job is limited to one connection because it is probably small
+	large            bool // whether the job is known to be large
 }
 
 // maxConnections returns the number of connections the job can use, or 0 if there is no limit.
@@ -40,7 +38,7 @@ func (g *runningJob) maxConnections() int {
 	return g.MaxConnections
 }
 
-// ceiling is a map key that groups a namespace's jobs by their connection limit.
+// ceiling is the key for counting jobs that have the same namespace and connection limit.
 type ceiling struct {
 	ns          *namespaceState
 	connections int

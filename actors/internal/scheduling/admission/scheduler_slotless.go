@@ -6,20 +6,18 @@ import (
 	"time"
 )
 
-// Downloading a small file from a high-latency host is mostly waiting, so such jobs may run without a concurrency slot. File
-// sizes are unknown until the host responds, so the limit on these jobs adapts: each small transfer raises it by one, and each
-// large transfer lowers it by two.
+// Downloading a small file from a distant host is mostly waiting, so such jobs may exceed the concurrency limit. File sizes are
+// not known in advance, so the number of extra jobs grows while files turn out to be small and shrinks when they are large.
 
 const (
 	// maxSlotless is the maximum number of small transfers that may run in excess of the concurrency limit.
 	maxSlotless = 384
-	// A transfer is large if it is at least largeSize bytes or is still running largeTime after the first response.
-	// The time limit prevents hundreds of small files from competing for a slow network link.
-	largeSize = 1 << 20
+	largeSize   = 1 << 20 // size in bytes at which a transfer counts as large
+	// largeTime is the duration after which any transfer counts as large, so that hundreds of files do not share a slow link.
 	largeTime = 2 * time.Second
 	// minSlotlessTime is the shortest transfer time that suggests latency is the bottleneck, so that more concurrency would help.
 	minSlotlessTime = 20 * time.Millisecond
-	// slotlessAfter is how long a small transfer may wait for a response before it gives up its concurrency slot.
+	// slotlessAfter is how long a small transfer waits for a response before it stops counting against the concurrency limit.
 	slotlessAfter = 500 * time.Millisecond
 )
 

@@ -27,8 +27,7 @@ type Config struct {
 	Elastic bool
 	// SlotsOf, if not nil, returns the command that owns a job and that command's slot limit.
 	SlotsOf func(id, group string) (command string, slots int)
-	// AbandonsHosts makes jobs fail once their host has been unresponsive for minutes. It also enables circuit breakers for all
-	// jobs.
+	// AbandonsHosts enables circuit breakers that fail a job once its host has been unresponsive for several minutes.
 	AbandonsHosts bool
 	// HostRules returns the current per-host limits. It may be nil.
 	HostRules func() *hostlimit.Rules
@@ -53,17 +52,15 @@ type slots struct {
 	scope       *owner.Scope
 	scheduler   *scheduler
 	coordinator *coordinator
-	// queuedDemands holds the lease requests to send next, by node and host. A node has an entry while a request to it is in
-	// flight.
+	// queuedDemands buffers lease requests, by node and host, while an earlier request to that node is in flight.
 	queuedDemands map[string]map[string]demand
-	// next fires when the next delayed job is due, and renewal fires when leases must be renewed. Either may be nil.
-	next, renewal *time.Timer
+	next          *time.Timer // fires when the next delayed job is due; may be nil
+	renewal       *time.Timer // fires when leases must be renewed; may be nil
 	// renewFastUntil is the time until which leases are renewed more often.
 	renewFastUntil time.Time
-	// tick is the timer for periodic checks, or nil. tickSoon is true if it uses the short interval of a busy node.
-	tick     *time.Timer
-	tickSoon bool
-	balancer *balancer
+	tick           *time.Timer // triggers the periodic checks; may be nil
+	tickSoon       bool        // whether tick uses the shorter interval of a busy node
+	balancer       *balancer
 	// proposed holds the preferred owner of each shard, as determined by hashing.
 	proposed []string
 }
@@ -82,9 +79,9 @@ type (
 		// Group is the job's transfer group. All ungrouped jobs are treated as one group.
 		Group    string
 		Priority request.Priority
-		// Rank orders jobs with the same group and host, earliest first. Jobs with Started set take precedence,
-		// because their partial files take up storage.
-		Rank    time.Time
+		// Rank orders jobs with the same group and host, earliest first.
+		Rank time.Time
+		// Started gives a partially transferred job precedence, because its data takes up storage.
 		Started bool
 		// NotBefore is the earliest time at which the job may run.
 		NotBefore time.Time
@@ -127,18 +124,18 @@ type (
 		Err *errcode.Error
 		// FailedHost is the destination or redirect target that caused Err, or empty if Host caused it.
 		FailedHost string
-		// Abandonable is true if the host did not respond and the job should fail if the host stays unresponsive.
+		// Abandonable is true if the job should fail, rather than keep retrying, if the host never responds.
 		Abandonable bool
-		// Listed is true if the job comes from a URL list. List names the list or group that the job belongs to, if any.
-		Listed bool
-		List   string
+		Listed      bool   // whether the job comes from a URL list
+		List        string // name of the job's list or group, if any
 		// Delivered is true if the attempt transferred data.
 		Delivered bool
-		// MayBeBroken is true if a broken URL could have caused Err. MayBeFromProxy is true if a proxy could have sent Err, which
-		// suggests a broken URL only if the host serves other files.
-		MayBeBroken, MayBeFromProxy bool
-		// Canary checks whether the server still serves a previously downloaded file, to distinguish an outage from a broken URL. It
-		// is nil if no such check is possible or its result would not explain Err.
+		// MayBeBroken is true if a broken URL could have caused Err.
+		MayBeBroken bool
+		// MayBeFromProxy is true if a proxy could have sent Err. That suggests a broken URL only if the host serves other files.
+		MayBeFromProxy bool
+		// Canary, if not nil, requests a previously downloaded file to distinguish a server outage from a broken URL. It is set only if
+		// such a request could fail for the same reason as this attempt.
 		Canary func(context.Context) bool
 	}
 	// Broken notifies a job that its error is specific to its file, so further retries will not help.
@@ -171,18 +168,17 @@ type (
 		Priority request.Priority
 		// Size and Remaining are in bytes; Size is negative if it is not known.
 		Size, Remaining int64
-		// Resumable is true if the job can be stopped and resumed without losing data. Movable is true if another node can resume it,
-		// at the cost of transferring Unsaved bytes again. If either is set, Left is the estimated remaining time.
-		Resumable, Movable bool
-		Unsaved            int64
-		Left               time.Duration
+		Resumable       bool          // whether the job can be stopped and resumed without losing data
+		Movable         bool          // whether another node can resume the job
+		Unsaved         int64         // bytes that another node would have to transfer again
+		Left            time.Duration // estimated remaining time; set only if Resumable or Movable is true
 		// Connections is how many connections the job could use; 0 means 1.
 		Connections int
 	}
 	// Preempt asks a running job to release its slot and request a new one.
 	Preempt struct {
 		ID string
-		// AnyPriority is true if the job must stop regardless of its priority. Otherwise, it stops only if its priority is still low.
+		// AnyPriority forces the job to stop. If it is false, a job whose priority has since been raised keeps running.
 		AnyPriority bool
 	}
 	// HostBusy reports that a host responded with Retry-After.

@@ -10,9 +10,8 @@ import (
 
 // warning notifies other nodes that a host is throttling requests with certain credentials.
 type warning struct {
-	login hostgate.Login
-	// learned holds the reduced limits that the throttled node now uses.
-	learned hostlimit.Limits
+	login   hostgate.Login
+	learned hostlimit.Limits // reduced limits that the node adopted after being throttled
 	// pause is the remaining duration of the host's Retry-After pause.
 	pause time.Duration
 }

@@ -14,12 +14,10 @@ import (
 )
 
 const (
-	// The ownership table is read on every lease renewal and whenever another node sends a hint. Because hints can be
-	// lost, it is also polled: every readInterval for alertTime after a topology or table change, and every
-	// idleReadInterval otherwise.
-	readInterval     = 3 * time.Second
-	alertTime        = 10 * time.Second
-	idleReadInterval = time.Minute
+	// Notifications from other nodes can be lost, so the ownership table is also polled.
+	readInterval     = 3 * time.Second  // polling interval after a change
+	alertTime        = 10 * time.Second // how long readInterval applies
+	idleReadInterval = time.Minute      // polling interval otherwise
 	// maxStartWait is the maximum time to wait at startup for other nodes to hand off shards.
 	maxStartWait = 2 * time.Second
 	// leaseCheckInterval is how often to poll the leases of owners that may be dead.
@@ -40,9 +38,8 @@ type Config struct {
 	// Records stores the ownership table, and Nodes provides the owners' leases.
 	Records storage.RecordStore
 	Nodes   *Nodes
-	// Order is called to start or stop shards. Changed is called whenever the ownership table changes. Neither may block.
-	Order   func(Orders)
-	Changed func(Table)
+	Order   func(Orders) // starts or stops shards; must not block
+	Changed func(Table)  // called when the ownership table changes; must not block
 	// Hint notifies another node that the ownership table has changed.
 	Hint func(ctx context.Context, member placement.Member) error
 	// CutOff is called with true when this node is partitioned from the majority, and with false when it reconnects.
@@ -60,15 +57,13 @@ type Manager struct {
 	unreadSince atomic.Pointer[time.Time]
 
 	// The following fields are accessed only by Run.
-	shards *heldShards
-	// table is the cached ownership table. record and version are its stored form, and read is when it was last read.
-	table   Table
-	record  *recordpb.Owners
-	version storage.Version
-	read    time.Time
-	// startedAt is when Run was called. complete is true once the initial shard assignment has finished.
-	startedAt time.Time
-	complete  bool
+	shards    *heldShards
+	table     Table            // cached ownership table
+	record    *recordpb.Owners // stored form of table
+	version   storage.Version
+	read      time.Time // when table was last read
+	startedAt time.Time // when Run was called
+	complete  bool      // whether the initial shard assignment has finished
 	// lastBusy is the last time the Manager was not idle.
 	lastBusy time.Time
 	// proposed caches the result of rendezvous hashing. proposedFor is the topology that it was computed for.
@@ -122,7 +117,7 @@ func (k *Manager) tableChanged() {
 	k.update(func(n *updates) { n.tableChanged = true })
 }
 
-// Finished notifies the Manager that the given shards have stopped. number is the sequence number of the stop request.
+// Finished notifies the Manager that shards have stopped in response to the request with the given sequence number.
 func (k *Manager) Finished(number uint64, shards ...int) {
 	k.update(func(n *updates) {
 		for _, shard := range shards {
@@ -208,7 +203,7 @@ func (k *Manager) reconcile(ctx context.Context) time.Duration {
 	return readInterval
 }
 
-// expectsShards reports whether other nodes are about to hand off shards to this node.
+// expectsShards reports whether any shard is being handed off to this node.
 func (k *Manager) expectsShards() bool {
 	return slices.ContainsFunc(k.table, func(row Row) bool { return row.Next == k.cfg.Self })
 }
@@ -275,7 +270,7 @@ func (k *Manager) readTable(ctx context.Context) error {
 	return nil
 }
 
-// writeTable saves the new ownership table.
+// writeTable saves the new ownership table. If the outcome of the write is unknown, the next read reveals it.
 func (k *Manager) writeTable(ctx context.Context, plan Table) error {
 	body, record, err := encode(plan, k.record)
 	if err != nil {

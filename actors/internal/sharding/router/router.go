@@ -102,7 +102,8 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, expire := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(rt.cfg.RouteTimeout, panics.Guard(ctx, func() {
-		// A node has lost the state store, and if idle may only notice because of this request. Allow time for the failover.
+		// Allow extra time for a failover if a node has lost access to the state store. An idle node may not notice that its writes fail
+		// until this request arrives.
 		if r := rt.routes.Load(); r != nil && len(r.storeLost) > 0 {
 			_ = retry.Sleep(ctx, rt.cfg.RouteTimeout)
 		}

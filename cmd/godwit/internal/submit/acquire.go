@@ -35,8 +35,7 @@ const (
 	stepStart
 	stepResume
 	stepRetry
-	// stepCheckResult verifies that the output of a completed transfer still exists, and creates a new transfer if
-	// it does not.
+	// stepCheckResult creates a new transfer only if the completed transfer's output no longer exists.
 	stepCheckResult
 	// stepCreateNext creates a new transfer with the next available ID suffix (ID-2, ID-3 and so on).
 	stepCreateNext
@@ -86,15 +85,11 @@ func liveStep(t *pb.Transfer, start bool) step {
 
 // acquired is the result of finding or creating a transfer. The zero value means that no reusable transfer was found.
 type acquired struct {
-	transfer *pb.Transfer
-	// done is true if the transfer had already completed and its output still exists.
-	done bool
-	// unchanged is true if the server confirmed that the source has not changed.
-	unchanged bool
-	// leftRunning is true if --if-newer was not applied because the download is still running; see [acquirer.pauseForRecheck].
-	leftRunning bool
-	// restarts is the transfer's restart count when the command started.
-	restarts int32
+	transfer    *pb.Transfer
+	done        bool  // the transfer had already completed and its output still exists
+	unchanged   bool  // the server confirmed that the source has not changed
+	leftRunning bool  // --if-newer was not applied because the download is still running
+	restarts    int32 // the transfer's restart count when the command started
 }
 
 func doneIf(current bool, t *pb.Transfer) acquired {
@@ -123,14 +118,14 @@ type acquirer struct {
 	checkRemote bool
 	// continueFile makes the download resume from an existing file at the destination.
 	continueFile bool
-	// laterID is an alternative ID for the download; see [Runner.LaterID].
+	// laterID is a second ID under which an earlier download of the same URL may be stored.
 	laterID string
 	// last caches previous downloads. If it is nil, the server is queried for each destination.
 	last lastDownloads
 	// lastUploads caches the highest sequence number for each upload ID. If it is nil, the server is queried for
 	// each ID.
 	lastUploads map[string]int
-	// mustJoin is true if an existing transfer is reused and may need to be added to the completion group.
+	// mustJoin is true if the command must add a reused transfer to the completion group itself.
 	mustJoin bool
 }
 
@@ -207,7 +202,7 @@ func (q *acquirer) choose(ctx context.Context, want *pb.Transfer) (acquired, err
 		if err != nil {
 			return acquired{}, err
 		}
-		// A transfer that has not started yet can be treated as new, because it fails on its own if the source has changed.
+		// There is no need to check the source of a transfer that has not started, since it will fail if the source has changed.
 		waits := got.GetStatus() == pb.Transfer_QUEUED || got.GetStatus() == pb.Transfer_IDLE
 		found, err := q.reuse(ctx, got, want, same, n > last && waits)
 		found.leftRunning = same && startsOver(got) && q.mayReadOldVersion(got, want)
@@ -256,7 +251,7 @@ func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew 
 	return q.revalidateNamed(ctx, t, want)
 }
 
-// lastInSeries returns the highest N for which an upload with the ID "base-N" exists, or 0 if there is none.
+// lastInSeries returns the highest N for which an upload with the ID "base-N" exists, or 0. Lower numbers may have been deleted.
 func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 	if q.lastUploads != nil {
 		return q.lastUploads[base], nil
@@ -306,7 +301,7 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 	if err != nil || q.derivedID {
 		return got, false, err
 	}
-	// The server may give up on hashing a large modified file, so let revalidateNamed verify the checksum instead.
+	// The server may have given up on hashing a large modified file. Treat the transfer as a match and verify its checksum later.
 	verifies := want.GetDirection() != pb.Transfer_UPLOAD && !want.GetRemoveSource() && declaresChecksum(want)
 	if verifies && conflict.GetReason() == string(errcode.ContentChanged) {
 		return got, true, nil

@@ -71,7 +71,7 @@ func (q *acquirer) pauseForRecheck(ctx context.Context, t, want *pb.Transfer) (*
 	}
 	pause := q.session.PauseUnattended
 	if commit := commitIn(want.GetHeaders()); commit != "" && commit != commitIn(t.GetResponse().GetHeaders()) {
-		// The source repository has a new commit. Pause as the user would, so that no other command resumes the old version.
+		// The repository has a new commit. Pause explicitly, so that no other command resumes downloading the old version.
 		pause = q.session.Pause
 	}
 	if !startsOver(t) {

@@ -34,7 +34,7 @@ func restartCause(t *pb.Transfer) string {
 	return "the file changed or the server does not support range requests"
 }
 
-// followOne displays the progress of a transfer until it finishes, and returns its final state.
+// followOne displays a transfer's progress until it finishes, and returns its final state. A failed transfer is not an error.
 func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, longRetry bool) (*pb.Transfer, error) {
 	t := found.transfer
 	restarts := found.restarts

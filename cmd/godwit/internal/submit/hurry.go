@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// When a command is run again, it queries the server for changes. With --if-newer and --detach, it may skip
-// that check if the server is unreachable, and download the file again in the background.
+// With --if-newer and --detach, a command should return quickly. If the server is unreachable, it therefore skips checking for
+// changes and downloads the file again in the background.
 
 const (
 	// quickCheckTimeout is how long to keep retrying an unresponsive server when --detach is set.

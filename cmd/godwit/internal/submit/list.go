@@ -16,10 +16,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// chunkSize is the maximum number of transfers that the API can create in one call. watchedChunkSize is used instead if the
-// transfers are watched. It is smaller because a new watch has to load every transfer that has already started.
 const (
-	chunkSize        = 1000
+	chunkSize = 1000 // maximum number of transfers that one API call can create
+	// watchedChunkSize is smaller because each new watch has to load every transfer in the chunk that has already started.
 	watchedChunkSize = 256
 )
 
@@ -153,14 +152,13 @@ type listRun struct {
 	wait     bool
 	paced    bool
 	// ordered is true if transfers must be created one at a time, in list order.
-	ordered bool
-	// mayRevise allows retrying rejected transfers with a modified request. printsIDs is true if all IDs are printed at the end.
-	mayRevise, printsIDs bool
+	ordered   bool
+	mayRevise bool // whether rejected transfers may be retried with a modified request
+	printsIDs bool // whether all IDs are printed at the end
 	// brief saves memory by only counting successful transfers instead of keeping their details.
-	brief bool
-	// maxListed is the maximum number of previous transfers to prefetch. listed is true once the prefetch has been attempted.
-	maxListed int
-	listed    bool
+	brief     bool
+	maxListed int  // maximum number of previous transfers to prefetch
+	listed    bool // whether the prefetch has been attempted
 }
 
 func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
@@ -169,7 +167,7 @@ func (l *listRun) runInOrder(ctx context.Context, all []*outcome) {
 	}
 }
 
-// runBeforeLeaving runs transfers and waits for them, even if --detach is set.
+// runBeforeLeaving runs transfers and waits for them even if --detach is set, so that symlinks are moved before their targets.
 func (l *listRun) runBeforeLeaving(ctx context.Context, round []*outcome) {
 	l.wait = true
 	l.run(ctx, round)

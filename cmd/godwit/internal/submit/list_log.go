@@ -19,8 +19,8 @@ import (
 // add methods are safe for concurrent use.
 type resultLog struct {
 	printLine func(string)
-	// report and failed may be nil.
-	report, failed *os.File
+	report    *os.File // the --report file, or nil
+	failed    *os.File // the --save-failed file, or nil
 	// failedPath is the final path of the --save-failed file.
 	failedPath string
 

@@ -18,9 +18,8 @@ import (
 type outcome struct {
 	want *Request
 	// index is the request's position in the list.
-	index int
-	// To save memory, state points to a shared zero value until [outcome.activate] is called.
-	*state
+	index  int
+	*state // shared and read-only until activate is called, to save memory
 }
 
 // notBegun is the shared, read-only state of all list entries that have not started.
@@ -35,21 +34,16 @@ func (o *outcome) activate() {
 
 // state tracks the progress of one transfer in a list.
 type state struct {
-	// id is the transfer ID, or "" if the transfer has not been created yet. status and position hold its latest progress.
-	id       string
-	position int64
-	status   pb.Transfer_Status
-	// done is true if the transfer had already completed and its output still exists. skipped is true if the
-	// existing destination was left unchanged.
-	done, skipped bool
-	// unchanged is true if the server confirmed that the source has not changed.
-	unchanged bool
-	// leftRunning is true if --if-newer was not applied because the download is still running.
-	leftRunning bool
-	// logged is true once the result has been written to the report. printed is true once the error has been printed.
-	logged, printed bool
-	// resumed is the number of bytes transferred by previous commands.
-	resumed int64
+	id          string // transfer ID, or "" if the transfer has not been created yet
+	position    int64
+	status      pb.Transfer_Status
+	done        bool  // the transfer had already completed and its output still exists
+	skipped     bool  // the existing destination was left unchanged
+	unchanged   bool  // the server confirmed that the source has not changed
+	leftRunning bool  // --if-newer was not applied because the download is still running
+	logged      bool  // the result has been written to the report
+	printed     bool  // the error has been printed
+	resumed     int64 // bytes transferred by previous commands
 	// last is the latest state of the transfer. It is set to nil to save memory when it is no longer needed.
 	last *pb.Transfer
 	err  error
@@ -99,7 +93,7 @@ func (o *outcome) ended() bool {
 	return client.Terminal(o.status)
 }
 
-// refused reports whether the server rejected the request with status 400, 401 or 403.
+// refused reports whether the request failed with an HTTP status that a missing cookie could cause.
 func (o *outcome) refused() bool {
 	statuses := []string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN"}
 	return o.err == nil && slices.Contains(statuses, o.last.GetError().GetWebErrorStatus())

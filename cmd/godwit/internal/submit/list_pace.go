@@ -17,15 +17,13 @@ import (
 // others finish.
 
 const (
-	// These constants limit the number of unfinished transfers. To keep a slow host from starving the others, each host may use
-	// only 1/8 of the remaining sharedBacklog, but at least minHostBacklog. The total never exceeds maxBacklog.
+	maxBacklog = 12288 // hard limit on unfinished transfers
+	// A host may use only an eighth of what is left of sharedBacklog, so that a slow host cannot starve the others.
 	sharedBacklog  = 8192
-	minHostBacklog = 16
-	maxBacklog     = 12288
-	// To limit the number of open watch streams, a partially filled chunk is delayed by paceDelay, plus delayPerWatch for each
-	// open stream.
+	minHostBacklog = 16 // unfinished transfers that any host may have
+	// Partially filled chunks are delayed to limit the number of open watch streams.
 	paceDelay     = 100 * time.Millisecond
-	delayPerWatch = 10 * time.Millisecond
+	delayPerWatch = 10 * time.Millisecond // added for each open stream
 )
 
 // serverMemory is the amount of memory assumed for a server, since servers do not report it.
@@ -53,8 +51,8 @@ func (r *Runner) isPaced(all []*Request, embedded bool, own config.Memory) (bool
 		"Split the list into smaller parts. For downloads, this limit applies only with --detach, --no-start or groups.")
 }
 
-// mayWait reports whether creating the transfer can be deferred. Groups need all of their members up front, and local copies and
-// moves could keep modifying files after an interrupt.
+// mayWait reports whether the transfer can be created later, which is true only for plain downloads. Groups need all of their
+// members up front, and local copies and moves could keep modifying files after an interrupt.
 func (r *Request) mayWait() bool {
 	return r.isDownload() && r.Options.GetGroup() == "" && r.Options.GetCompletionGroup() == ""
 }
@@ -66,17 +64,13 @@ type backlog struct {
 	// ordered disables per-host limits so that the list order is preserved.
 	ordered bool
 
-	mu sync.Mutex // guards the fields below
-	// hostOf maps each unfinished transfer to its host. perHost counts the transfers per host.
-	hostOf  map[*outcome]string
-	perHost map[string]int
-	// ended is the number of transfers that finished since the last chunk was submitted. watches is the number of open watch
-	// streams.
-	ended, watches int
-	// unread holds the entries that have not been processed yet. postponed holds those that were skipped due to the per-host
-	// limit.
-	unread    []*outcome
-	postponed map[string][]*outcome
+	mu        sync.Mutex            // guards the fields below
+	hostOf    map[*outcome]string   // host of each unfinished transfer
+	perHost   map[string]int        // number of unfinished transfers per host
+	ended     int                   // transfers that finished since the last chunk was submitted
+	watches   int                   // open watch streams
+	unread    []*outcome            // entries that have not been processed yet
+	postponed map[string][]*outcome // entries skipped because their host was at its limit
 }
 
 func newBacklog() *backlog {
@@ -88,7 +82,7 @@ func newBacklog() *backlog {
 	}
 }
 
-// chunks yields list entries as capacity becomes available. The caller must pass each chunk to [backlog.finish].
+// chunks yields list entries as capacity becomes available, clearing the slice. Pass each chunk to [backlog.finish] when done.
 func (b *backlog) chunks(ctx context.Context, all []*outcome) iter.Seq[[]*outcome] {
 	return func(yield func([]*outcome) bool) {
 		b.unread = all

@@ -34,7 +34,7 @@ func (r *Runner) report(ctx context.Context, s *session.Session, results *result
 	}
 	r.reportNotAsked(s, all, list)
 	if ctx.Err() == nil && !r.Detached() {
-		// The destinations of successful transfers were discarded to save memory, so check the warnings of all destinations.
+		// Successful transfers are no longer in memory, so check the warnings of all destinations.
 		DismissWarnings(ctx, s, func(string) bool { return true })
 		r.markListSeen(ctx, s, all)
 	}

@@ -38,8 +38,8 @@ type NameAsker struct {
 	turns     chan struct{}
 }
 
-// NewNameAsker returns a NameAsker that calls waiting before each retry. If longRetry is set, it uses the transfer's full retry
-// limit.
+// NewNameAsker returns a NameAsker that calls waiting before each retry. If longRetry is set, lookups are retried as many times as
+// the transfer itself would be.
 func (r *Runner) NewNameAsker(s *session.Session, longRetry bool, waiting func(error, time.Duration)) *NameAsker {
 	a := &NameAsker{session: s, longRetry: longRetry, perHost: maxHostNameRequests, waiting: waiting, turns: make(chan struct{}, maxNameRequests)}
 	if r.InOrder {

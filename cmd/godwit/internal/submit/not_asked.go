@@ -25,7 +25,7 @@ func (r *Runner) skipsServer(want *pb.Transfer) bool {
 	return fromServer && !asks && !declaresChecksum(want)
 }
 
-// notAsked returns a message suffix saying that the server was not checked for changes, or "" if it was checked.
+// notAsked returns the note to append to a status line if the server was not checked for changes.
 func (r *Runner) notAsked(want *pb.Transfer) string {
 	if !r.skipsServer(want) {
 		return ""

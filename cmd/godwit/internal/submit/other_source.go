@@ -17,9 +17,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// If another URL is already being downloaded to the same destination, that download is not modified, since anyone waiting for it
-// would get the wrong file. Instead, a new transfer is created, and the server either cancels the old one or rejects the new one;
-// see transfer.State.DisplacementBy.
+// A running download is never switched to a different URL, since anyone waiting for it would get the wrong file. Instead, a new
+// transfer is created, and the server decides which of the two gets the destination.
 
 // mayContinue reports whether an unfinished or failed download can be resumed with the options in want.
 func (q *acquirer) mayContinue(ctx context.Context, last, want *pb.Transfer) (bool, error) {

@@ -67,7 +67,7 @@ func RepairOf(t *pb.Transfer) Repair {
 	return Repair{loginHint(end), append(set, "--user", "USER:PASSWORD")}
 }
 
-// sendsOldVersion reports whether an upload failed because its local source file changed.
+// sourceWasModified reports whether an upload failed because its local source file changed.
 func sendsOldVersion(t *pb.Transfer) bool {
 	local := place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
 	return local && t.GetDirection() == pb.Transfer_UPLOAD && t.GetError().GetCode() == string(errcode.SourceChanged)

@@ -54,11 +54,11 @@ func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer)
 	if q.onlyNewer {
 		return q.findResult(ctx, done, want)
 	}
-	// The server normally rejects the request if the file is missing, but not if the ID looks like a generated one.
+	// Check that the file still exists. The server skips this check if the user's ID happens to look like a generated one.
 	if inPlace, err := verifyResult(ctx, q.session, done, want); err != nil || !inPlace {
 		return acquired{}, err
 	}
-	// If the download was skipped, there is no saved version to compare the source against.
+	// A skipped download did not record the source's version, so there is nothing to compare against.
 	unrecorded := done.GetSkipped() && (keptWhatExisted(done) || !hasStoredSource(want))
 	if unrecorded || !q.shouldCheckSource(done, want) {
 		return acquired{transfer: done, done: true}, nil

@@ -78,7 +78,7 @@ func DismissWarnings(ctx context.Context, s *session.Session, isWritten func(des
 
 // dismissWarningsAfter calls [DismissWarnings] for the destination of a transfer that just finished.
 func dismissWarningsAfter(ctx context.Context, s *session.Session, ended *pb.Transfer) {
-	// On a busy node, a watch may report completion before listings reflect it. Get blocks until they do.
+	// On a busy node, listings may lag behind the completion event. Fetching the transfer blocks until they have caught up.
 	_, _ = s.Get(ctx, ended.GetId()) // on error, listings are most likely up to date anyway
 	DismissWarnings(ctx, s, func(destination string) bool { return destination == ended.GetDestination().GetUrl() })
 }

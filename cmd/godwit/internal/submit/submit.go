@@ -43,7 +43,7 @@ type Runner struct {
 	InOrder bool
 	// ReportFile and FailedFile are the paths given by --report and --save-failed, if any.
 	ReportFile, FailedFile string
-	// LaterID is an optional alternative ID. It matches earlier downloads that were created before the file name was known.
+	// LaterID, if set, is the ID that an earlier download of the same URL has if it was created before its file name was known.
 	LaterID string
 	// Revise, if non-nil, is called after all transfers in a list have finished, for each one that failed with
 	// status 400, 401 or 403. If it modifies the request and returns true, the transfer is retried once.

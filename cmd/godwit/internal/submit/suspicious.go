@@ -16,8 +16,7 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// A download that completed with a warning about its content is never considered up to date, and is repeated on the next
-// invocation.
+// A download that completed with a warning about its content may be the wrong file, so running the command again replaces it.
 
 // holdsSuspiciousResult reports whether the destination file comes from an earlier download with a warning about its content.
 func (q *acquirer) holdsSuspiciousResult(ctx context.Context, last, want *pb.Transfer) bool {
@@ -66,7 +65,8 @@ func responseOf(r *pb.Response) content.Response {
 	return response
 }
 
-// failureOf is like [client.ErrorOf], but also treats the HTML page warning recorded by version 0.6.0 as an error.
+// failureOf returns a transfer's error. Version 0.6.0 only warned when it saved an HTML page instead of the requested file, so
+// that warning also counts as an error.
 func failureOf(t *pb.Transfer) error {
 	warnsOfPage := func(warning *pb.Error) bool { return warning.GetCode() == string(errcode.WebPage) }
 	if t.GetStatus() == pb.Transfer_COMPLETED && slices.ContainsFunc(t.GetWarnings(), warnsOfPage) {

@@ -89,8 +89,8 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	if want.GetDryRun() {
 		return runSync(ctx, r, s, want, true, nil)
 	}
-	// Start fresh by removing any finished sync left by a previous command. Its saved state would hide a missing source, or make
-	// a deleted destination look like an unmounted disk. See sync_attention.txtar.
+	// Remove any finished sync left by a previous command. Its saved state could hide a missing source, or make a deleted destination
+	// look like an unmounted disk. See sync_attention.txtar.
 	var earlier *pb.Sync
 	r.removeFinishedSync(ctx, s, want.GetName(), func(m *pb.Sync) bool {
 		earlier = m
@@ -107,7 +107,8 @@ func RunSyncOnce(ctx context.Context, r *Runner, s *session.Session, want *pb.Sy
 	return runSync(ctx, r, s, want, true, earlier)
 }
 
-// repeatsSeenWarning reports whether m has the same warnings as an earlier, deleted sync whose warnings the user dismissed.
+// repeatsSeenWarning reports whether the user already dismissed the same warnings for an earlier sync. The server cannot check
+// this, because that sync has been deleted.
 func repeatsSeenWarning(m, earlier *pb.Sync) bool {
 	bothCompleted := m.GetStatus() == pb.Sync_COMPLETED && earlier.GetStatus() == pb.Sync_COMPLETED
 	sameLinks := m.GetCounts().GetSkippedLinks() == earlier.GetCounts().GetSkippedLinks()
@@ -132,7 +133,7 @@ func (r *Runner) removeFinishedSync(ctx context.Context, s *session.Session, nam
 	}
 }
 
-// These errors cause a [SyncCommand] to exit successfully without starting a run.
+// Errors that indicate that a sync has nothing to do. The command prints them and exits successfully.
 var (
 	ErrNoPaths    = errors.New("nothing to do: the file list is empty")
 	ErrNoFailures = errors.New("nothing to retry: no files failed in the last run")
@@ -141,8 +142,8 @@ var (
 // ErrEmptyServer is returned if a command that removes files is given an empty --server, such as an unset variable.
 var ErrEmptyServer = cli.Usagef("--server must not be empty when removing files; specify the service URL, or omit --server to run locally")
 
-// SyncCommand sets up cmd to call start and then display the sync's progress. executes is true if start starts or resumes the
-// sync, rather than just looking it up.
+// SyncCommand configures cmd to call start and then display the sync's progress. Set executes to false if start only looks up the
+// sync without running it.
 func SyncCommand(r *Runner, cmd *cobra.Command, executes bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
 	a := r.App
 	r.AddFlags(cmd)
@@ -230,7 +231,7 @@ type syncFollower struct {
 	onlyFailed bool
 	// stopOnPause makes the command stop waiting if the user pauses the sync.
 	stopOnPause bool
-	// onRetrying is called for each update while the sync is retrying during an outage. If it is nil, the command stops waiting.
+	// onRetrying is called for each update during an outage. If it is nil, the command returns instead of waiting for recovery.
 	onRetrying func(Result)
 }
 

@@ -54,8 +54,7 @@ func KeepSyncGoing(
 		if canceled := canceledForOtherDisk(append(earlier, last), run.Run); canceled != nil {
 			return canceled, nil
 		}
-		// A later run replaces the result only if it covers all files (see TestWorkerReportsItsOwnRun) and uses the same disk and
-		// settings.
+		// Report a later run instead only if it covered all files with the same disk and settings. See TestWorkerReportsItsOwnRun.
 		dropped := result.GetReason() == syncs.ReasonDropped
 		if result == nil || (!last.GetPartial() && !isUpToDate(result) && !dropped) {
 			f.requireListed(last)

@@ -14,7 +14,7 @@ import (
 // deleteOnReadHintDelay is how long to wait before showing a hint about servers that delete files after they are read.
 const deleteOnReadHintDelay = 5 * time.Second
 
-// deleteOnReadHint shows a hint if a sync is throttled because the server may delete files after they are read.
+// deleteOnReadHint tells the user when a sync is slowed down as a precaution against servers that delete files once read.
 type deleteOnReadHint struct {
 	// due is the earliest time for the next check.
 	due   time.Time

@@ -61,15 +61,11 @@ type changeLister struct {
 	// run is the run number, or 0 if not yet known.
 	run int32
 
-	// lastCopy is the last copied path that was printed. later holds earlier paths that were not printed because the files failed
-	// or were still changing.
-	lastCopy string
-	later    map[string]bool
-	// gone is the number of deleted files printed so far, and lastGone is the last of them in sort order. Source files may be
-	// removed out of order, so they are tracked individually in removed.
-	gone     int32
-	lastGone string
-	removed  map[string]bool
+	lastCopy string          // last copied path that was printed
+	later    map[string]bool // earlier paths to check again, because they failed or were still changing
+	gone     int32           // number of deleted files printed so far
+	lastGone string          // the last of them in sort order
+	removed  map[string]bool // removed source files already printed, which may arrive out of order
 }
 
 func (r *Runner) newChangeLister(s *session.Session, display *progress.Sync, run int32) *changeLister {
