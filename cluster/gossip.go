@@ -22,7 +22,7 @@ type gossip struct {
 	mu   sync.Mutex
 	meta []byte
 	// rejectedJoins holds the errors of recently rejected joins, because memberlist passes on only the error text.
-	foreign []*ForeignError
+	rejectedJoins []*ForeignError
 }
 
 // maxForeign is the maximum number of rejected joins to remember.
@@ -104,8 +104,8 @@ func (g *gossip) NotifyMerge(peers []*memberlist.Node) error {
 		if foreign := g.check(n); foreign != nil {
 			g.mu.Lock()
 			defer g.mu.Unlock()
-			g.foreign = append(g.foreign, foreign)
-			g.foreign = g.foreign[max(0, len(g.foreign)-maxForeign):]
+			g.rejectedJoins = append(g.rejectedJoins, foreign)
+			g.rejectedJoins = g.rejectedJoins[max(0, len(g.rejectedJoins)-maxForeign):]
 			return foreign
 		}
 	}
@@ -134,7 +134,7 @@ func (g *gossip) check(n *memberlist.Node) *ForeignError {
 func (g *gossip) joinErrors() []*ForeignError {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return slices.Clone(g.foreign)
+	return slices.Clone(g.rejectedJoins)
 }
 
 // spreadTo is the number of nodes that are notified immediately after a change.

@@ -20,9 +20,9 @@ const (
 	tickInterval = 200 * time.Millisecond
 	idleInterval = time.Second
 	// moveTicks is roughly how many ticks it takes to move a shard to another node.
-	turnoverTicks = 3
-	settleTime    = time.Second      // time for load reports to reflect a shard move
-	moveTimeout   = 10 * time.Second // time after which a shard move is abandoned
+	moveTicks   = 3
+	settleTime  = time.Second      // time for load reports to reflect a shard move
+	moveTimeout = 10 * time.Second // time after which a shard move is abandoned
 	// minStay is how long a node keeps a shard it received through load balancing, so that it has time to measure the new
 	// throughput.
 	minStay = 5 * time.Second
@@ -85,7 +85,7 @@ type (
 // balancer holds a node's load balancing state.
 type balancer struct {
 	// freed holds the number of slots freed in each recent tick.
-	freed       [turnoverTicks]freedSlots
+	freed       [moveTicks]freedSlots
 	speedometer placement.Speedometer
 	straggler   string // slower node that this node offers to take jobs from
 	anyBusy     bool   // whether any node has running jobs
@@ -96,7 +96,7 @@ type balancer struct {
 	// leaving maps each shard that is being moved off this node to the deadline of the move.
 	leaving map[int]time.Time
 	// noHandoffsAt is the last time this node had no pending shard handoffs.
-	noRequestsAt time.Time
+	noHandoffsAt time.Time
 	// movingUntil is the time until which this node tells its peers that it is moving shards.
 	movingUntil time.Time
 	borrowed    map[int]*residency
@@ -104,10 +104,10 @@ type balancer struct {
 	// refused maps shards whose move was rejected to the time when it may be retried.
 	refused map[int]time.Time
 	// placedJobs counts the new jobs assigned to each node recently, which load reports do not reflect yet.
-	placedJobs       map[string]int
-	placedSince      time.Time
-	degraded         bool      // whether the node is marked as low on resources
-	flipPendingSince time.Time // start of the delay before degraded is toggled, or zero
+	placedJobs         map[string]int
+	placedSince        time.Time
+	degraded           bool      // whether the node is marked as low on resources
+	changePendingSince time.Time // start of the delay before degraded is toggled, or zero
 }
 
 // residency records when a shard was moved to this node and when it last had jobs.
@@ -115,7 +115,7 @@ type residency struct{ arrived, used time.Time }
 
 func newBalancer() *balancer {
 	return &balancer{
-		noRequestsAt: time.Now(),
+		noHandoffsAt: time.Now(),
 		leaving:      map[int]time.Time{},
 		borrowed:     map[int]*residency{},
 		rerouted:     map[int]*reroutedShard{},
@@ -126,7 +126,7 @@ func newBalancer() *balancer {
 
 // active reports whether load balancing is in progress.
 func (b *balancer) active(now time.Time) bool {
-	return b.anyBusy || b.straggler != "" || len(b.leaving) > 0 || b.freed != [turnoverTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
+	return b.anyBusy || b.straggler != "" || len(b.leaving) > 0 || b.freed != [moveTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
 }
 
 // balance reports this node's load and moves shards to other nodes if necessary.
@@ -203,12 +203,12 @@ func (s *slots) updateDegraded(loads map[string]placement.Load, now time.Time) {
 	}
 	switch {
 	case short == b.degraded:
-		b.flipPendingSince = time.Time{}
-	case b.flipPendingSince.IsZero():
-		b.flipPendingSince = now
-	case now.Sub(b.flipPendingSince) >= delay:
+		b.changePendingSince = time.Time{}
+	case b.changePendingSince.IsZero():
+		b.changePendingSince = now
+	case now.Sub(b.changePendingSince) >= delay:
 		b.degraded = short
-		b.flipPendingSince = time.Time{}
+		b.changePendingSince = time.Time{}
 		s.cfg.Balancing.SetDegraded(short)
 	}
 }
@@ -299,10 +299,10 @@ func (s *slots) trackOwnership(table ownership.Table, running map[int][]string, 
 	}
 	maps.DeleteFunc(b.refused, func(_ int, until time.Time) bool { return now.After(until) })
 	if !requested {
-		b.noRequestsAt = now
+		b.noHandoffsAt = now
 	}
 	// A handoff that takes longer than moveTimeout is waiting for a non-resumable job. That can take hours, so ignore it.
-	return table != nil && (!requested || now.Sub(b.noRequestsAt) > moveTimeout)
+	return table != nil && (!requested || now.Sub(b.noHandoffsAt) > moveTimeout)
 }
 
 // endMove clears the state of a finished or canceled shard move.

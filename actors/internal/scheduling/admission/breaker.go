@@ -120,7 +120,7 @@ func (bs *breakers) get(key breakerKey, now time.Time) *breaker {
 }
 
 // record updates the circuit breakers with the result of an attempt.
-func (bs *breakers) record(a *Attempt, listWaits bool, now time.Time) {
+func (bs *breakers) record(a *Attempt, listHasNoSuccess bool, now time.Time) {
 	if a.Responded {
 		bs.recordResponse(a.ID, a.Host, now)
 	}
@@ -134,7 +134,7 @@ func (bs *breakers) record(a *Attempt, listWaits bool, now time.Time) {
 	case !failed:
 		bs.close(key, now)
 	case a.LongRetry, bs.abandonsHosts && a.Err.Code != errcode.DNS: // without long retries, an unknown host name fails the job immediately
-		bs.recordFailure(bs.get(key, now), a, listWaits, now)
+		bs.recordFailure(bs.get(key, now), a, listHasNoSuccess, now)
 	}
 }
 
@@ -152,7 +152,7 @@ func (bs *breakers) recordResponse(id, host string, now time.Time) {
 	bs.lastResponse = now
 }
 
-func (bs *breakers) recordFailure(b *breaker, a *Attempt, listWaits bool, now time.Time) {
+func (bs *breakers) recordFailure(b *breaker, a *Attempt, listHasNoSuccess bool, now time.Time) {
 	offline := a.Abandonable && bs.mayBeOffline(b, a, now)
 	if offline && (!a.LongRetry || b.state == breakerAbandoned) { // a local network outage must not fail all remaining downloads
 		bs.close(b.breakerKey, now)
@@ -173,19 +173,19 @@ func (bs *breakers) recordFailure(b *breaker, a *Attempt, listWaits bool, now ti
 		b.open(now)
 	}
 	if a.Abandonable && !offline && b.state != breakerAbandoned {
-		bs.abandonIfOverdue(b, listWaits, now)
+		bs.abandonIfOverdue(b, listHasNoSuccess, now)
 	}
 }
 
 // abandonIfOverdue gives up on a host that has been unresponsive for too long.
-func (bs *breakers) abandonIfOverdue(b *breaker, listWaits bool, now time.Time) {
+func (bs *breakers) abandonIfOverdue(b *breaker, listHasNoSuccess bool, now time.Time) {
 	noRoute := b.err.Code == errcode.Offline
-	if b.unresponsiveSince.IsZero() && (!b.longRetry || noRoute || (bs.neverResponded(b.host) && !listWaits)) {
+	if b.unresponsiveSince.IsZero() && (!b.longRetry || noRoute || (bs.neverResponded(b.host) && !listHasNoSuccess)) {
 		b.unresponsiveSince = now
 	}
 	// "No route to host" may mean that this machine is offline. Blame the host only if other hosts are still responding.
 	online := !noRoute || (bs.lastResponse.Sub(b.unresponsiveSince) > responseLag && bs.lastResponse.After(bs.lastOutage))
-	if deadline := bs.deadline(b); online && !listWaits && !deadline.IsZero() && !now.Before(deadline) {
+	if deadline := bs.deadline(b); online && !listHasNoSuccess && !deadline.IsZero() && !now.Before(deadline) {
 		bs.abandon(b)
 	}
 }

@@ -255,7 +255,7 @@ func (s *scheduler) unblock(h *hostState, now time.Time) {
 	if t == nil {
 		return
 	}
-	s.waiting.push(h.blocked.pop(t, s.highDominates(t)))
+	s.waiting.push(h.blocked.pop(t, s.mostlyHighPriority(t)))
 	s.dropEmptyQueue(h)
 }
 
@@ -267,7 +267,7 @@ func (s *scheduler) dropEmptyQueue(h *hostState) {
 }
 
 // mostlyHighPriority reports whether high-priority jobs use at least half of the namespace's capacity.
-func (s *scheduler) highDominates(t *namespaceState) bool {
+func (s *scheduler) mostlyHighPriority(t *namespaceState) bool {
 	return 2*t.runningHigh >= min(t.limit, s.slots-(len(s.running)-t.running))
 }
 
@@ -307,7 +307,7 @@ func (s *scheduler) admit(now time.Time) []Request {
 		if t == nil {
 			break
 		}
-		e := s.waiting.of[t].next(s.highDominates(t))
+		e := s.waiting.of[t].next(s.mostlyHighPriority(t))
 		if !s.hasSlot() && !s.hasSlotlessCapacity() && !s.mayExceedLimit(e.host) {
 			break
 		}

@@ -17,7 +17,7 @@ const (
 	// reclaimAfter is how long a namespace stays below its share before it preempts another namespace's job.
 	reclaimAfter = 30 * time.Second
 	// hostStarvedAfter is how long a host may have no running job before another host's job is preempted for it.
-	shareAfter = 5 * time.Second
+	hostStarvedAfter = 5 * time.Second
 	// releaseTimeout is how long to wait for a preempted job to stop before preempting another one.
 	releaseTimeout = 2 * time.Second
 )
@@ -111,7 +111,7 @@ func (s *scheduler) preemptForHost(now time.Time) []*runningJob {
 	for t, q := range s.waiting.of {
 		e := q.next(false)
 		r := &e.request
-		if now.Sub(e.since) < shareAfter || e.host.running > 0 || s.notBefore(e).After(now) || !s.hasConnection(t, e.host, now) {
+		if now.Sub(e.since) < hostStarvedAfter || e.host.running > 0 || s.notBefore(e).After(now) || !s.hasConnection(t, e.host, now) {
 			continue
 		}
 		found := s.pickVictim(now, func(g *runningJob) bool {

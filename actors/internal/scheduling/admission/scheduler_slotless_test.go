@@ -98,7 +98,7 @@ func TestSlowHostDoesNotStarveOtherHosts(t *testing.T) {
 			addMany(s, 10, "", "fast", "", at(1))
 			for range 10 {
 				s.admit(time.Now())
-				time.Sleep(shareAfter)
+				time.Sleep(hostStarvedAfter)
 				for _, g := range s.preemptForHost(time.Now()) {
 					s.remove(g.ID)
 				}

@@ -44,7 +44,7 @@ func hasOwnAdvice(reason, message string, urls ...string) bool {
 // RepairOf returns the suggested fix for a failed transfer.
 func RepairOf(t *pb.Transfer) Repair {
 	e := t.GetError()
-	if sendsOldVersion(t) {
+	if sourceWasModified(t) {
 		return Repair{Hint: "to upload the new version, run the original command again"}
 	}
 	if e.GetCode() == string(errcode.Timeout) && t.GetMaxTime() != nil && errcode.HasAdvice(e.GetMessage()) {
@@ -68,7 +68,7 @@ func RepairOf(t *pb.Transfer) Repair {
 }
 
 // sourceWasModified reports whether an upload failed because its local source file changed.
-func sendsOldVersion(t *pb.Transfer) bool {
+func sourceWasModified(t *pb.Transfer) bool {
 	local := place.SchemeOf(t.GetSource().GetUrl()).IsLocal()
 	return local && t.GetDirection() == pb.Transfer_UPLOAD && t.GetError().GetCode() == string(errcode.SourceChanged)
 }
