@@ -362,6 +362,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardac
 			KeptFile:    s.intake.KeptFile,
 			Name:        s.intake.Name,
 			Publish:     s.hub.Publish,
+			Postpone:    s.hub.Postpone,
 			Spool:       s.spool,
 			CallTimeout: cfg.CallTimeout,
 			AwaitLease:  func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },

@@ -144,6 +144,7 @@ func inShard(t *testing.T, test func(w *fixture)) {
 				CallTimeout: time.Second,
 				Links:       admission.NewLinks(),
 				Stores:      ends.Stores{Backends: actorstest.Backends(nil, nil)},
+				Postpone:    func(string) bool { return false },
 				Publish:     func(string, *record.View) {},
 			},
 			Entities:    w.entities,

@@ -146,12 +146,12 @@ func (s *shard) toRunning(ctx actor.Context, id string, msg any) {
 }
 
 func (s *shard) onChanged(ctx actor.Context, msg *transferactor.Changed) {
-	t, ok := s.transfers[msg.State.Spec.ID]
+	t, ok := s.transfers[msg.Entry.ID]
 	if !ok {
 		return
 	}
 	before := t.entry
-	t.entry = new(index.EntryOf(msg.State))
+	t.entry = msg.Entry
 	t.retried = t.retried && t.entry.Terminal()
 	switch {
 	case before.CompletionGroup() == t.entry.CompletionGroup():

@@ -8,6 +8,9 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/internal/costtest"
 	"godwit/internal/invariants/invariantstest"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/request"
 )
 
 // TestCostOfSmallDownload bounds what the engine spends on each small file, from its creation to its
@@ -39,4 +42,35 @@ func TestCostOfSmallDownload(t *testing.T) {
 			b.Completed(sys, fmt.Sprint(i))
 		}
 	})
+}
+
+// TestLongWatchSkipsShortRuns checks that a watch of many transfers gets only the result of a download that takes
+// less than a second, and still learns that a longer one is running.
+func TestLongWatchSkipsShortRuns(t *testing.T) {
+	for delay, want := range map[time.Duration]transfer.Phase{900 * time.Millisecond: transfer.PhaseCompleted, time.Minute: transfer.PhaseRunning} {
+		InBubble(t, 1, func(b *Bubble) {
+			b.Source = actorstest.NewSource(100)
+			b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: delay} }
+			sys := b.Node()
+			ids := make([]string, 100)
+			for i := range ids {
+				ids[i] = fmt.Sprint(i)
+				b.Create(sys, b.Spec(ids[i], func(s *request.Spec) { s.Start = time.Now().Add(time.Duration(i+1) * time.Hour) }), true)
+			}
+			watch := sys.Watch(ids)
+			defer watch.Close()
+			for {
+				view, err := watch.Next(b.Context())
+				if err != nil {
+					b.Fatal(err)
+				}
+				if s := &view.State; s.Attempts > 0 {
+					if late := time.Since(s.Started); s.Phase != want || late > 1500*time.Millisecond {
+						b.Errorf("first update is %s after %v, want %s within 1.5s", s.Phase, late, want)
+					}
+					return
+				}
+			}
+		})
+	}
 }

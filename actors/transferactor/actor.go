@@ -130,7 +130,7 @@ func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Err
 	t.updateIsolation()
 	t.limitRate()
 	if err == nil && t.changed() {
-		t.publish(ctx)
+		t.publishChange(ctx)
 	}
 	return err
 }

@@ -101,6 +101,7 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 		Spool:  &spool.Spool{}, Meter: m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
 		Claims:   &ownership.Claims{Serves: func(ownership.Owner) bool { return true }},
 		NewScope: func() *owner.Scope { return owner.NewScope(t.Context()) },
+		Postpone: func(string) bool { return false },
 		Publish:  func(string, *record.View) {},
 		Cordoned: func() bool { return false },
 		Links:    admission.NewLinks(),

@@ -93,6 +93,8 @@ type Config struct {
 	Name func(ctx context.Context, spec request.Spec, ordered time.Time) error
 	// Publish delivers a snapshot to watchers. The snapshot must not be changed afterwards.
 	Publish func(id string, s *record.View)
+	// Postpone reports whether a change may be published about a second late. New watchers see it at once.
+	Postpone func(id string) bool
 	// MayRollBack means that the state store can lose its last writes, and with them a whole takeover.
 	MayRollBack bool
 	// CreateTask records a task if there is none with its id.

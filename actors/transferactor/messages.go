@@ -3,8 +3,8 @@ package transferactor
 import (
 	"time"
 
+	"godwit/actors/internal/sharding/index"
 	"godwit/storage"
-	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
 
@@ -18,9 +18,9 @@ type PermitWanted struct {
 // PermitRevoked makes a transfer wait for its turn again.
 type PermitRevoked struct{}
 
-// Changed reports a change of a transfer. Its end is recorded by then. The state is shared with
-// watchers and must not be changed.
-type Changed struct{ State *transfer.State }
+// Changed reports a change of a transfer with its new index entry, which the shard may modify. If the transfer has
+// finished, that is already persisted.
+type Changed struct{ Entry *index.Entry }
 
 // RunEnded reports that a record that said RUNNING was replaced, in a store that can lose that write.
 type RunEnded struct{ ID string }

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/copying/tracing"
+	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/request"
@@ -92,15 +93,31 @@ func (t *transferActor) changed() bool {
 	return now != t.reporting.lastReported
 }
 
-// publish reports and publishes the current state.
-func (t *transferActor) publish(ctx actor.Context) {
-	view := t.view()
-	if t.changed() && !t.keepsPermit() {
-		t.reporting.lastReported = outlineOf(&view.State)
-		ctx.Send(t.args.Reports, &Changed{State: &view.State})
+// publishChange is like publish, but skips the first second of a run unless a watcher needs it at once. Most small
+// files finish within that time, and a tick publishes the others.
+func (t *transferActor) publishChange(ctx actor.Context) {
+	running := t.visibleState().Phase.Status() == string(transfer.PhaseRunning)
+	justStarted := running && t.reporting.published.IsZero() && time.Since(t.slot.granted) < quietInterval
+	if justStarted && t.cfg.Postpone(t.ID) {
+		t.report(ctx)
+	} else {
+		t.publish(ctx)
 	}
-	t.cfg.Publish(t.ID, view)
+}
+
+// publish sends the current state to the shard and to watchers.
+func (t *transferActor) publish(ctx actor.Context) {
+	t.report(ctx)
+	t.cfg.Publish(t.ID, t.view())
 	t.reporting.published = time.Now()
+}
+
+// report notifies the shard of any change, and schedules the next tick.
+func (t *transferActor) report(ctx actor.Context) {
+	if t.changed() && !t.keepsPermit() {
+		t.reporting.lastReported = outlineOf(t.visibleState())
+		ctx.Send(t.args.Reports, &Changed{Entry: new(index.EntryOf(t.visibleState()))})
+	}
 	t.scheduleTick(ctx)
 }
 
@@ -164,7 +181,7 @@ func (t *transferActor) onTick(ctx actor.Context) {
 // publishProgress publishes the state at a tick.
 func (t *transferActor) publishProgress(ctx actor.Context) {
 	if !t.awaitsResponse() || time.Since(t.reporting.published) >= quietInterval || t.changed() {
-		t.publish(ctx)
+		t.publishChange(ctx)
 	}
 	t.scheduleTick(ctx)
 }

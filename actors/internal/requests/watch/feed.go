@@ -48,6 +48,13 @@ func (f *feed[T]) subscribe(keys ...string) *reader[T] {
 	return r
 }
 
+// onlyBatched reports whether all readers of key, if any, collect their values in batches.
+func (f *feed[T]) onlyBatched(key string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.readers[allKeys]) == 0 && !slices.ContainsFunc(f.readers[key], func(r *reader[T]) bool { return !r.batched() })
+}
+
 // Len returns the number of keys that have readers.
 func (f *feed[T]) Len() int {
 	f.mu.Lock()
@@ -78,6 +85,9 @@ func (r *reader[T]) offer(key string, v T) {
 	default:
 	}
 }
+
+// batched reports whether the reader has so many keys that its values are collected in batches.
+func (r *reader[T]) batched() bool { return len(r.keys) >= batchMinimum }
 
 // Ready returns a channel that receives when poll may have a value.
 func (r *reader[T]) Ready() <-chan struct{} { return r.ready }

@@ -99,6 +99,13 @@ func (h *Hub) Publish(id string, s *record.View) {
 	h.all.publish(id, s)
 }
 
+// Postpone reports whether a change of a local transfer may be published late, which is the case if all its watches
+// deliver changes in batches. A watch that starts later reads the current state.
+func (h *Hub) Postpone(id string) bool {
+	h.queued.remove(id)
+	return h.own.onlyBatched(id) && h.all.onlyBatched(id)
+}
+
 // SetNodes sets the other nodes. Transfers may have moved, so all watches read them again.
 func (h *Hub) SetNodes(others []placement.Member) {
 	h.mu.Lock()

@@ -208,3 +208,32 @@ func TestJustQueuedTransferIsNotRead(t *testing.T) {
 		}
 	})
 }
+
+func TestPostponeOnlyForBatchedWatches(t *testing.T) {
+	many := []string{"a"}
+	for i := range batchMinimum {
+		many = append(many, fmt.Sprint(i))
+	}
+	for name, c := range map[string]struct {
+		watches [][]string
+		want    bool
+	}{
+		"no watch":            {nil, true},
+		"another transfer":    {[][]string{{"b"}}, true},
+		"long list":           {[][]string{many}, true},
+		"single watch":        {[][]string{{"a"}}, false},
+		"long and short list": {[][]string{many, {"a", "b"}}, false},
+		"all transfers":       {[][]string{many, nil}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHub(cluster{})
+			defer h.Close()
+			for _, ids := range c.watches {
+				t.Cleanup(h.Watch(ids).Close)
+			}
+			if got := h.Postpone("a"); got != c.want {
+				t.Errorf("Postpone = %v, want %v", got, c.want)
+			}
+		})
+	}
+}

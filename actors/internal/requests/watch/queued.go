@@ -34,6 +34,12 @@ func (q *justQueued) update(id string, s *record.View) {
 	q.ids[id] = struct{}{}
 }
 
+func (q *justQueued) remove(id string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	delete(q.ids, id)
+}
+
 func (q *justQueued) has(id string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

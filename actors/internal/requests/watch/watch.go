@@ -153,7 +153,7 @@ func (w *Watch) wait(ctx context.Context) (view *record.View, again bool, err er
 		}
 		select {
 		case <-w.reader.Ready():
-			if len(w.reader.keys) >= batchMinimum {
+			if w.reader.batched() {
 				w.collect(ctx)
 			}
 		case <-w.reread:
