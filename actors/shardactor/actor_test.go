@@ -247,7 +247,7 @@ func TestPermitKept(t *testing.T) {
 func TestCreate(t *testing.T) {
 	inShard(t, func(w *fixture) {
 		state := actorstest.Transfer(request.Spec{ID: "a"}, transfer.PhaseIdle)
-		if res := w.ask(&message.Create{ID: "a", State: state}); res.Err != nil || !res.Created {
+		if res := w.ask(&message.Create{ID: "a", View: record.View{State: state}}); res.Err != nil || !res.Created {
 			t.Fatalf("Create of a new transfer = %+v, want Created and no error", res)
 		}
 		if rec, err := w.records.Read(t.Context(), "a"); err != nil || rec.Envelope.GetOwner().GetNode() != "n" {
@@ -281,7 +281,7 @@ func TestLeave(t *testing.T) {
 			t.Error("it does not say that it has nothing left")
 		}
 		state := actorstest.Transfer(request.Spec{ID: "late"}, transfer.PhaseIdle)
-		if res := w.ask(&message.Create{ID: "late", State: state}); !errors.Is(res.Err, record.ErrNotHere) {
+		if res := w.ask(&message.Create{ID: "late", View: record.View{State: state}}); !errors.Is(res.Err, record.ErrNotHere) {
 			t.Errorf("Create after StopAll = %+v, want ErrNotHere", res)
 		}
 	})

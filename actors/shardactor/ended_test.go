@@ -269,7 +269,7 @@ func TestEndedTransfersHaveNoRows(t *testing.T) {
 			&message.Get{ID: "a"},
 			&message.PermitRequest{ID: "a"},
 			&message.Command{ID: "a", Event: transfer.Acknowledge{}},
-			&message.Create{ID: "a", State: actorstest.Transfer(request.Spec{ID: "a"}, transfer.PhaseQueued)},
+			&message.Create{ID: "a", View: record.View{State: actorstest.Transfer(request.Spec{ID: "a"}, transfer.PhaseQueued)}},
 		} {
 			if res := w.ask(msg); res.Err != nil || res.Created {
 				t.Fatalf("%T: %+v", msg, res)

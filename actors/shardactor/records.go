@@ -34,9 +34,8 @@ func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID
 		owner.Refuse(ctx, sender, record.NotHere(msg.ID))
 		return
 	}
-	answer := &message.Result{View: &record.View{State: msg.State}, Created: true}
+	answer := &message.Result{View: s.cfg.PauseIfMustWait(&msg.View), Created: true}
 	state := &answer.View.State
-	s.cfg.PauseIfMustWait(state)
 	e := index.EntryOf(state)
 	t := &transferRow{entry: &e, writing: true}
 	s.transfers[msg.ID] = t
@@ -44,7 +43,6 @@ func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID
 	s.scope.Go(ctx, func(c context.Context) any {
 		rec := record.NewTransfer(msg.ID)
 		err := panics.Call(c, func() error { return s.write(storage.WithPriority(c, storage.PriorityCreate), rec, state, 1) })
-		rec.Identify(answer.View)
 		return &recordWritten{id: msg.ID, rec: rec, answer: answer, err: err}
 	})
 }
@@ -78,6 +76,7 @@ func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 	t := s.transfers[msg.id]
 	waiting := t.stashed
 	if msg.err == nil {
+		msg.rec.Identify(msg.answer.View)
 		s.scheduleWake(ctx, t)
 		s.scheduleExpiry(ctx, t)
 	}

@@ -147,7 +147,7 @@ func (w *testFixture) summarize() {
 
 func (w *testFixture) create(spec request.Spec) *message.Result {
 	w.Helper()
-	return w.ask(&message.Create{ID: spec.ID, State: actorstest.Transfer(spec, transfer.PhaseQueued)}).(*message.Result)
+	return w.ask(&message.Create{ID: spec.ID, View: record.View{State: actorstest.Transfer(spec, transfer.PhaseQueued)}}).(*message.Result)
 }
 
 // TestKnowsWhatIsStored lists the transfers of an earlier incarnation.
@@ -251,7 +251,7 @@ func TestMembersInPages(t *testing.T) {
 	inRegistry(t, func(w *testFixture) {
 		w.begin()
 		for id, group := range map[string]string{"a": "q", "b": "other", "c": "q", "d": "q"} {
-			w.ask(&message.Create{ID: id, State: actorstest.Transfer(request.Spec{ID: id, Group: group}, transfer.PhaseIdle)})
+			w.ask(&message.Create{ID: id, View: record.View{State: actorstest.Transfer(request.Spec{ID: id, Group: group}, transfer.PhaseIdle)}})
 		}
 		q := record.Address{Kind: record.KindGroup, ID: "q"}
 		first := w.ask(&Members{Of: q, Limit: 2}).(*FoundMembers)

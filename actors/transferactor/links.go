@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/link"
 )
@@ -64,17 +65,19 @@ func (c *Config) decide(s *transfer.State) link.Decision {
 	return c.Links.Decide(s.Server().Host(), spec)
 }
 
-// PauseIfMustWait pauses a new transfer that may not run yet, so that it is recorded only once and
-// needs no actor.
-func (c *Config) PauseIfMustWait(s *transfer.State) {
-	if s.Phase != transfer.PhaseQueued {
-		return
+// PauseIfMustWait returns a paused copy of a new transfer that may not run yet, so that it is recorded only once and
+// needs no actor. Otherwise it returns v.
+func (c *Config) PauseIfMustWait(v *record.View) *record.View {
+	if v.State.Phase != transfer.PhaseQueued {
+		return v
 	}
-	if answer := c.decide(s); answer.Pause != "" {
+	if answer := c.decide(&v.State); answer.Pause != "" {
+		v = new(*v) // the sender may retry with the original on another node
 		ev := transfer.MustWait{Pause: answer.Pause, Until: answer.Until, Reason: answer.Message}
 		// The effects can be ignored, because a new transfer holds nothing that they would release.
-		_, _ = s.Apply(ev, transfer.Context{Now: time.Now(), Random: c.Random(), Node: c.Self.Node})
+		_, _ = v.State.Apply(ev, transfer.Context{Now: time.Now(), Random: c.Random(), Node: c.Self.Node})
 	}
+	return v
 }
 
 // MayResume reports whether a waiting transfer may run on this node now. That happens if the

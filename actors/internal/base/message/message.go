@@ -52,7 +52,8 @@ func Ask[R any](ctx context.Context, to Asker, request any) (R, error) {
 
 // Create records a new transfer. With Replace, an existing one gets the new spec.
 type Create struct {
-	State   transfer.State
+	// View holds the initial state. Once the record is written, the shard completes and publishes it without a copy.
+	record.View
 	ID      string
 	Replace bool
 }

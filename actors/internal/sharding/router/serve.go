@@ -17,7 +17,7 @@ func (rt *Router) ServeCreate(ctx context.Context, c *clusterpb.CreateCall) (*cl
 	if err != nil {
 		return nil, err
 	}
-	return rt.serve(ctx, &message.Create{ID: state.Spec.ID, State: state, Replace: c.GetReplace()}), nil
+	return rt.serve(ctx, &message.Create{ID: state.Spec.ID, View: record.View{State: state}, Replace: c.GetReplace()}), nil
 }
 
 // ServeCommand applies a command for another node.
