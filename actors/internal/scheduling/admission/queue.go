@@ -16,7 +16,8 @@ func (q *queue) Len() int { return q.size }
 
 func (q *queue) push(e *waiter) {
 	if q.of[e.ns] == nil {
-		q.of[e.ns] = &groupQueue{usage: &e.ns.usage}
+		q.of[e.ns] = e.ns.usage.spareQueues.get()
+		q.of[e.ns].usage = &e.ns.usage
 	}
 	q.of[e.ns].push(e)
 	q.size++
@@ -28,6 +29,7 @@ func (q *queue) remove(e *waiter) {
 	jobs.remove(e)
 	if jobs.Len() == 0 {
 		delete(q.of, e.ns)
+		e.ns.usage.spareQueues.put(jobs)
 	}
 	q.size--
 	e.queue = nil

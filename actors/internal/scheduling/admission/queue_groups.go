@@ -2,6 +2,7 @@ package admission
 
 import (
 	"container/heap"
+	"slices"
 
 	"godwit/transfer/request"
 )
@@ -36,6 +37,31 @@ type usage struct {
 	slots map[usageKey]int
 	// grants is the total number of slots granted so far. It serves as a logical clock.
 	grants uint64
+	// spareBranches and spareQueues are empty and ready for reuse. Without them, each job that passes through an
+	// otherwise empty queue would allocate a whole tree.
+	spareBranches spares[branch]
+	spareQueues   spares[groupQueue]
+}
+
+// spares holds a few unused values. The zero value is empty.
+type spares[T any] []*T
+
+// get returns an unused value, or else a new one.
+func (s *spares[T]) get() *T {
+	last := len(*s) - 1
+	if last < 0 {
+		return new(T)
+	}
+	value := (*s)[last]
+	*s = slices.Delete(*s, last, last+1)
+	return value
+}
+
+func (s *spares[T]) put(value *T) {
+	const maxSpares = 16
+	if len(*s) < maxSpares {
+		*s = append(*s, value)
+	}
 }
 
 // add adds n to the running job counts for the group and the host in p.
@@ -122,7 +148,10 @@ func (q *groupQueue) edit(b *branch, p path, level int, change func(leaf *branch
 	}
 	child, known := b.children[p[level]]
 	if !known {
-		child = &branch{inUse: q.usage.slots[p.usageKey(level)], jobs: waiters{before: (*waiter).before}}
+		child = q.usage.spareBranches.get()
+		child.inUse = q.usage.slots[p.usageKey(level)]
+		child.jobs.before = (*waiter).before
+		child.sequence = 0
 		if level <= groupLevel {
 			child.sequence = 2 * q.usage.grants
 		}
@@ -138,6 +167,7 @@ func (q *groupQueue) edit(b *branch, p path, level int, change func(leaf *branch
 	case child.first == nil:
 		delete(b.children, p[level])
 		heap.Remove(&b.order, child.index)
+		q.usage.spareBranches.put(child)
 	default:
 		heap.Fix(&b.order, child.index)
 	}
