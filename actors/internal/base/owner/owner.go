@@ -234,17 +234,26 @@ func (a *Actor) Await(ctx actor.Context, work func(context.Context) any) {
 }
 
 func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited bool) {
-	self := ctx.Self()
-	root := ctx.ActorSystem().Root
-	current := a.Scope
-	result := &workResult{scope: current, awaited: awaited}
-	current.Pool.scheduleThen(func() {
-		panics.Guard(current, func() { result.msg = work(current) })()
-	}, func() {
-		if result.msg != nil {
-			root.Send(self, result)
-		}
-	})
+	result := workResult{scope: a.Scope, awaited: awaited}
+	a.Scope.Pool.start(&actorWork{workResult: result, do: work, root: ctx.ActorSystem().Root, self: ctx.Self()})
+}
+
+// actorWork is the workItem of [Actor.Go] and [Actor.Await].
+type actorWork struct {
+	workResult
+	do   func(context.Context) any
+	root *actor.RootContext
+	self *actor.PID
+}
+
+func (w *actorWork) work() {
+	panics.Guard(w.scope, func() { w.msg = w.do(w.scope) })()
+}
+
+func (w *actorWork) finish() {
+	if w.msg != nil {
+		w.root.Send(w.self, &w.workResult)
+	}
 }
 
 // Reporter returns a function that a goroutine can call to send messages to OnResult.

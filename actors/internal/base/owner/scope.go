@@ -48,18 +48,28 @@ func NewScope(parent context.Context) *Scope {
 // Go runs work in a goroutine and sends the result to the actor, unless the result is nil or the
 // scope has ended. If work panics, the actor receives the *panics.Error and crashes.
 func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
-	self := ctx.Self()
-	root := ctx.ActorSystem().Root
-	var msg any
-	s.Pool.scheduleThen(func() {
-		if err := panics.Call(s, func() error { msg = work(s); return nil }); err != nil {
-			msg = err
-		}
-	}, func() {
-		if msg != nil && s.Err() == nil {
-			root.Send(self, msg)
-		}
-	})
+	s.Pool.start(&scopeWork{scope: s, do: work, root: ctx.ActorSystem().Root, self: ctx.Self()})
+}
+
+// scopeWork is the workItem of [Scope.Go].
+type scopeWork struct {
+	scope *Scope
+	do    func(context.Context) any
+	root  *actor.RootContext
+	self  *actor.PID
+	msg   any
+}
+
+func (w *scopeWork) work() {
+	if err := panics.Call(w.scope, func() error { w.msg = w.do(w.scope); return nil }); err != nil {
+		w.msg = err
+	}
+}
+
+func (w *scopeWork) finish() {
+	if w.msg != nil && w.scope.Err() == nil {
+		w.root.Send(w.self, w.msg)
+	}
 }
 
 // SendLater sends msg to the current actor after a delay, unless the timer is stopped first.

@@ -15,8 +15,19 @@ type Pool struct {
 	closed bool
 }
 
-// workItem is the work of a goroutine, and its last step, which may be nil.
-type workItem struct{ work, last func() }
+// workItem is the work of a goroutine. The goroutine already counts as idle when it calls finish, so finish must not
+// block. If finish sends a message to an actor, the same goroutine runs that actor next, and no other has to be woken.
+type workItem interface {
+	work()
+	finish()
+}
+
+// workFunc is a workItem without a last step.
+type workFunc func()
+
+func (f workFunc) work() { f() }
+
+func (workFunc) finish() {}
 
 // Close ends the idle goroutines. Later functions still run, each on a new goroutine.
 func (p *Pool) Close() {
@@ -31,13 +42,9 @@ func (p *Pool) Close() {
 
 // Schedule runs work immediately on an idle goroutine of the pool. If there is none, or the pool is
 // nil, Schedule starts a new goroutine.
-func (p *Pool) Schedule(work func()) { p.scheduleThen(work, nil) }
+func (p *Pool) Schedule(work func()) { p.start(workFunc(work)) }
 
-// scheduleThen is like Schedule, but calls last after work. The goroutine already counts as idle by
-// then, so last must not block. If last sends a message to an actor, the same goroutine runs that
-// actor next, and no other has to be woken.
-func (p *Pool) scheduleThen(work, last func()) {
-	t := workItem{work, last}
+func (p *Pool) start(t workItem) {
 	if next := p.pop(); next != nil {
 		next <- t
 	} else {
@@ -51,12 +58,10 @@ func (*Pool) Throughput() int { return 300 }
 
 func (p *Pool) run(t workItem) {
 	next := make(chan workItem, 1)
-	for ; t.work != nil; t = <-next {
+	for ; t != nil; t = <-next {
 		t.work()
 		needed := p.push(next)
-		if t.last != nil {
-			t.last()
-		}
+		t.finish()
 		if !needed {
 			return
 		}

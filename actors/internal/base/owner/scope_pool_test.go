@@ -47,10 +47,17 @@ func TestLastStepKeepsItsGoroutine(t *testing.T) {
 		var p Pool
 		defer p.Close()
 		var ran atomic.Bool
-		p.scheduleThen(func() {}, func() { p.Schedule(func() { ran.Store(true) }) })
+		p.start(finishFunc(func() { p.Schedule(func() { ran.Store(true) }) }))
 		synctest.Wait()
 		if !ran.Load() || len(p.idle) != 1 {
 			t.Errorf("ran: %v, with %d goroutines", ran.Load(), len(p.idle))
 		}
 	})
 }
+
+// finishFunc is a workItem that has only a last step.
+type finishFunc func()
+
+func (finishFunc) work() {}
+
+func (f finishFunc) finish() { f() }
