@@ -135,7 +135,9 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		return nil, e
 	}
 	s.setDefaultRetryFor(t)
-	spec, e := translate.ToSpec(t)
+	w := &wanted{firstSent: firstSent(header), autoName: t.GetAutoName(), deferJoin: t.GetDeferJoin()}
+	spec := &w.Spec
+	e := translate.ReadSpec(spec, t)
 	if e != nil {
 		return nil, e
 	}
@@ -157,9 +159,8 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		}
 		spec.Source.Place = place.Of(url)
 	}
-	w := &wanted{firstSent: firstSent(header), autoName: t.GetAutoName(), deferJoin: t.GetDeferJoin()}
 	w.readUntil = time.Now().Add(maxResultRead)
-	w.nameAfterSource(&spec)
+	w.nameAfterSource(spec)
 	id := caller.Qualify(ctx, spec.ID)
 	if spec.Resolver.URL != "" && spec.Resolver.Secret == "" {
 		w.generated.Resolver = s.secrets.generate("resolver of transfer "+id, func() string { return s.secrets.ofTransfer(ctx, id).Resolver })
@@ -168,7 +169,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	if spec.Webhook, w.generated.Webhook, e = s.receiver(ctx, id, t.GetWebhook()); e != nil {
 		return nil, translate.WithField(e, "transfer.")
 	}
-	if spec, e = request.Normalize(spec); e != nil {
+	if e = request.NormalizeInPlace(spec); e != nil {
 		return nil, translate.WithField(e, "transfer.")
 	}
 	isPlain := spec.Direction == request.Download && spec.ContinueFrom.IsZero() && len(spec.Mirrors) == 0 && !spec.RemoveSource

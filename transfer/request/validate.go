@@ -44,16 +44,24 @@ const (
 // requests are equivalent if their canonical forms are equal. Normalize does not change its
 // argument. The error names the field, never a secret value.
 func Normalize(s Spec) (Spec, *errcode.Error) {
+	if err := NormalizeInPlace(&s); err != nil {
+		return Spec{}, err
+	}
+	return s, nil
+}
+
+// NormalizeInPlace is like [Normalize], but avoids a 2 KiB copy. After an error, s is partly normalized.
+func NormalizeInPlace(s *Spec) *errcode.Error {
 	for _, step := range [...]func(*Spec) *errcode.Error{
 		normalizeID, normalizeEnums, fetchIntoStore, normalizeEnds, normalizeAccounts, checkStoredSource, checkFileServer, normalizeOutgoing, normalizeSourceEnd, normalizeRequest, checkNetwork,
 		normalizeChecksum, checkNumbers, normalizeRecoverable, checkLabels,
 		checkSets, normalizeAttention, normalizeNotifications, checkMove,
 	} {
-		if err := step(&s); err != nil {
-			return Spec{}, err
+		if err := step(s); err != nil {
+			return err
 		}
 	}
-	return s, nil
+	return nil
 }
 
 func normalizeID(s *Spec) *errcode.Error { return CheckID(s.ID) }
@@ -222,7 +230,9 @@ func normalizeRecoverable(s *Spec) *errcode.Error {
 			return errcode.Invalid(errcode.Recoverable, "recoverable", "recoverable status must be between 400 and 599, got %d", status)
 		}
 	}
-	s.Recoverable = slices.Compact(slices.Sorted(slices.Values(s.Recoverable)))
+	s.Recoverable = append([]int(nil), s.Recoverable...)
+	slices.Sort(s.Recoverable)
+	s.Recoverable = slices.Compact(s.Recoverable)
 	return nil
 }
 

@@ -26,13 +26,22 @@ var outputOnly = []protoreflect.Name{
 // ToSpec reads a requested transfer. It refuses only input that a Spec cannot express;
 // request.Normalize validates the values.
 func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
-	if m == nil {
-		return request.Spec{}, Missing("transfer")
-	}
-	if e := expressible(m); e != nil {
+	var spec request.Spec
+	if e := ReadSpec(&spec, m); e != nil {
 		return request.Spec{}, e
 	}
-	spec := request.Spec{
+	return spec, nil
+}
+
+// ReadSpec is like [ToSpec], but overwrites spec to avoid a 2 KiB copy.
+func ReadSpec(spec *request.Spec, m *pb.Transfer) *errcode.Error {
+	if m == nil {
+		return Missing("transfer")
+	}
+	if e := expressible(m); e != nil {
+		return e
+	}
+	*spec = request.Spec{
 		ID:            m.GetId(),
 		Direction:     directionOf(m),
 		Source:        place.EndAt(m.GetSource().GetUrl()),
@@ -51,7 +60,7 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 		Stream:        m.GetUpload().GetStream(),
 		ListID:        m.GetListId(),
 	}
-	transferFields.Decode(&spec, m)
+	transferFields.Decode(spec, m)
 	spec.CreatedByUser = "" // output only, but older clients do not clear it in a copy
 	spec.IfExists = cmp.Or(spec.IfExists, request.IfExistsFail)
 	spec.Priority = cmp.Or(spec.Priority, request.PriorityDefault)
@@ -65,10 +74,7 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	for _, mirror := range m.GetMirrors() {
 		spec.Mirrors = append(spec.Mirrors, place.Of(mirror.GetUrl()))
 	}
-	if e := readEnds(m, &spec); e != nil {
-		return request.Spec{}, e
-	}
-	return spec, nil
+	return readEnds(m, spec)
 }
 
 // expressible refuses fields that have no meaning in a request, and fields that this version cannot
