@@ -66,6 +66,9 @@ func (a Account) Identity() string {
 // Normalize checks the account of a canonical URL and returns its canonical form. Field is named in
 // errors.
 func (a Account) Normalize(url, field string) (Account, *errcode.Error) {
+	if a == (Account{}) {
+		return a, nil
+	}
 	if a.Remote != "" {
 		if e := CheckRemoteName(a.Remote); e != nil {
 			e.Field = field + ".remote"

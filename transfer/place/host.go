@@ -42,7 +42,7 @@ func normalizeAuthority(scheme, authority, field string) (string, *errcode.Error
 	if n == SchemeNamed(scheme).Port {
 		return host, nil
 	}
-	return host + ":" + strconv.Itoa(n), nil
+	return concat(authority, host, ":", strings.TrimLeft(port, "0")), nil
 }
 
 // splitPort splits at the colon after the host; brackets stay with the host.
@@ -157,16 +157,18 @@ func endsInNumber(host string) bool {
 // This removes an ambiguity: one resolver reads 0177.1 as 127.0.0.1, while another looks it up in
 // DNS.
 func parseIPv4(host string) (netip.Addr, bool) {
-	parts := strings.Split(host, ".")
-	if len(parts) > 4 {
+	dots := strings.Count(host, ".")
+	if dots > 3 {
 		return netip.Addr{}, false
 	}
 	var sum uint64
-	for i, part := range parts {
+	for i := range dots + 1 {
+		var part string
+		part, host, _ = strings.Cut(host, ".")
 		n, ok := ipv4Number(part)
 		width := 1
-		if i == len(parts)-1 {
-			width = 5 - len(parts)
+		if i == dots {
+			width = 4 - dots
 		}
 		if !ok || n >= 1<<(8*width) {
 			return netip.Addr{}, false

@@ -23,18 +23,17 @@ func cleanPath(raw, field string) (string, *errcode.Error) {
 	if !strings.HasPrefix(raw, "/") {
 		return "", errcode.Invalid(errcode.PathEscape, field, "path must be absolute: file:///absolute/path")
 	}
-	if slices.Contains(strings.FieldsFunc(raw, separator), "..") {
+	if strings.Contains(raw, "..") && slices.Contains(strings.FieldsFunc(raw, separator), "..") {
 		return "", errcode.Invalid(errcode.PathEscape, field, "path must not contain '..'")
 	}
 	if len(raw) > maxPath {
 		return "", errcode.Invalid(errcode.PathInvalid, field, "path must not exceed %d bytes", maxPath)
 	}
 	clean := path.Clean(raw)
-	names := strings.Split(clean[1:], "/")
-	if len(names) > maxDepth {
+	if strings.Count(clean, "/") > maxDepth {
 		return "", errcode.Invalid(errcode.PathInvalid, field, "path must not have more than %d components", maxDepth)
 	}
-	for _, name := range names {
+	for name := range strings.SplitSeq(clean[1:], "/") {
 		if why := nameTrouble(name); why != "" {
 			return "", errcode.Invalid(errcode.PathInvalid, field, "path component %.80q %s", name, why)
 		}

@@ -135,7 +135,7 @@ func normalizeLocal(raw, field string) (string, *errcode.Error) {
 	if err != nil {
 		return "", err
 	}
-	return FileURL(path), nil
+	return concat(raw, fileScheme, escapeLocal(path)), nil
 }
 
 // normalizeObject returns the canonical URL of an object or a prefix. The key is literal: it has no

@@ -53,7 +53,7 @@ func normalizeURL(raw, field string, allowed func(Scheme) bool) (string, *errcod
 	if !validEscapes(path) {
 		return "", errcode.Invalid(errcode.URLInvalid, field, "invalid %% escape in path; use %%25 for a percent sign")
 	}
-	canonical := scheme + "://" + host + target
+	canonical := concat(raw, scheme, "://", host, target)
 	if len(canonical) > maxURL {
 		return "", errcode.Invalid(errcode.URLTooLong, field, "URL must not exceed %d bytes", maxURL)
 	}
@@ -115,4 +115,16 @@ func OriginOf(url string) string {
 	scheme, rest, _ := strings.Cut(url, "://")
 	authority, _ := cutAuthority(rest)
 	return scheme + "://" + authority
+}
+
+// concat concatenates parts. It does not allocate if original starts with the result, as a canonical URL does.
+func concat(original string, parts ...string) string {
+	length := 0
+	for _, part := range parts {
+		if !strings.HasPrefix(original[length:], part) {
+			return strings.Join(parts, "")
+		}
+		length += len(part)
+	}
+	return original[:length]
 }
