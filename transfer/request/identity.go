@@ -3,7 +3,7 @@ package request
 import (
 	"crypto/sha256"
 	"encoding/base32"
-	"fmt"
+	"strconv"
 	"strings"
 
 	"godwit/transfer/chars"
@@ -30,7 +30,8 @@ func CheckID(id string) *errcode.Error {
 // and destination, so that a repeated command finds its transfer. It reveals neither of them.
 func DeriveID(source, destination string) string {
 	sum := sha256.Sum256([]byte(place.Literal(source) + "\x00" + place.Literal(destination)))
-	return derivedPrefix + strings.ToLower(idEncoding.EncodeToString(sum[:derivedSize]))
+	id := append(make([]byte, 0, 32), derivedPrefix...)
+	return string(idEncoding.AppendEncode(id, sum[:derivedSize]))
 }
 
 // These constants define the form of derived ids. A command that repeats a transfer may append a
@@ -38,9 +39,10 @@ func DeriveID(source, destination string) string {
 const (
 	derivedPrefix = "t"
 	derivedSize   = 16
+	derivedDigits = "abcdefghijklmnopqrstuvwxyz234567"
 )
 
-var idEncoding = base32.StdEncoding.WithPadding(base32.NoPadding)
+var idEncoding = base32.NewEncoding(derivedDigits).WithPadding(base32.NoPadding)
 
 // HasDerivedID reports whether the id comes from [DeriveID], so that a repeated request may take the next
 // id of its series.
@@ -50,8 +52,7 @@ func (s *Spec) HasDerivedID() bool { return IsDerivedID(namespace.Plain(s.ID)) }
 func IsDerivedID(id string) bool {
 	id, _, _ = strings.Cut(id, "-")
 	digits, found := strings.CutPrefix(id, derivedPrefix)
-	sum, err := idEncoding.DecodeString(strings.ToUpper(digits))
-	return found && err == nil && len(sum) == derivedSize && id == strings.ToLower(id)
+	return found && len(digits) == idEncoding.EncodedLen(derivedSize) && strings.Trim(digits, derivedDigits) == ""
 }
 
 // Identity returns a string that is the same for repeated requests for a download. It consists of
@@ -70,5 +71,10 @@ func (s *Spec) Identity() string {
 			identity = append(identity, h.Name, h.Value)
 		}
 	}
-	return fmt.Sprintf("%q", identity)
+	quoted := append(make([]byte, 0, 256), '[')
+	for _, field := range identity {
+		quoted = append(strconv.AppendQuote(quoted, field), ' ')
+	}
+	quoted[len(quoted)-1] = ']'
+	return string(quoted)
 }

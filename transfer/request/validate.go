@@ -242,6 +242,9 @@ func checkLabels(s *Spec) *errcode.Error { return CheckLabels(s.Labels) }
 // of at most 63 bytes and printable values of at most 256. It fails with
 // label.invalid.
 func CheckLabels(labels map[string]string) *errcode.Error {
+	if len(labels) == 0 {
+		return nil
+	}
 	if len(labels) > maxLabels {
 		return errcode.Invalid(errcode.Label, "labels", "too many labels: maximum is %d, got %d", maxLabels, len(labels))
 	}
