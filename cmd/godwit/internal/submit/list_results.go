@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"godwit/cmd/godwit/internal/progress"
+	pb "godwit/protos/godwit/v1"
 )
 
 // results holds the outcomes of a list. To save memory, outcomes with nothing to report are only counted.
@@ -61,7 +62,7 @@ func (r *results) unsubmitted() []*outcome {
 func (r *results) summary(kept []*outcome) progress.ListSummary {
 	sum := r.counted
 	if sum.Kept+sum.Moved == 0 && r.first != nil {
-		sum.Verb = progress.Verb(r.first.Message())
+		sum.Verb = r.first.verb()
 	}
 	for _, o := range kept {
 		o.addTo(&sum)
@@ -74,7 +75,7 @@ func (o *outcome) addTo(sum *progress.ListSummary) {
 		sum.Unfinished++
 		return
 	}
-	switch verb := progress.Verb(o.want.Message()); {
+	switch verb := o.want.verb(); {
 	case o.want.Source == "", verb == sum.Verb:
 	case sum.Failed+sum.Kept+sum.Moved == 0:
 		sum.Verb = verb
@@ -92,4 +93,14 @@ func (o *outcome) addTo(sum *progress.ListSummary) {
 		sum.MovedBytes += o.position
 		sum.ResumedBytes += o.resumed
 	}
+}
+
+// verb returns [progress.Verb] for the request without building its whole message.
+func (r *Request) verb() string {
+	return progress.Verb(&pb.Transfer{
+		Source:       &pb.Endpoint{Url: r.Source},
+		Destination:  &pb.Endpoint{Url: r.Destination()},
+		RemoveSource: r.Options.RemoveSource,
+		Upload:       r.Options.GetUpload(),
+	})
 }
