@@ -101,10 +101,17 @@ type writeback struct{ pending, written int64 }
 
 // readWriteback reads /proc/vmstat. In a container, /proc/meminfo may count only the container's share.
 func readWriteback() (w writeback, known bool) {
-	counters, err := os.ReadFile("/proc/vmstat")
+	fd, err := unix.Open("/proc/vmstat", unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return w, false
 	}
+	defer func() { _ = unix.Close(fd) }()
+	counters := make([]byte, 4<<10) // the relevant counters are within the first 2 KiB
+	n, err := unix.Read(fd, counters)
+	if err != nil {
+		return w, false
+	}
+	counters = counters[:bytes.LastIndexByte(counters[:n], '\n')+1]
 	pending, hasPending := sumCounters(counters, "nr_dirty", "nr_writeback")
 	written, hasWritten := sumCounters(counters, "nr_written")
 	pageSize := int64(os.Getpagesize())
