@@ -12,7 +12,7 @@ import (
 const blockSize = 256
 
 // blockGrowth is how many locations a full block grows by. Doubling it would leave a third of the memory unused.
-const blockGrowth = 16
+const blockGrowth = 48
 
 // location is a key and the position of its newest entry.
 type location struct {
