@@ -64,8 +64,11 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%s %s: %s: %v", e.Op, e.Name, e.Kind, e.Err)
 }
 
-// Unwrap lets errors.Is find both the kind and the cause.
-func (e *Error) Unwrap() []error { return []error{e.Kind, e.Err} }
+// Is reports whether target is the kind of e.
+func (e *Error) Is(target error) bool { return target == error(e.Kind) }
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.Err }
 
 // KindOf returns the kind of err, or "" when err is no storage error.
 func KindOf(err error) Kind {

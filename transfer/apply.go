@@ -220,7 +220,12 @@ func (m *machine) onBodyLost(ev BodyLost) {
 	}
 }
 
-func (m *machine) do(e Effect) { m.effects = append(m.effects, e) }
+func (m *machine) do(e Effect) {
+	if m.effects == nil {
+		m.effects = make([]Effect, 0, 4) // enough for most events
+	}
+	m.effects = append(m.effects, e)
+}
 
 func (m *machine) persist() {
 	m.Persisted = m.c.Now
@@ -298,7 +303,7 @@ func (m *machine) addAttempt(a Attempt) {
 		m.recordEnd(time.Time{}, "") // no other node took over, as after a restart
 	}
 	old := m.History[max(0, len(m.History)+1-maxHistory):]
-	m.History = append(slices.Clone(old), a)
+	m.History = slices.Concat(old, []Attempt{a})
 }
 
 func (m *machine) recordAttempt(status int, err *errcode.Error) {

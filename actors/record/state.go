@@ -25,11 +25,12 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	b.Id = s.Spec.ID
 	b.Spec = encodeSpec(b.Spec, &s.Spec)
 	b.Generation = encodeGeneration(b.Generation, &s.Gen)
-	b.Response = &recordpb.Response{
-		ActualUrl:  s.Response.ActualURL,
-		StatusCode: int32(s.Response.StatusCode),
-		Headers:    updateHeaders(b.GetResponse().GetHeaders(), s.Response.Headers),
+	if b.Response == nil {
+		b.Response = &recordpb.Response{}
 	}
+	b.Response.ActualUrl = s.Response.ActualURL
+	b.Response.StatusCode = int32(s.Response.StatusCode)
+	b.Response.Headers = updateHeaders(b.Response.Headers, s.Response.Headers)
 	b.Crc64 = nil
 	if s.HasCRC64 {
 		b.Crc64 = proto.Uint64(s.CRC64)

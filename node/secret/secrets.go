@@ -273,7 +273,7 @@ func (s *Sealer) Reseal(name string, sealed []byte) ([]byte, error) {
 
 // additionalData returns the additional data of the AEAD cipher.
 func additionalData(header []byte, name string) []byte {
-	return append(append([]byte(nil), header...), name...)
+	return append(append(make([]byte, 0, len(header)+len(name)), header...), name...)
 }
 
 // String hides the keys.

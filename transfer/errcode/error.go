@@ -74,4 +74,4 @@ func Errorf(code Code, format string, args ...any) *Error {
 }
 
 // Has reports whether err is or wraps an error with a code.
-func Has(err error, code Code) bool { return errors.Is(err, &Error{Code: code}) }
+func Has(err error, code Code) bool { return err != nil && errors.Is(err, &Error{Code: code}) }

@@ -38,12 +38,12 @@ func parseHeader(lines []byte) (responseHeader, error) {
 	if err != nil {
 		return h, err
 	}
-	var lengths []string
+	lengths := make([]string, 0, 1)
 	h.fields = fields[:0]
 	for _, f := range fields {
 		switch {
 		case strings.EqualFold(f.name, "Content-Length"):
-			lengths = append(lengths, strings.Split(f.value, ",")...)
+			lengths = slices.AppendSeq(lengths, strings.SplitSeq(f.value, ","))
 		case strings.EqualFold(f.name, "Transfer-Encoding"):
 			if err := h.parseCodings(f.value); err != nil {
 				return h, err

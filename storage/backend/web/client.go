@@ -283,12 +283,18 @@ func (c *Client) responseTimeout(req *backend.Request) time.Duration {
 	return min(most, c.config.ResponseTimeout(req.Network, true)*c.held.tolerance(req.URL))
 }
 
+// These header values are shared by all requests, and must not be modified.
+var (
+	anyType          = []string{"*/*"}
+	identityEncoding = []string{"identity"}
+)
+
 // setHeaders sets our headers and the user's.
 func (c *Client) setHeaders(r *http.Request, req *backend.Request, h *hop) {
-	r.Header.Set("Accept", "*/*")
+	r.Header["Accept"] = anyType
 	r.Header.Set("User-Agent", c.config.UserAgent)
 	if !req.Whole {
-		r.Header.Set("Accept-Encoding", "identity")
+		r.Header["Accept-Encoding"] = identityEncoding
 	}
 	network.SetUserHeaders(r.Header, h.userHeaders(req), h.trusted)
 	if given := r.Header.Get("Accept-Encoding"); given != "" && given != "identity" {

@@ -160,15 +160,21 @@ func (g *Guard) use() {
 
 // Busy keeps the lease from becoming idle until done is called.
 func (g *Guard) Busy() (done func()) {
+	g.beginBusy()
+	return g.endBusy
+}
+
+func (g *Guard) beginBusy() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.busy++
-	return func() {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		g.busy--
-		g.use()
-	}
+}
+
+func (g *Guard) endBusy() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.busy--
+	g.use()
 }
 
 // Check waits until the node certainly holds its lease as the incarnation in ctx, and then returns
