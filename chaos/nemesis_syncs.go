@@ -8,10 +8,11 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/chaos/proxy"
+	"godwit/syncs/pages"
 )
 
-// syncNemeses strike at the moment when a sync changes its destination, which chance seldom does. Only
-// a simulation knows which node sends such a request.
+// syncNemeses inject faults while a sync changes its destination, a moment that random faults rarely hit.
+// Only the simulation knows which node sends such a request.
 var syncNemeses = []Nemesis{
 	{
 		Kind:   "kill.copy",
@@ -26,6 +27,13 @@ var syncNemeses = []Nemesis{
 		Needs:  needSimulation | needSyncs,
 		Weight: 6,
 		Plan:   planBatchFault("delete"),
+	},
+	{
+		Kind:   "kill.page",
+		About:  "a node dies before it stores the plan of a sync or the results of a batch",
+		Needs:  needSimulation | needSyncs,
+		Weight: 3,
+		Plan:   planPageFault,
 	},
 	{
 		Kind:   "store.lease",
@@ -60,6 +68,13 @@ func planBatchFault(op string) func(*mix, *mathrand.Rand) *plannedFault {
 		}
 		return s
 	}
+}
+
+// planPageFault kills a node when it writes one of its next pages. If the page holds a batch's results,
+// the files are already copied, but the next owner has no record of them.
+func planPageFault(m *mix, dice *mathrand.Rand) *plannedFault {
+	rule := proxy.Rule{Ops: []string{"put"}, Key: pages.Root, Nth: 1 + dice.IntN(3), Do: proxy.Drop}
+	return m.killAt(dice, rule, fmt.Sprintf("at page %d", rule.Nth))
 }
 
 // planUnconfirmedFault makes a sync repeat writes that have succeeded, while their sources change.

@@ -86,7 +86,7 @@ var simulatedBugs = map[string]simulatedBug{
 	"joined_run":             {"S11", only(20)},
 	"shared_token":           {"S11", apart(8, "store.unconfirmed")},
 	"refused_page":           {"S11|S14|L6", only(30, "store.lostrace")},
-	"uncounted_replacement":  {"S14", only(50, "kill.call")},
+	"uncounted_replacement":  {"S14", only(30, "kill.page")},
 	"deletion_after_failure": {"S12", only(30)},
 	"webhook_id":             {"S5|S15", only(20)},
 	"dropped_member":         {"S25", expiryMix(10)},

@@ -21,7 +21,7 @@ import (
 //	lifecycle   Started, Terminated, StopAll, Stopping    stop.go, row.go
 //	records     load, recordsListed, lookedUp             load.go, lookup.go, unreadable.go, stranded.go
 //	requests    Create, Command, Get                      records.go, writers.go
-//	scheduling  joined, PermitRequest, Granted, wakeDue     members.go, turns.go, transfers.go, alarms.go
+//	scheduling  joined, PermitRequest, Granted, wakeDue   members.go, permits.go, transfers.go, alarms.go
 //	transfers   Changed, Idle, Lost, sweep                transfers.go, supervision.go, retention.go
 //	entities    EntityRequest, entity.Idle                entities.go
 //	migration   MayMove, startHandoff, Pins               migration_check.go, handoff.go
