@@ -15,8 +15,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"text/template"
 
 	"godwit/transfer/errcode"
@@ -48,40 +46,13 @@ func writePage(name string) error {
 // render executes the template of a page.
 func render(name string, codes codeList) ([]byte, error) {
 	file := filepath.Base(name) + ".tmpl"
-	t := template.New(file).Funcs(template.FuncMap{"listItem": listItem, "outcome": outcome})
-	t, err := t.ParseFS(templates, file)
+	t, err := template.ParseFS(templates, file)
 	if err != nil {
 		return nil, err
 	}
 	var page bytes.Buffer
 	err = t.Execute(&page, codes)
 	return page.Bytes(), err
-}
-
-// pageWidth is the number of columns of the manual.
-const pageWidth = 120
-
-// listItem returns text as an item of a Markdown list, wrapped to the width of the page.
-func listItem(text string) string {
-	var lines []string
-	line := "-"
-	for word := range strings.FieldsSeq(text) {
-		if len(line)+1+len(word) > pageWidth {
-			lines = append(lines, line)
-			line = " "
-		}
-		line += " " + word
-	}
-	lines = append(lines, line)
-	return strings.Join(lines, "\n")
-}
-
-// outcome returns the exit code of an error, and for an error of the API its HTTP status and class.
-func outcome(c errcode.Info) string {
-	if c.HTTP == 0 {
-		return strconv.Itoa(c.Exit)
-	}
-	return fmt.Sprintf("%d/%d/%s", c.Exit, c.HTTP, c.Class)
 }
 
 // A codeList is the data of a template.

@@ -37,20 +37,12 @@ func TestCodesAreSorted(t *testing.T) {
 		{Code: "a", Class: errcode.Restart, Exit: 1, HTTP: 502, WebStatus: "TIMEOUT", Advice: "A."},
 	}
 	for name, want := range map[string]string{
-		"errors.md": "- `a` (1/502/restart): A.\n- `b` (1/502/restart): B.\n- `c` (1/504/restart): C.\n" +
-			"- `client.interrupted` (130): ",
+		"errors.md": "|`a`|1|502|restart|A.|\n|`b`|1|502|restart|B.|\n|`c`|1|504|restart|C.|\n" +
+			"|`client.interrupted`|130|||",
 		"dev/web-error-status.md": "| `GONE` | `b`, `d` |\n| `TIMEOUT` | `a`, `c`, `e` |\n",
 	} {
 		if page := rendered(t, name, codes); !strings.Contains(page, want) {
 			t.Errorf("%s lacks\n%s\nin\n%s", name, want, page)
 		}
-	}
-}
-
-func TestListItemWraps(t *testing.T) {
-	long := strings.Repeat("x", pageWidth-len("- a "))
-	got := listItem("a " + long + " b c")
-	if want := "- a " + long + "\n  b c"; got != want {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }
