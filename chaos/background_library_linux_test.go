@@ -28,7 +28,7 @@ func TestExampleExitsAndAttaches(t *testing.T) {
 	again := l.start("exec example .")
 	l.until("the example has found its transfer", func() bool { return strings.Contains(again.Stdout(), "found") })
 	l.awaitHeld("a")
-	l.crash() // the program that waits starts another keeper
+	l.crash() // the program that waits starts another background worker
 	l.release()
 	l.says(wait(t, again).stdout, "COMPLETED 65536 bytes")
 	l.awaitQuiet()

@@ -67,7 +67,7 @@ func TestSubmissionWhileTheKeeperExits(t *testing.T) {
 	names := numbered("free", 5)
 	for _, name := range names {
 		l.run("godwit get --detach $URL/" + name)
-		// A keeper that has decided to exit removes its lock first, and then stops its node.
+		// A background worker that has decided to exit removes its lock first, and then stops its node.
 		l.until("the keeper begins to exit", func() bool {
 			locks, _ := filepath.Glob(filepath.Join(l.data, "background/*.lock"))
 			return len(locks) == 1
@@ -85,7 +85,7 @@ func TestKeeperRepeatsNoRequest(t *testing.T) {
 	guest := l.start("exec godwit get $URL/stream-guest ./stream-guest")
 	l.awaitHeld("stream-guest")
 	l.run("godwit transfer cancel once")
-	l.run("godwit get $URL/free --start-at +3s") // by now a keeper without guests would have exited
+	l.run("godwit get $URL/free --start-at +3s") // by now a background worker without guests would have exited
 	l.wantKeepers(1)
 	l.release()
 	if r := wait(t, guest); r.code != 0 {

@@ -228,7 +228,7 @@ func (l *laptop) startHeldMirror() (release func()) {
 	return func() { close(released) }
 }
 
-// The keeper of the later command has the same settings, and so takes over the work of the one that has died.
+// The background worker of the later command has the same settings, and so takes over the work of the one that has died.
 func TestSyncThatAnotherCommandRevivesHasWaited(t *testing.T) {
 	l := newLaptop(t)
 	release := l.startHeldMirror()

@@ -47,7 +47,7 @@ type Options struct {
 type Engine struct {
 	// Client calls the engine as it would call a service.
 	*client.Client
-	// An engine has a keeper if it has Options.Background, and otherwise a node.
+	// An engine has a background worker if it has Options.Background, and otherwise a node.
 	node             *node.Attachment
 	backgroundWorker *handover.Node
 }

@@ -73,7 +73,7 @@ type EmbedConfig struct {
 	// service does, and leaves crash reports and the service manager to the program.
 	Library bool
 	// Keeper is the name of this process if it follows background work. HandsOverTo is the name of the
-	// keeper that takes the work of this process, and runs it with the keeper's own settings.
+	// background worker that takes the work of this process, and runs it with the background worker's own settings.
 	Keeper, HandsOverTo string
 	// LeaveToBackgroundWorker, if not nil, is called before each attempt to attach. While it returns true, this process
 	// does not run the node. Otherwise the background work would be stopped and restarted when this process ends.

@@ -62,7 +62,7 @@ func (m *member) ConnectFrom(ctx context.Context, peer string, to reach.Target) 
 	return m.callProbingPeer(ctx, peer, kindConnect, encodeTarget(to), &emptypb.Empty{})
 }
 
-// UsedBy implements [reach.Cluster]. A witness that does not respond names no server.
+// UsedBy implements [reach.Cluster]. A probing peer that does not respond names no server.
 func (m *member) UsedBy(ctx context.Context, peer string) (used []reach.Target) {
 	var res clusterpb.UsedResult
 	_ = m.callProbingPeer(ctx, peer, kindUsed, &emptypb.Empty{}, &res)

@@ -47,7 +47,7 @@ func (m *member) findContact(ctx context.Context) (contact string) {
 // findOthers joins all nodes that run, after this one has taken its lease. Of two nodes that start together, at
 // least the one that has written its lease last reads the lease of the other.
 func (m *member) findOthers(incarnation string) {
-	// Most nodes find no stranger, and are ready at once.
+	// Most nodes find no unjoined node, and are ready at once.
 	if leases, err := m.unjoinedNodes(m.running); m.gossip == nil || (err == nil && len(leases) == 0) {
 		m.node.readiness.apart.Store(false)
 		return

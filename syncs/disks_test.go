@@ -28,7 +28,7 @@ func (w *simulation) checkMounts(c *syncs.CheckMounts) syncs.Result {
 	return syncs.MountsChecked{Disks: w.disks, Remotes: w.remotes}
 }
 
-// command gives the command of a patient sync, which finds the present disks.
+// command gives the command of a long-retry sync, which finds the present disks.
 func (w *simulation) command(changes ...func(*plan.Spec)) {
 	spec := settings()
 	spec.Template.RetryFor = patience

@@ -10,12 +10,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file lets the work of a patient sync outlast a place that is away. A run makes its usual quick attempts. If it
+// This file lets the work of a long-retry sync outlast a place that is away. A run makes its usual quick attempts. If it
 // has planned nothing by then, it stops and begins again later. Otherwise it ends as it would without patience, and
 // another run takes its place. Continuing with the old plan would be wrong: a disk that was unmounted has been listed
 // as empty, and its mount point has received files.
 
-// Outage is the time since a patient sync first gave up, if it has made no progress since.
+// Outage is the time since a long-retry sync first gave up, if it has made no progress since.
 type Outage struct {
 	// Since is zero if there is no outage.
 	Since time.Time `record:"outage_since"`

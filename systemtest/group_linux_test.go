@@ -61,7 +61,7 @@ func TestCancelEndsAPausedGroup(t *testing.T) {
 	members := w.startAlbum(m, "", "/held")
 	w.pause(members[1])
 	m.Close()
-	w.awaitQuiet() // a keeper that has just parked the ticket would look at it once more
+	w.awaitQuiet() // a background worker that has just parked the ticket would look at it once more
 	m = w.open()
 	check(t, must(m.Get(w.ctx, members[1].ID)).Cancel(w.ctx))
 	w.await("the notification", func() bool {
@@ -88,7 +88,7 @@ func TestMemberIsPausedRightAfterStartGroup(t *testing.T) {
 	w.release()
 }
 
-// TestStartedProgramDoesNotStartItself kills the keeper while the command runs, and then acts as that command.
+// TestStartedProgramDoesNotStartItself kills the background worker while the command runs, and then acts as that command.
 func TestStartedProgramDoesNotStartItself(t *testing.T) {
 	w := newWorld(t)
 	first := w.open()

@@ -138,7 +138,7 @@ func (w *world) open() *godwit.Manager {
 	return m
 }
 
-// processes returns the keepers and relays of the world whose command lines contain a word.
+// processes returns the background workers and relays of the world whose command lines contain a word.
 func (w *world) processes(word string) (pids []int) {
 	for _, path := range must(filepath.Glob("/proc/[0-9]*/cmdline")) {
 		if line := readFile(path); strings.HasSuffix(line, "--data-dir\x00"+w.dir+"/state\x00") && strings.Contains(line, word) {
@@ -233,7 +233,7 @@ func (w *world) wantEnds(wantRuns, wantShown string) {
 	}
 }
 
-// pause pauses a member, and waits until the keeper has parked the ticket of its group.
+// pause pauses a member, and waits until the background worker has parked the ticket of its group.
 func (w *world) pause(member *godwit.Transfer) {
 	w.Helper()
 	check(w.T, member.Pause(w.ctx))

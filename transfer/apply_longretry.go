@@ -12,7 +12,7 @@ import (
 // Failures. Otherwise a server that returns after a day would find no retries left for an expired session, and would
 // be suspected of refusing ranges; see TestOutageUsesNoRetries.
 
-// Outlasts reports whether the transfer is patient, and waits for the end of an error.
+// Outlasts reports whether the transfer is long-retry, and waits for the end of an error.
 func (s *State) Outlasts(err *errcode.Error) bool {
 	return s.Spec.RetryFor > 0 && s.retryPolicy().Outlasts(err) && (!err.IsResponse() || !s.actsAgain())
 }
@@ -107,7 +107,7 @@ func (s *State) TakesHostError(err *errcode.Error) bool {
 	return waits && s.Outlasts(err)
 }
 
-// tryAtOnce ends the delay of a patient transfer that waits for its next attempt.
+// tryAtOnce ends the delay of a long-retry transfer that waits for its next attempt.
 func (m *machine) tryAtOnce() {
 	if m.FailingSince.IsZero() || m.NotBefore.IsZero() {
 		return

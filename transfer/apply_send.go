@@ -243,7 +243,7 @@ func (m *machine) onAnswered(ev Answered) {
 		return
 	}
 	doubt, refusal := webpage.JudgeUpload(m.SendURL(), m.WritesFile(), m.Spec.RetryPolicy().Interceptable, &ev.Response, ev.Body)
-	if refusal != nil { // Unknown keeps patient work from repeating a POST
+	if refusal != nil { // Unknown keeps a long-retry job from repeating a POST
 		m.onSendFailed(SendFailed{Err: refusal, Unknown: true, Response: ev.Response, Body: ev.Body, BodySize: ev.BodySize})
 		return
 	}

@@ -2,7 +2,7 @@ package shardactor
 
 import "github.com/asynkron/protoactor-go/actor"
 
-// A node that is about to stop releases each shard as soon as no job pins it; see handoff.go. The keeper still
+// A node that is about to stop releases each shard as soon as no job pins it; see handoff.go. The manager still
 // runs meanwhile, so that other nodes take the released shards at once.
 
 type (

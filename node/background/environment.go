@@ -13,7 +13,7 @@ import (
 	"godwit/storage/backend/hf"
 )
 
-// Environment is what a keeper needs to resume the work of a command after a reboot. It holds no secret.
+// Environment is what a worker needs to resume the work of a command after a reboot. It holds no secret.
 type Environment struct {
 	// Machine is the id of the machine, or "" if it has none. Several machines may share a home folder.
 	Machine string      `json:"machine,omitempty"`
@@ -24,7 +24,7 @@ type Environment struct {
 	Variables map[string]string `json:"variables,omitempty"`
 	// Secrets has a short hash of each variable with a secret. It tells whether a later command has the same.
 	Secrets map[string]string `json:"secrets,omitempty"`
-	// Slots limits the work of the keeper. MemoryBudget is for the node, if the keeper runs it. Zero selects the default.
+	// Slots limits the work of the worker. MemoryBudget is for the node, if the worker runs it. Zero selects the default.
 	Slots        int   `json:"slots,omitempty"`
 	MemoryBudget int64 `json:"memoryBudget,omitempty"`
 }
@@ -38,7 +38,7 @@ func OwnVariables() Variables {
 	for _, variable := range os.Environ() {
 		name, value, _ := strings.Cut(variable, "=")
 		if slices.Contains(variablesOf("Hub", storedPath), name) {
-			value = hf.ExpandPath(value) // a keeper lacks the variables that the path refers to
+			value = hf.ExpandPath(value) // a worker lacks the variables that the path refers to
 		}
 		if classOf(name) == storedPath || name == "SSH_AUTH_SOCK" {
 			value = absolute(value)
@@ -110,7 +110,7 @@ func environmentOf(v Variables) Environment {
 
 func secretHash(name, value string) string { return digest(name, value)[:10] }
 
-// restore returns the variables for a keeper that a process with other variables starts. The settings are those of
+// restore returns the variables for a worker that a process with other variables starts. The settings are those of
 // the ticket. A secret is passed on only if it is the same as the ticket's: keys for another account would fail
 // the work, or deliver its files to that account.
 func (e Environment) restore(now Variables) Variables {

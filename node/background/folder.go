@@ -18,13 +18,13 @@ const (
 	ticketsFolder = "tickets"
 	startLock     = "start.lock"
 	groupsLock    = "groups.lock"
-	// These follow the key of a keeper.
+	// These follow the key of a worker.
 	workerSuffix = ".lock"
 	usersSuffix  = ".users"
 )
 
 // A process that needs the start lock tries every lockPoll, for at most lockTimeout. The lock is held longest by
-// a keeper that records its work before it exits.
+// a worker that records its work before it exits.
 const (
 	lockPoll    = 2 * time.Millisecond
 	lockTimeout = time.Minute
@@ -67,7 +67,7 @@ func (f Folder) names() ([]Name, error) {
 	return names, unlessMissing(err)
 }
 
-// Followed returns the tickets that a keeper follows at present. It skips those that it cannot read, and
+// Followed returns the tickets that a worker follows at present. It skips those that it cannot read, and
 // returns their errors.
 func (f Folder) Followed() ([]*Ticket, error) { return f.tickets(true) }
 
@@ -99,7 +99,7 @@ func (f Folder) FailureOf(group string) string {
 	return failed[0].Problem
 }
 
-// readIf returns the tickets whose names pass a test. It skips those that it cannot read, which Revive reports.
+// readIf returns the tickets whose names pass a test. It skips those that it cannot read, which Resume reports.
 func (f Folder) readIf(passes func(Name) bool) (found []*Ticket) {
 	names, _ := f.names()
 	for _, name := range names {
@@ -133,7 +133,7 @@ func (f Folder) tickets(followed bool) ([]*Ticket, error) {
 	return found, failed
 }
 
-// workerRunning probes the lock of a keeper with a shared lock, which other probes do not take for a keeper.
+// workerRunning probes the lock of a worker with a shared lock, which other probes do not take for a worker.
 func (f Folder) workerRunning(key string) bool {
 	lock, err := os.Open(f.path(key + workerSuffix))
 	if err != nil {
@@ -144,7 +144,7 @@ func (f Folder) workerRunning(key string) bool {
 	return err == nil && !free
 }
 
-// hasUsers reports whether a command is about to give a keeper a ticket. The caller holds the start lock.
+// hasUsers reports whether a command is about to give a worker a ticket. The caller holds the start lock.
 func (f Folder) hasUsers(key string) bool {
 	lock, err := os.OpenFile(f.path(key+usersSuffix), os.O_RDWR, 0)
 	if err != nil {
@@ -155,7 +155,7 @@ func (f Folder) hasUsers(key string) bool {
 	return err == nil && !free
 }
 
-// forget removes the lock files of a keeper that has ended. The caller holds the start lock.
+// forget removes the lock files of a worker that has ended. The caller holds the start lock.
 func (f Folder) forget(key string) {
 	// Files that stay are empty, and do no harm.
 	_ = os.Remove(f.path(key + workerSuffix))
@@ -167,7 +167,7 @@ func (f Folder) forget(key string) {
 // lockStart waits for the start lock.
 func (f Folder) lockStart(ctx context.Context) (*os.File, error) { return f.lock(ctx, startLock) }
 
-// LockGroups waits for the lock under which the ticket of a completion group is written, and under which a keeper
+// LockGroups waits for the lock under which the ticket of a completion group is written, and under which a worker
 // decides that a group has ended.
 func (f Folder) LockGroups(ctx context.Context) (unlock func(), err error) {
 	lock, err := f.lock(ctx, groupsLock)

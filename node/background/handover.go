@@ -19,7 +19,7 @@ var ErrInit = errors.New("cannot start a background process when running as PID 
 // spareRoom is how many bytes the data folder must have room for.
 const spareRoom = 64 << 10
 
-// Handover gives the work of this process to the keeper with the same settings. That keeper does not exit before
+// Handover gives the work of this process to the worker with the same settings. That worker does not exit before
 // the Handover is closed. It is safe for concurrent use.
 type Handover struct {
 	folder    Folder
@@ -29,7 +29,7 @@ type Handover struct {
 	users     *os.File
 
 	mu sync.Mutex // guards started
-	// started is the last keeper that this process has started, or nil.
+	// started is the last worker that this process has started, or nil.
 	started *Process
 }
 
@@ -38,7 +38,7 @@ type Request struct {
 	Launcher
 	// Config is how the process would attach to the node.
 	Config node.EmbedConfig
-	// Variables are those of the keeper.
+	// Variables are those of the worker.
 	Variables Variables
 	// RunsShell reports that a ticket will have a shell command.
 	RunsShell bool
@@ -72,7 +72,7 @@ func OpenHandover(ctx context.Context, r Request) (*Handover, error) {
 	return h, nil
 }
 
-// setup returns the settings of the keeper, without its key.
+// setup returns the settings of the worker, without its key.
 func (r Request) setup() setup {
 	s := setup{Environment: environmentOf(r.Variables), Cookies: r.Config.Cookies}
 	s.Environment.Slots = r.Config.Slots
@@ -80,7 +80,7 @@ func (r Request) setup() setup {
 	return s
 }
 
-// key returns a name that is the same for all processes that can share a keeper. A keeper reads its settings once,
+// key returns a name that is the same for all processes that can share a worker. A worker reads its settings once,
 // so a command with a new profile, a corrected .netrc file or a new version of godwit must get another.
 func (r Request) key() (string, error) {
 	settings, err := r.Config.Settings()
@@ -122,16 +122,16 @@ func (f Folder) checkSpace() error {
 	return errors.Join(err, probe.Close())
 }
 
-// Attach starts the keeper unless it runs, and connects to the node of the data folder. That node never runs in this
-// process, and does the work of this process with the credentials of the keeper.
+// Attach starts the worker unless it runs, and connects to the node of the data folder. That node never runs in this
+// process, and does the work of this process with the credentials of the worker.
 func (h *Handover) Attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
 	cfg.HandsOverTo = h.setup.Key
 	cfg.LeaveToBackgroundWorker = func(ctx context.Context) (bool, error) { return true, h.ensureWorker(ctx) }
 	return node.Attach(ctx, cfg)
 }
 
-// ensureWorker starts the keeper unless it runs. If a keeper that it has started has failed, it returns that failure
-// instead, once. Otherwise a damaged data folder would make it start keepers without end.
+// ensureWorker starts the worker unless it runs. If a worker that it has started has failed, it returns that failure
+// instead, once. Otherwise a damaged data folder would make it start workers without end.
 func (h *Handover) ensureWorker(ctx context.Context) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -191,7 +191,7 @@ func (h *Handover) Commit(ctx context.Context, w *Work) error {
 	if err := h.writeTicket(ctx, w); err != nil {
 		return err
 	}
-	// The keeper may have been killed since it has last responded.
+	// The worker may have been killed since it has last responded.
 	if err := h.ensureWorker(ctx); err != nil {
 		return errors.Join(err, h.folder.Remove(w.Name))
 	}
@@ -211,7 +211,7 @@ func (h *Handover) writeTicket(ctx context.Context, w *Work) error {
 }
 
 // removeEarlier removes the tickets that the same command has written before, so that its shell command runs once.
-// The new ticket has a name of its own, because a keeper that is just finishing an earlier one removes that.
+// The new ticket has a name of its own, because a worker that is just finishing an earlier one removes that.
 func (f Folder) removeEarlier(latest Name) {
 	start, err := f.lockStart(context.Background())
 	if err != nil {
@@ -230,5 +230,5 @@ func (f Folder) removeEarlier(latest Name) {
 	}
 }
 
-// Close lets the keeper exit when its work has ended.
+// Close lets the worker exit when its work has ended.
 func (h *Handover) Close() { release(h.users) }

@@ -9,7 +9,7 @@ import (
 // maxLog is the size in bytes at which the log becomes the old log.
 const maxLog = 1 << 20
 
-// LogPath returns the path of the file that has the output of keepers and of their shell commands.
+// LogPath returns the path of the file that has the output of workers and of their shell commands.
 func (f Folder) LogPath() string { return f.path("log") }
 
 // openLog opens the log for appending, after it has made room there.
@@ -22,7 +22,7 @@ func (f Folder) openLog() (*os.File, error) {
 }
 
 // trimLog moves the end of a full log to the old log. It empties the file instead of renaming it, because other
-// keepers and shell commands have it open.
+// workers and shell commands have it open.
 func (f Folder) trimLog(log *os.File) {
 	info, err := log.Stat()
 	if err != nil || info.Size() < maxLog {

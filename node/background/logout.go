@@ -22,7 +22,7 @@ type login struct {
 	managed bool
 }
 
-// readLogin takes a file with the cgroup of a process. The lock of a keeper is such a file.
+// readLogin takes a file with the cgroup of a process. The lock of a worker is such a file.
 func readLogin(path string) login {
 	cgroup, _ := os.ReadFile(path) // only Linux has cgroups
 	if m := loginCgroup().FindStringSubmatch(string(cgroup)); m != nil {
@@ -31,9 +31,9 @@ func readLogin(path string) login {
 	return login{}
 }
 
-// outlastLogout returns the words to put before the command line of a keeper, and the cgroup that the keeper gets.
-// A keeper that would end with its session or its terminal moves to a scope of the user's manager. It does so even
-// if that manager ends at logout too, because lingering then saves the keeper whenever the user enables it.
+// outlastLogout returns the words to put before the command line of a worker, and the cgroup that the worker gets.
+// A worker that would end with its session or its terminal moves to a scope of the user's manager. It does so even
+// if that manager ends at logout too, because lingering then saves the worker whenever the user enables it.
 func outlastLogout(ctx context.Context, supervised bool) (words []string, cgroup []byte) {
 	if l := readLogin(cgroupFile); !supervised && (l.managed || l.isKilled(ctx)) {
 		words = []string{"systemd-run", "--user", "--scope", "--quiet", "--collect", "--"}
@@ -45,7 +45,7 @@ func outlastLogout(ctx context.Context, supervised bool) (words []string, cgroup
 	return nil, cgroup
 }
 
-// WarnOfLogout calls warn if the user's last logout would end a keeper.
+// WarnOfLogout calls warn if the user's last logout would end a worker.
 func (f Folder) WarnOfLogout(ctx context.Context, warn func(string)) {
 	files, _ := os.ReadDir(f.path()) // the folder is missing until work is sent to the background
 	for _, file := range files {

@@ -46,7 +46,7 @@ func TestWarningOfLogout(t *testing.T) {
 	for _, tc := range []struct {
 		name, cgroup, kills   string
 		supervised, noManager bool
-		// moves means that the keeper gets a scope. warns is without lingering, and stillWarns after it was enabled.
+		// moves means that the worker gets a scope. warns is without lingering, and stillWarns after it was enabled.
 		moves, warns, stillWarns bool
 	}{
 		{name: "session", cgroup: inSession, kills: "false"},

@@ -140,7 +140,7 @@ func (v Variables) lookup(name string) (string, bool) {
 	return value, found
 }
 
-// Lacks describes the credentials of a ticket that this process cannot pass on to a keeper, or that the last keeper
+// Lacks describes the credentials of a ticket that this process cannot pass on to a worker, or that the last worker
 // could not get. It returns "" if there are none.
 func (t *Ticket) Lacks(ctx context.Context) string {
 	lacks := t.lacks(ctx, OwnVariables())

@@ -16,30 +16,30 @@ import (
 	"godwit/storage/disk"
 )
 
-// WorkerFlag makes the command "godwit background" a keeper.
+// WorkerFlag makes the command "godwit background" a worker.
 const WorkerFlag = "keeper"
 
-// workerLockFD is the descriptor at which a keeper finds its lock.
+// workerLockFD is the descriptor at which a worker finds its lock.
 const workerLockFD = 3
 
-// setup is what a keeper reads from its standard input.
+// setup is what a worker reads from its standard input.
 type setup struct {
 	Key         string
 	Environment Environment
 	Cookies     node.Cookies
-	// Revived reports that the command that wrote the tickets has not started this keeper.
+	// Revived reports that the command that wrote the tickets has not started this worker.
 	Revived bool
 }
 
-// Launcher says how keepers are started.
+// Launcher says how workers are started.
 type Launcher struct {
 	// Program is the path of a godwit program.
 	Program string
-	// Supervised reports that the calling process waits for its keepers, so they need not outlast its login.
+	// Supervised reports that the calling process waits for its workers, so they need not outlast its login.
 	Supervised bool
 }
 
-// Process is a keeper that this process has started.
+// Process is a worker that this process has started.
 type Process struct {
 	cmd    *exec.Cmd
 	exited chan struct{}
@@ -47,7 +47,7 @@ type Process struct {
 	failure error
 }
 
-// Running reports whether the keeper has not exited yet.
+// Running reports whether the worker has not exited yet.
 func (p *Process) Running() bool {
 	select {
 	case <-p.exited:
@@ -57,7 +57,7 @@ func (p *Process) Running() bool {
 	}
 }
 
-// Err returns the error with which the keeper has exited. A keeper that runs or was killed has none.
+// Err returns the error with which the worker has exited. A worker that runs or was killed has none.
 func (p *Process) Err() error {
 	if p.Running() {
 		return nil
@@ -65,15 +65,15 @@ func (p *Process) Err() error {
 	return p.failure
 }
 
-// Stop asks the keeper to stop its work, and waits until it has exited.
+// Stop asks the worker to stop its work, and waits until it has exited.
 func (p *Process) Stop() {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have exited
 	<-p.exited
 }
 
-// start starts a keeper. The caller holds the start lock, and has seen that no keeper with this key runs.
+// start starts a worker. The caller holds the start lock, and has seen that no worker with this key runs.
 //
-// The keeper inherits its lock. If it took the lock itself, other commands would start more keepers meanwhile.
+// The worker inherits its lock. If it took the lock itself, other commands would start more workers meanwhile.
 func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*Process, error) {
 	lock, err := openLock(f.path(s.Key + workerSuffix))
 	if err != nil {
@@ -106,7 +106,7 @@ func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*P
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start background process: %w", err)
 	}
-	_ = errors.Join(json.NewEncoder(input).Encode(s), input.Close()) // a keeper that has not read this has exited
+	_ = errors.Join(json.NewEncoder(input).Encode(s), input.Close()) // a worker that has not read this has exited
 	p := &Process{cmd: cmd, exited: make(chan struct{})}
 	panics.Go(ctx, func() {
 		defer close(p.exited)

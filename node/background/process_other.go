@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// These systems have no file locks either, so no keeper starts there.
+// These systems have no file locks either, so no worker starts there.
 
 func newSession() *syscall.SysProcAttr { return nil }
 func setUmask(fs.FileMode)             {}

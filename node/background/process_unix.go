@@ -20,7 +20,7 @@ func LeaveTerminal() { _, _ = unix.Setsid() }
 func setUmask(mask fs.FileMode) { unix.Umask(int(mask)) }
 
 // closeInherited closes the descriptors that the command has inherited and passed on. Otherwise ssh, $(…) and
-// flock would wait until the keeper has exited. Those that this program has opened are marked close-on-exec.
+// flock would wait until the worker has exited. Those that this program has opened are marked close-on-exec.
 func closeInherited() {
 	unix.CloseOnExec(workerLockFD)
 	open, _ := os.ReadDir("/dev/fd") // without this folder they stay open

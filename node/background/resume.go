@@ -19,7 +19,7 @@ const (
 	groupFailureShown = 30 * failureShown
 )
 
-// Stopped reports whether a signal has stopped the keeper of a ticket since the machine has started.
+// Stopped reports whether a signal has stopped the worker of a ticket since the machine has started.
 func (t *Ticket) Stopped() bool { return t.Owner == stoppedPrefix+bootID() }
 
 // Elsewhere reports whether a ticket was written on another machine, whose paths may mean other files.
@@ -43,9 +43,9 @@ func (t *Ticket) Resumable(ctx context.Context, asked bool) bool {
 	return t.lacks(ctx, OwnVariables()) == ""
 }
 
-// Pause parks the idle tickets that name any of some transfers, or a sync, so that they are not revived.
+// Pause parks the idle tickets that name any of some transfers, or a sync, so that they are not resumed.
 func (f Folder) Pause(transfers []string, sync string) (failed error) {
-	idle, _ := f.Idle() // a ticket that cannot be read is not revived either
+	idle, _ := f.Idle() // a ticket that cannot be read is not resumed either
 	transfers = slices.Sorted(slices.Values(transfers))
 	isPaused := func(id string) bool {
 		_, found := slices.BinarySearch(transfers, id)
@@ -76,11 +76,11 @@ type ResumeResult struct {
 	Workers []*Process
 }
 
-// Running reports whether any of the keepers has not exited yet.
+// Running reports whether any of the workers has not exited yet.
 func (r ResumeResult) Running() bool { return slices.ContainsFunc(r.Workers, (*Process).Running) }
 
-// Resume starts keepers for the idle tickets of this machine that pass a test. Tickets with equal settings get the
-// same keeper. An error does not keep the other tickets from being revived.
+// Resume starts workers for the idle tickets of this machine that pass a test. Tickets with equal settings get the
+// same worker. An error does not keep the other tickets from being resumed.
 func (f Folder) Resume(ctx context.Context, l Launcher, selects func(*Ticket) bool) (ResumeResult, error) {
 	idle, failed := f.Idle()
 	groups := map[string][]*Ticket{}
@@ -108,25 +108,25 @@ func (f Folder) Resume(ctx context.Context, l Launcher, selects func(*Ticket) bo
 	return r, failed
 }
 
-// group is the same for the tickets that can share a keeper.
+// group is the same for the tickets that can share a worker.
 func (t *Ticket) group() string {
 	e := t.Environment
 	numbers := fmt.Sprint(e.Umask, e.Group, e.Slots)
 	return digest(numbers, Variables(e.Variables).list(), Variables(e.Secrets).list(), t.cookies)
 }
 
-// setup returns the settings of a keeper that resumes the work of a ticket.
+// setup returns the settings of a worker that resumes the work of a ticket.
 func (t *Ticket) setup(key string) setup {
 	return setup{Key: key, Environment: t.Environment, Cookies: node.Cookies{File: t.cookies}, Revived: true}
 }
 
-// resumeGroup gives tickets with equal settings to a new keeper, and adds them to r. The keeper gets a key of its
+// resumeGroup gives tickets with equal settings to a new worker, and adds them to r. The worker gets a key of its
 // own, because it may lack secrets that a new command with the old key would count on.
 func (f Folder) resumeGroup(ctx context.Context, l Launcher, tickets []*Ticket, r *ResumeResult) error {
 	key := strings.ToLower(rand.Text()[:16])
 	var moved []*Ticket
 	for _, t := range tickets {
-		// Another command may have revived the ticket since it was read.
+		// Another command may have resumed the ticket since it was read.
 		if f.workerRunning(t.Owner) || !f.exists(t.Name) {
 			continue
 		}

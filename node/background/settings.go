@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// class says how a setting of a command reaches the keeper that resumes its work after a crash or a reboot.
+// class says how a setting of a command reaches the worker that resumes its work after a crash or a reboot.
 type class int
 
 const (
 	// stored: the ticket has the value. A URL with a login is hashed instead.
 	stored class = iota + 1
-	// storedPath: the ticket has the path of a file, which is read again. It is absolute, because a keeper runs in /.
+	// storedPath: the ticket has the path of a file, which is read again. It is absolute, because a worker runs in /.
 	storedPath
 	// sealed: the ticket has the value, encrypted like the secrets of records.
 	sealed

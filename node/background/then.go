@@ -19,7 +19,7 @@ import (
 // which the command itself does not get: a program that the command leaves running would keep it.
 const thenWrapper = `/bin/sh -c "$1" 3>&-; echo $? >&3`
 
-// shutdownGrace is how long after a shell command a keeper may get the signal of the same shutdown.
+// shutdownGrace is how long after a shell command a worker may get the signal of the same shutdown.
 const shutdownGrace = time.Second
 
 // ErrReplaced reports that a repeated command has written another ticket in place of this one.
@@ -63,7 +63,7 @@ type Outcome struct {
 // RunThen runs the shell command of a ticket, unless it has run before. If ctx
 // ends first, the command continues.
 //
-// The command also continues if the keeper is killed. The next keeper then waits for the lock, finds the exit code,
+// The command also continues if the worker is killed. The next worker then waits for the lock, finds the exit code,
 // and does not run the command twice. Only if the command itself was cut off is the file empty.
 func (k *Worker) RunThen(ctx context.Context, t *Ticket, outcome Outcome) error {
 	if !k.exists(t.Name) {
@@ -96,7 +96,7 @@ func exitCode(result *os.File) (string, error) {
 }
 
 func (k *Worker) runShell(ctx context.Context, t *Ticket, outcome Outcome, result *os.File) error {
-	input, err := k.unnamedFile(outcome.Event) // a pipe would be cut off by the end of the keeper
+	input, err := k.unnamedFile(outcome.Event) // a pipe would be cut off by the end of the worker
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (k *Worker) runShell(ctx context.Context, t *Ticket, outcome Outcome, resul
 	}
 	select {
 	case err := <-panics.Start(ctx, cmd.Wait):
-		// At a shutdown the wrapper and the keeper get their signals in any order, and the command must run again
+		// At a shutdown the wrapper and the worker get their signals in any order, and the command must run again
 		// after the reboot. A command that has killed its own process group must not, because it would do so again.
 		if err == nil || retry.Sleep(ctx, shutdownGrace) != nil {
 			return context.Cause(ctx)

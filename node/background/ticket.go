@@ -47,7 +47,7 @@ type Ticket struct {
 	Since   time.Time `json:"since,omitzero"`
 }
 
-// Group is a completion group whose end a keeper announces.
+// Group is a completion group whose end a worker announces.
 type Group struct {
 	ID string `json:"id"`
 	// Run is the name of its command, or "".
@@ -80,7 +80,7 @@ type RunKind struct {
 type Name struct {
 	// ID is a hash of what the command has asked for, a hyphen, and a random text.
 	ID string
-	// Owner is the key of a keeper, or one of the reasons why a ticket is parked.
+	// Owner is the key of a worker, or one of the reasons why a ticket is parked.
 	Owner string
 }
 
@@ -88,13 +88,13 @@ type Name struct {
 const (
 	// Paused means that a user has paused the work. The ticket stays for its shell command.
 	Paused = "paused"
-	// Waiting means that the keeper could not get the credentials.
+	// Waiting means that the worker could not get the credentials.
 	Waiting = "waiting"
 	// Failed means that the work has ended, but the shell command has failed.
 	Failed = "failed"
-	// reissued is the key of no keeper, so the ticket is revived as after a crash.
+	// reissued is the key of no worker, so the ticket is resumed as after a crash.
 	reissued = "reissued"
-	// stoppedPrefix is followed by the id of the boot in which a signal has stopped the keeper.
+	// stoppedPrefix is followed by the id of the boot in which a signal has stopped the worker.
 	stoppedPrefix = "stopped-"
 )
 
@@ -216,7 +216,7 @@ func (f Folder) exists(name Name) bool {
 	return err == nil
 }
 
-// Reissue stores a changed ticket of a group under a new name, so that its keeper reads it again, and its shell command
+// Reissue stores a changed ticket of a group under a new name, so that its worker reads it again, and its shell command
 // counts as not begun. A ticket that was [Failed] becomes idle.
 func (f Folder) Reissue(t *Ticket) error {
 	if f.BeganThen(t) {

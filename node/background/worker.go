@@ -12,19 +12,19 @@ import (
 	"godwit/node/config"
 )
 
-// Worker is the view that a keeper has of its folder.
+// Worker is the view that a worker has of its folder.
 type Worker struct {
 	Folder
 	setup setup
 	// locks are held until the process exits. They are kept here because the garbage collector closes files.
 	locks []*os.File
-	// ended reports that the keeper holds the start lock, and gets no more tickets.
+	// ended reports that the worker holds the start lock, and gets no more tickets.
 	ended bool
-	// found has the tickets that an earlier keeper with the same key has left.
+	// found has the tickets that an earlier worker with the same key has left.
 	found []Name
 }
 
-// BecomeWorker makes this process the keeper that another one has started. It reads the settings from input.
+// BecomeWorker makes this process the worker that another one has started. It reads the settings from input.
 func (f Folder) BecomeWorker(input io.Reader) (*Worker, error) {
 	s, err := readSetup(input)
 	if err != nil {
@@ -37,7 +37,7 @@ func (f Folder) BecomeWorker(input io.Reader) (*Worker, error) {
 	return k, nil
 }
 
-// Configure adds the settings of the keeper to those that this process would attach with.
+// Configure adds the settings of the worker to those that this process would attach with.
 func (k *Worker) Configure(cfg *node.EmbedConfig) {
 	cfg.Keeper = k.setup.Key
 	cfg.Cookies = k.setup.Cookies
@@ -46,13 +46,13 @@ func (k *Worker) Configure(cfg *node.EmbedConfig) {
 	cfg.MemoryBudget = config.ByteSize(k.setup.Environment.MemoryBudget)
 }
 
-// Resumed reports whether the keeper resumes the work of an earlier one.
+// Resumed reports whether the worker resumes the work of an earlier one.
 func (k *Worker) Resumed() bool { return k.setup.Revived }
 
-// Inherited reports whether a ticket was that of an earlier keeper, so that nobody has followed its work for some time.
+// Inherited reports whether a ticket was that of an earlier worker, so that nobody has followed its work for some time.
 func (k *Worker) Inherited(name Name) bool { return k.Resumed() || slices.Contains(k.found, name) }
 
-// Tickets lists the tickets of the keeper.
+// Tickets lists the tickets of the worker.
 func (k *Worker) Tickets() ([]Name, error) {
 	names, err := k.names()
 	return slices.DeleteFunc(names, func(name Name) bool { return name.Owner != k.setup.Key }), err
@@ -73,8 +73,8 @@ func (k *Worker) Park(t *Ticket, owner, problem string) error {
 	return k.move(t.Name, owner)
 }
 
-// Retire reports whether the keeper has no ticket, and no command is about to give it one. The process must then
-// exit. Until it has, no other keeper starts, because a command would give its work to a node that is stopping.
+// Retire reports whether the worker has no ticket, and no command is about to give it one. The process must then
+// exit. Until it has, no other worker starts, because a command would give its work to a node that is stopping.
 func (k *Worker) Retire(ctx context.Context) (bool, error) {
 	start, err := k.lockStart(ctx)
 	if err != nil {
@@ -92,7 +92,7 @@ func (k *Worker) Retire(ctx context.Context) (bool, error) {
 }
 
 // Stop parks all tickets until the next boot or an explicit request, because a user or the system has asked the
-// keeper to end. After a logout they stay, as after a crash. The process must then exit. Later calls do nothing.
+// worker to end. After a logout they stay, as after a crash. The process must then exit. Later calls do nothing.
 func (k *Worker) Stop(ctx context.Context) error {
 	if k.ended {
 		return nil
@@ -119,7 +119,7 @@ func (k *Worker) end(start *os.File) {
 	k.forget(k.setup.Key)
 }
 
-// Close releases the locks of the keeper, after it has left the node.
+// Close releases the locks of the worker, after it has left the node.
 func (k *Worker) Close() {
 	for _, lock := range k.locks {
 		release(lock)

@@ -27,7 +27,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// patientNode is a node whose transfers are patient by default.
+// patientNode is a node whose transfers are long-retry by default.
 type patientNode struct {
 	*testing.T
 	*client.Client
@@ -205,7 +205,7 @@ func TestPortalOnlyDelays(t *testing.T) {
 	}
 }
 
-// The resolver of a DOI looks like a portal, so neither patient work nor a repeated request may fail for that guess.
+// The resolver of a DOI looks like a portal, so neither a long-retry job nor a repeated request may fail for that guess.
 func TestGuessedPortalOnlyNeedsAttention(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		server := startUnsteadyServer(t, 0, func(w http.ResponseWriter, r *http.Request) {

@@ -60,7 +60,7 @@ func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (warning, 
 }
 
 // mayMatch reports whether a response has a checksum, or is too large for a portal's page. It puts the bytes back.
-// Without it, patient work would wait for the end of a portal if the file itself is HTML.
+// Without it, a long-retry job would wait for the end of a portal if the file itself is HTML.
 func mayMatch(resp *backend.Response, want content.Checksum) (bool, error) {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, webpage.MaxSize))
 	again := &peeked{ReadCloser: resp.Body, head: body}

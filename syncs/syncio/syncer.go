@@ -45,7 +45,7 @@ type learned struct {
 	noServerCopy atomic.Bool
 	// hasCopied is set once a file has been copied, which shows that both ends have accepted their logins.
 	hasCopied atomic.Bool
-	// delayed is set once a file of a patient run has to be retried; see [plan.Spec.AfterFailure].
+	// delayed is set once a file of a long-retry run has to be retried; see [plan.Spec.AfterFailure].
 	delayed atomic.Bool
 	// keepsSlashes is set once the destination has listed a key with an empty name.
 	keepsSlashes atomic.Bool

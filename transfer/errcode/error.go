@@ -51,7 +51,7 @@ func (e *Error) Text() string {
 }
 
 // Attribute makes e an error of the operation op. The reason that e had in another operation no longer applies,
-// except for public ones, and those without which patient work would not wait.
+// except for public ones, and those without which a long-retry job would not wait.
 func (e *Error) Attribute(op string) {
 	e.Op = op
 	if !e.Reason.ConcernsLogin() && e.Reason != Unproved && !e.Reason.Public() {

@@ -56,7 +56,7 @@ func (p RetryPolicy) Next(s Streak, now time.Time, random float64) (Step, time.D
 		delay = LaterPause
 	}
 	delay = max(min(delay, LongestPause(away), p.For-away), s.Err.RetryAfter)
-	// Patient work has shorter delays, so it uses up its retries before other work would have failed.
+	// A long-retry job has shorter delays, so it uses up its retries before other work would have failed.
 	// Work that takes turns with other work has fewer attempts, and may never use them up.
 	if (quick && away < LaterPause) || (s.Err.Code.Retryable() && away < usualTime(p.Retries)) {
 		return TryAgain, delay
@@ -72,7 +72,7 @@ const (
 	LaterPause = 9 * time.Minute
 )
 
-// LongestPause returns the longest time between two attempts of patient work whose other side has been away so long.
+// LongestPause returns the longest time between two attempts of a long-retry job whose other side has been away so long.
 func LongestPause(away time.Duration) time.Duration {
 	if away < firstHour {
 		return earlyPause
@@ -88,7 +88,7 @@ func usualTime(retries int) (total time.Duration) {
 	return total
 }
 
-// Outlasts reports whether patient work waits for the end of an error.
+// Outlasts reports whether a long-retry job waits for the end of an error.
 func (p RetryPolicy) Outlasts(err *Error) bool {
 	if err.Reason == MaybeLapsed && !p.Underway {
 		return false
@@ -96,7 +96,7 @@ func (p RetryPolicy) Outlasts(err *Error) bool {
 	return p.For != 0 && (err.IsOutage() || (p.Interceptable && err.MayBePortal()))
 }
 
-// Accepts reports whether new patient work is accepted despite an error. After a lapsed login it is not, because the
+// Accepts reports whether a new long-retry job is accepted despite an error. After a lapsed login it is not, because the
 // user is still there to log in again.
 func (p RetryPolicy) Accepts(err *Error) bool { return p.Outlasts(err) && !err.Reason.ConcernsLogin() }
 

@@ -106,7 +106,7 @@ const (
 
 // Applies reports whether a download's response with this content type can be an unexpected web
 // page, in which case [Judge] needs its first bytes. It is false if a checksum is declared, because
-// that is a stricter test, unless patient work has to tell a portal's page from wrong content.
+// that is a stricter test, unless a long-retry job has to tell a portal's page from wrong content.
 func Applies(spec *request.Spec, contentType string) bool {
 	if !spec.Source.Scheme().OverHTTP() || (spec.HasChecksum() && !spec.RetryPolicy().Outlasts(&errcode.Error{Code: errcode.WebPage})) {
 		return false

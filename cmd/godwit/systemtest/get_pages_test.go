@@ -276,7 +276,7 @@ func TestRepeatedIDKeepsItsDoubt(t *testing.T) {
 	}
 }
 
-// Patient work looks for a portal's page even if it has a checksum.
+// A long-retry job looks for a portal's page even if it has a checksum.
 func TestChecksumConfirmsAPageForPatientWork(t *testing.T) {
 	t.Parallel()
 	sum := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(articlePage)))

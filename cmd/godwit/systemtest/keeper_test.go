@@ -25,7 +25,7 @@ func killWorker(t *testing.T, dataDir string) {
 		return
 	}
 	var holder struct{ PID int }
-	if json.NewDecoder(lock).Decode(&holder) == nil && holder.PID > 0 { // a keeper that is exiting has emptied the file
+	if json.NewDecoder(lock).Decode(&holder) == nil && holder.PID > 0 { // a background worker that is exiting has emptied the file
 		if worker, err := os.FindProcess(holder.PID); err == nil {
 			_ = worker.Kill()
 		}

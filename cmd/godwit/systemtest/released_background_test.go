@@ -13,7 +13,7 @@ import (
 	"godwit/internal/speedtest"
 )
 
-// This file covers the tickets of a killed keeper. A keeper runs in the folder /, so both ends of its work are on the server.
+// This file covers the tickets of a killed background worker. A background worker runs in the folder /, so both ends of its work are on the server.
 
 // TestWriteReleasedStateInBackground is like TestWriteReleasedState.
 func TestWriteReleasedStateInBackground(t *testing.T) {

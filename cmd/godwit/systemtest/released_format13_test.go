@@ -15,7 +15,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// This file covers what formats 12 and 13 added, patient work, kept transfers and the summaries of single shards.
+// This file covers what formats 12 and 13 added, a long-retry job, kept transfers and the summaries of single shards.
 // A killed service has them in the data folder "format13".
 
 const (
@@ -52,7 +52,7 @@ func (r *released) finishFormat13() {
 	defer stop(syscall.SIGTERM)
 	c := r.client(address)
 	r.finishKept(c)
-	// Even after its deadline, a patient transfer fails only if another attempt fails.
+	// Even after its deadline, a long-retry transfer fails only if another attempt fails.
 	for _, id := range []string{"patient", "nameless"} {
 		r.wait(c, id, func(t *pb.Transfer) bool { return client.Terminal(t.GetStatus()) })
 		got := r.transfer(c.Get(r.Context(), id))

@@ -32,7 +32,7 @@ const (
 	byService  way = "service"
 	// detached is a command with --detach and without a service. Its result is what --then gets.
 	detached way = "detach"
-	// crashed is like detached, but the keeper is killed, and "godwit background" resumes the work.
+	// crashed is like detached, but the background worker is killed, and "godwit background" resumes the work.
 	crashed way = "crash"
 	// byAPI is a request to a service, without an id and without the rules of the command.
 	byAPI way = "api"
@@ -85,7 +85,7 @@ func (p *trip) work(args ...string) (exit int, output string) {
 	return exitOfStatus(event.Data.Status), string(text) + "\n" + output
 }
 
-// process is like [trip.godwit] in a process of its own, because a keeper is the same program as its command.
+// process is like [trip.godwit] in a process of its own, because a background worker is the same program as its command.
 // It inherits the cloud settings of the [routeWorld].
 func (p *trip) process(args ...string) (exit int, output string) {
 	ctx, cancel := context.WithTimeout(p.Context(), hangTime)

@@ -17,7 +17,7 @@ const op = "hand over to the background"
 // call sends a request to the node.
 type call = func() (proto.Message, error)
 
-// Intercept makes a call, and gives the keeper a ticket for the work that it starts. See [client.Config.Intercept].
+// Intercept makes a call, and gives the worker a ticket for the work that it starts. See [client.Config.Intercept].
 func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) (proto.Message, error) {
 	if lasting := needsLastingProcess(request); lasting != "" {
 		message := lasting + " requires a service or an engine without Options.Background"
@@ -49,7 +49,7 @@ func (n *Node) start(ctx context.Context, request proto.Message, call call) (pro
 		}
 		return nil, err
 	}
-	ctx = context.WithoutCancel(ctx) // the work has started, and would stop with the keeper if it got no ticket
+	ctx = context.WithoutCancel(ctx) // the work has started, and would stop with the worker if it got no ticket
 	work := n.newWork(ctx)
 	if err = n.addStarted(ctx, work, request, response); err == nil && !work.Empty() {
 		err = n.handover.Commit(ctx, work)
@@ -69,7 +69,7 @@ func handoverError(err error) error {
 	return &client.Error{Op: op, Code: string(errcode.StoreUnavailable), Message: err.Error(), Retryable: true, Err: err}
 }
 
-// needsLastingProcess names what a request asks for that would never happen, because the keeper exits when the
+// needsLastingProcess names what a request asks for that would never happen, because the worker exits when the
 // work that it was given has ended. It returns "" for all other requests.
 func needsLastingProcess(request proto.Message) string {
 	switch r := request.(type) {

@@ -18,14 +18,14 @@ import (
 )
 
 // A node without a configuration has neither commands nor channels. A completion group therefore keeps the name of its
-// command and the texts of its notification in these labels, which its retry inherits, and a keeper acts on them.
+// command and the texts of its notification in these labels, which its retry inherits, and a worker acts on them.
 const (
 	runLabel     = "godwit/run"
 	successLabel = "godwit/success"
 	failureLabel = "godwit/failure"
 )
 
-// desktop is the channel of the notifications that a keeper shows.
+// desktop is the channel of the notifications that a worker shows.
 const desktop = "desktop"
 
 func isForDesktop(n *pb.Notification) bool { return n.GetChannel() == desktop }
@@ -97,7 +97,7 @@ func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, cal
 	if _, retries := req.(*pb.RetryCompletionGroupRequest); retries {
 		return n.retryGroup(ctx, g, call)
 	}
-	// The ticket comes first, and its keeper enables the group too, so a crash cannot come between the two. An enabled
+	// The ticket comes first, and its worker enables the group too, so a crash cannot come between the two. An enabled
 	// group gets no other ticket. Otherwise a program that repeats its calls at each start would start itself for ever.
 	if !g.GetEnabled() {
 		if err := n.commitGroup(ctx, g, &background.Group{ID: id}); err != nil {
@@ -109,7 +109,7 @@ func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, cal
 
 // retryGroup makes a call that creates the retry of a group, or that finds the retry which an earlier call has created.
 func (n *Node) retryGroup(ctx context.Context, parent *pb.CompletionGroup, call call) (proto.Message, error) {
-	// The members of the retry are not known yet. If this process dies before it has written their ticket, the keeper of
+	// The members of the retry are not known yet. If this process dies before it has written their ticket, the worker of
 	// this earlier ticket makes the call too (TestKeeperRetriesAGroup).
 	id := completion.RetryID(completion.Spec{ID: parent.GetId(), Parent: parent.GetParent()})
 	if _, err := n.Client.CompletionGroup(ctx, id); HasFired(parent) && client.CodeOf(err) == string(errcode.CompletionNotFound) {
@@ -132,7 +132,7 @@ func (n *Node) retryGroup(ctx context.Context, parent *pb.CompletionGroup, call 
 // ticketPoll is the interval at which awaitCommand reads the tickets.
 const ticketPoll = 50 * time.Millisecond
 
-// awaitCommand waits until the keeper has begun the command of a group that has ended. A new group with the same ID would
+// awaitCommand waits until the worker has begun the command of a group that has ended. A new group with the same ID would
 // otherwise replace the ticket, and that command would never run (TestAcknowledgedGroupRunsAgain).
 func (n *Node) awaitCommand(ctx context.Context, id string) {
 	if g, err := n.Client.CompletionGroup(ctx, id); err != nil || !HasFired(g) {
@@ -140,7 +140,7 @@ func (n *Node) awaitCommand(ctx context.Context, id string) {
 	}
 	isDue := func(t *background.Ticket) bool { return t.Group != nil && t.Group.ID == id && !n.folder().BeganThen(t) }
 	for tick := time.Tick(ticketPoll); ctx.Err() == nil; <-tick {
-		tickets, _ := n.folder().Followed() // no keeper runs the command of an unreadable ticket
+		tickets, _ := n.folder().Followed() // no worker runs the command of an unreadable ticket
 		if !slices.ContainsFunc(tickets, isDue) {
 			return
 		}
@@ -172,7 +172,7 @@ func (n *Node) commitGroup(ctx context.Context, g *pb.CompletionGroup, end *back
 	return handoverError(n.handover.Commit(ctx, work))
 }
 
-// settleGroups finishes the groups whose tickets were parked by a pause, and whose members have ended since. A keeper
+// settleGroups finishes the groups whose tickets were parked by a pause, and whose members have ended since. A worker
 // does so when it has followed a resumed member to its end, but it follows no member that is canceled during its pause.
 func (n *Node) settleGroups(ctx context.Context) {
 	n.resumeTickets(ctx, func(t *background.Ticket) bool {

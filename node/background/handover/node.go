@@ -57,7 +57,7 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	if n.Client, err = client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: n, Intercept: n.Intercept}); err != nil {
 		return nil, err
 	}
-	// The keeper runs in the folder /.
+	// The worker runs in the folder /.
 	if n.launcher.Program, err = filepath.Abs(program); err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	n.resumeTickets(ctx, func(t *background.Ticket) bool { return t.Resumable(ctx, true) })
 	n.settleGroups(ctx)
 	n.warn(ctx, n.adopt(ctx))
-	// This only waits for the keepers. A transfer that the program adds to a queue would otherwise overtake the others.
+	// This only waits for the workers. A transfer that the program adds to a queue would otherwise overtake the others.
 	ResumeQueues(ctx, n.Client, n.folder(), func(*background.Ticket) bool { return false })
 	return n, nil
 }
@@ -85,7 +85,7 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 func workerVariables() background.Variables {
 	variables := background.OwnVariables()
 	variables["NETRC"] = os.DevNull // an engine reads no .netrc file, but a command would
-	// A program that a group has started would otherwise get a keeper of its own each time.
+	// A program that a group has started would otherwise get a worker of its own each time.
 	for _, name := range []string{"GODWIT_GROUP", "GODWIT_STATUS", "GODWIT_ATTENTION", "GODWIT_TASK_ID"} {
 		delete(variables, name)
 	}
@@ -94,7 +94,7 @@ func workerVariables() background.Variables {
 
 func (n *Node) folder() background.Folder { return background.Folder{DataDir: n.config.DataDir} }
 
-// resumeTickets gives a keeper to the selected tickets among those that have none.
+// resumeTickets gives a worker to the selected tickets among those that have none.
 func (n *Node) resumeTickets(ctx context.Context, selects func(*background.Ticket) bool) {
 	_, err := n.folder().Resume(ctx, n.launcher, selects)
 	n.warn(ctx, err)
@@ -142,7 +142,7 @@ func (n *Node) Do(r *http.Request) (*http.Response, error) {
 	return at.HTTPClient().Do(r.WithContext(ctx))
 }
 
-// Close leaves the node, and lets the keeper exit when its work has ended.
+// Close leaves the node, and lets the worker exit when its work has ended.
 func (n *Node) Close() error {
 	if n.interrupted.Swap(false) {
 		n.warn(n.open, n.adopt(n.open))

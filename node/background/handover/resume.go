@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// queuePatience is how long ResumeQueues waits for other keepers in all.
+// queuePatience is how long ResumeQueues waits for other workers in all.
 const queuePatience = 5 * time.Second
 
 // safeLead is how many members of a queue must be ready to run before the order of further reports no longer matters.
@@ -44,8 +44,8 @@ func (n *Node) adopt(ctx context.Context) error {
 }
 
 // ResumeQueues resumes the interrupted members of each queue in their order, because the first to be resumed takes the
-// turn (TestQueueKeepsItsOrderAfterAReboot). If owns rejects the ticket of a member, it waits for the keeper of that
-// ticket, which has its credentials. It ignores errors, because a keeper resumes each member in any case.
+// turn (TestQueueKeepsItsOrderAfterAReboot). If owns rejects the ticket of a member, it waits for the worker of that
+// ticket, which has its credentials. It ignores errors, because a worker resumes each member in any case.
 func ResumeQueues(ctx context.Context, c *client.Client, folder background.Folder, owns func(*background.Ticket) bool) {
 	queues := interruptedQueues(ctx, c)
 	if len(queues) == 0 {

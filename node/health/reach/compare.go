@@ -14,10 +14,10 @@ import (
 type Cluster interface {
 	// ProbingPeers returns the other members that could take the work of this node.
 	ProbingPeers() []string
-	// Connect makes a test connection from this node, and ConnectFrom from a witness.
+	// Connect makes a test connection from this node, and ConnectFrom from a probing peer.
 	Connect(ctx context.Context, to Target) error
 	ConnectFrom(ctx context.Context, probingPeer string, to Target) error
-	// UsedBy returns the result of [Servers.Used] on a witness.
+	// UsedBy returns the result of [Servers.Used] on a probing peer.
 	UsedBy(ctx context.Context, probingPeer string) []Target
 	// Divert is [actors.System.Divert].
 	Divert([]actors.Stuck)
@@ -52,7 +52,7 @@ func (ss *Servers) compare(s *server) (last finding) {
 	return last
 }
 
-// test connects to a server, and lets the witnesses try if that fails.
+// test connects to a server, and lets the probing peers try if that fails.
 func (ss *Servers) test(ctx context.Context, to Target, probingPeers []string) finding {
 	if len(probingPeers) == 0 {
 		return finding{}
@@ -71,7 +71,7 @@ func (ss *Servers) test(ctx context.Context, to Target, probingPeers []string) f
 	return finding{probingPeer: probingPeer, cause: fmt.Sprintf("node cannot connect to %s, but node %s can: %s", to.Address, probingPeer, why)}
 }
 
-// firstToConnect returns one of the witnesses that reach a server, or "".
+// firstToConnect returns one of the probing peers that reach a server, or "".
 func (ss *Servers) firstToConnect(ctx context.Context, probingPeers []string, to Target) string {
 	ctx, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()

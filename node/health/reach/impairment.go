@@ -14,7 +14,7 @@ import (
 const (
 	// minLost is how many servers must fail only here to impair a node. One may just have a list of allowed addresses.
 	minLost = 2
-	// maxUsed is how many servers a node names, and maxAsked how many witnesses are asked for theirs.
+	// maxUsed is how many servers a node names, and maxAsked how many probing peers are asked for theirs.
 	maxUsed  = 4
 	maxAsked = 3
 )

@@ -132,7 +132,7 @@ func (ss *Servers) stuckAt(s *server) (stuck []actors.Stuck) {
 	case s.probingPeer == "":
 		return nil
 	case len(s.waiting) > 0:
-		ss.startComparison(s) // the fault may end, and the witness may leave
+		ss.startComparison(s) // the fault may end, and the probing peer may leave
 	case time.Since(s.compared) > verdictTime:
 		s.finding = finding{}
 	}

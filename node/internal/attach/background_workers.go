@@ -12,9 +12,9 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// A keeper is a command that follows background work; see package background.
+// A worker is a command that follows background work; see package background.
 
-// errNoBackgroundWorker makes a command wait until its keeper is attached. If the command started the work with
+// errNoBackgroundWorker makes a command wait until its worker is attached. If the command started the work with
 // its own backends, they would close under that work when the command exits.
 var errNoBackgroundWorker = errors.New("background worker is not connected yet")
 
@@ -25,7 +25,7 @@ func (r *Registry) Guests() int {
 	return max(len(r.attached)-1, 0)
 }
 
-// backgroundWorkerOf returns the keeper to which a command hands its work, or nil. It must be called with mu held.
+// backgroundWorkerOf returns the worker to which a command hands its work, or nil. It must be called with mu held.
 func (r *Registry) backgroundWorkerOf(s *Settings) *caller {
 	if s.HandsOverTo == "" {
 		return nil
@@ -36,8 +36,8 @@ func (r *Registry) backgroundWorkerOf(s *Settings) *caller {
 // abandonedBy forgets a command that has ended, and returns the work on which no other command works. It must
 // be called with mu held.
 //
-// Among ordinary commands it returns nothing, because such work stops with the node soon. A keeper may run the
-// node for hours, so the work of a command that was killed would continue unasked. The work of a keeper that
+// Among ordinary commands it returns nothing, because such work stops with the node soon. A worker may run the
+// node for hours, so the work of a command that was killed would continue unasked. The work of a worker that
 // was stopped would continue without its credentials, and fail.
 func (r *Registry) abandonedBy(c *caller) (ids []string) {
 	if r.Abandoned == nil || r.byDefault != nil || (!r.HostedByBackgroundWorker && c.settings.Keeper == "") {

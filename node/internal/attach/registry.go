@@ -21,7 +21,7 @@ type Opener func(Settings, Secrets) (*backend.Resolver, error)
 // Registry knows the commands of a node and the transfers that each works on. It implements
 // [ends.Callers] and is safe for concurrent use.
 type Registry struct {
-	// HostedByBackgroundWorker reports that a keeper runs the node. Abandoned, if not nil, is called with the work
+	// HostedByBackgroundWorker reports that a worker runs the node. Abandoned, if not nil, is called with the work
 	// that must stop because its command has ended. Both are set before the first command attaches.
 	HostedByBackgroundWorker bool
 	Abandoned                func(ids []string)
@@ -32,7 +32,7 @@ type Registry struct {
 
 	mu       sync.Mutex // guards the fields below
 	attached map[string]*caller
-	// backgroundWorkers has the attached keepers by name.
+	// backgroundWorkers has the attached workers by name.
 	backgroundWorkers map[string]*caller
 	// workers maps a transfer ID to the commands that have worked on the transfer, in order of
 	// precedence.
@@ -107,8 +107,8 @@ func (r *Registry) SetDefault(id string) {
 
 type callerKey struct{}
 
-// withCaller returns the context for a request of a command. If the command hands its work to a keeper, the
-// request counts as one of that keeper.
+// withCaller returns the context for a request of a command. If the command hands its work to a worker, the
+// request counts as one of that worker.
 func (r *Registry) withCaller(ctx context.Context, id string) context.Context {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -152,7 +152,7 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 	var fallback *caller
 	for _, c := range r.attached {
 		switch f := c.settings.fingerprint(spec); {
-		case c.settings.HandsOverTo != "": // its backends close when it exits, and its keeper has the same settings
+		case c.settings.HandsOverTo != "": // its backends close when it exits, and its worker has the same settings
 		case f == spec.Settings:
 			return c.backends, true
 		case f.Identity != "" && f.Identity == spec.Settings.Identity:

@@ -76,7 +76,7 @@ type Settings struct {
 	View    View
 	// Slots is how many files of the command are copied at a time; 0 is no limit.
 	Slots int
-	// Keeper is the name of a command that follows background work. HandsOverTo is the name of the keeper
+	// Keeper is the name of a command that follows background work. HandsOverTo is the name of the worker
 	// that takes the work of this command. Other commands have neither.
 	Keeper, HandsOverTo string
 

@@ -33,7 +33,7 @@ type TokenError struct {
 
 func (e *TokenError) Error() string { return e.Message }
 
-// Is makes commands wait for a busy token service as they do for a busy store, and patient work for a new login.
+// Is makes commands wait for a busy token service as they do for a busy store, and a long-retry job for a new login.
 func (e *TokenError) Is(target error) bool {
 	return (e.Busy && target == backend.ErrBusy) || errors.Is(e.cause, target)
 }

@@ -31,13 +31,13 @@ func (level fallbackLevel) pace() (block, requests int) {
 	return smallBlock, 64 // the defaults of OpenSSH's client, with which servers are tested
 }
 
-// hostFallback is the caution of a host, and when it expires.
+// hostFallback is the fallback level of a host, and when it expires.
 type hostFallback struct {
 	level fallbackLevel
 	until time.Time
 }
 
-// fallbackOf returns the current caution for the host of an account. The caller holds the lock.
+// fallbackOf returns the current fallback level for the host of an account. The caller holds the lock.
 func (c *Client) fallbackOf(to account) fallbackLevel {
 	if known := c.fallbacks[to.server()]; time.Now().Before(known.until) {
 		return known.level
@@ -45,7 +45,7 @@ func (c *Client) fallbackOf(to account) fallbackLevel {
 	return noFallback
 }
 
-// raiseFallback sets the least caution for the host of an account.
+// raiseFallback sets the least fallback level for the host of an account.
 func (c *Client) raiseFallback(to account, level fallbackLevel) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,7 +61,7 @@ func (c *Client) isOutdated(s *session) bool {
 	return !s.ordered && max(s.fallback, oneChannel) != max(c.fallbackOf(s.conn.account), oneChannel)
 }
 
-// noteFailure raises the caution if the number or the size of the requests may be why reading or writing,
+// noteFailure raises the fallback level if the number or the size of the requests may be why reading or writing,
 // which began at the offset from, has failed at the offset at.
 func (s *sessionLease) noteFailure(err error, from, at int64) {
 	next := min(max(s.fallback+1, fewRequests), oneRequest)

@@ -38,7 +38,7 @@ type ServerFile struct {
 // destination.
 func SourceError(err error) *errcode.Error {
 	e := *backend.AsError(err)
-	if !e.Reason.ConcernsLogin() { // patient work would no longer wait for the login
+	if !e.Reason.ConcernsLogin() { // a long-retry job would no longer wait for the login
 		e.Reason = errcode.AtSource
 	}
 	e.Message = errcode.AboutSource(e.Message)

@@ -20,14 +20,14 @@ func (d *Directory) Owner(shard int) Owner {
 	return Nobody
 }
 
-// Refresh makes the keeper read the table again.
+// Refresh makes the manager read the table again.
 func (d *Directory) Refresh() {
 	if manager := d.manager.Load(); manager != nil {
 		manager.tableChanged()
 	}
 }
 
-// SetManager sets the keeper that Refresh uses.
+// SetManager sets the manager that Refresh uses.
 func (d *Directory) SetManager(k *Manager) { d.manager.Store(k) }
 
 // Update replaces the table.

@@ -12,9 +12,9 @@ type handover struct {
 	deadline   time.Time
 }
 
-// give makes the Keeper finish the work on the given shards and then write their new owners to the
+// give makes the Manager finish the work on the given shards and then write their new owners to the
 // table. A shard whose recipient is not the owner that the hash proposes is marked as lent. If the
-// Keeper cannot begin before the deadline, it does nothing.
+// Manager cannot begin before the deadline, it does nothing.
 func (k *Manager) give(recipients map[int]Owner, deadline time.Time) {
 	k.update(func(n *updates) { n.handovers = append(n.handovers, handover{recipients, deadline}) })
 }
@@ -56,8 +56,8 @@ func (k *Manager) addHandovers(v *view, t *placement.Topology) bool {
 	return len(k.giving) > 0
 }
 
-// Give makes the current keeper, if there is one, finish the work on the given shards and hand them to their
-// recipients. The keeper does nothing if it cannot begin before the deadline.
+// Give makes the current manager, if there is one, finish the work on the given shards and hand them to their
+// recipients. The manager does nothing if it cannot begin before the deadline.
 func (d *Directory) Give(recipients map[int]Owner, deadline time.Time) {
 	if manager := d.manager.Load(); manager != nil {
 		manager.give(recipients, deadline)

@@ -7,7 +7,7 @@ import (
 	"godwit/cluster/placement"
 )
 
-// settle lets keepers take turns with a table, each with its own topology, until none of them changes it.
+// settle lets managers take turns with a table, each with its own topology, until none of them changes it.
 func settle(t *testing.T, table Table, topologies map[*Manager]*placement.Topology) Table {
 	t.Helper()
 	const mostRounds = 20

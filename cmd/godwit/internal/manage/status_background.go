@@ -61,7 +61,7 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 			}
 		}
 	}
-	followed, _ := folder.Followed() // no keeper follows a ticket that cannot be read
+	followed, _ := folder.Followed() // no background worker follows a ticket that cannot be read
 	for _, t := range followed {
 		if folder.BeganThen(t) {
 			row := thenRow(t, pb.StatusRow_RUNNING, t.ThenName()+" is running")

@@ -170,7 +170,7 @@ func (w *watchCommand) checkUnattended(ctx context.Context, s *session.Session, 
 	}
 	kept := s.ResumeBackground(ctx).Transfers
 	if slices.ContainsFunc(ids, func(id string) bool { return kept[id] && session.Unattended(last[id]) }) {
-		return nil // its keeper is about to resume it
+		return nil // its background worker is about to resume it
 	}
 	slices.Sort(ids)
 	return &cli.Error{

@@ -132,7 +132,7 @@ func PrintSync(a *cli.App, m *pb.Sync) error {
 	})
 }
 
-// AwaitsReturn reports whether a patient run waits for a place that is away.
+// AwaitsReturn reports whether a long-retry run waits for a place that is away.
 func AwaitsReturn(m *pb.Sync) bool {
 	return m.GetAttentionDeadline() != nil
 }

@@ -21,7 +21,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Role says what a command without a server does about background work that has lost its keeper.
+// Role says what a command without a server does about background work that has lost its background worker.
 type Role int
 
 const (
@@ -59,7 +59,7 @@ type backgroundWork struct {
 }
 
 func newBackgroundWork(a *cli.App, t *Target, dataDir string) *backgroundWork {
-	program, _ := os.Executable() // without it, the start of a keeper fails
+	program, _ := os.Executable() // without it, the start of a background worker fails
 	return &backgroundWork{
 		app:      a,
 		folder:   background.Folder{DataDir: dataDir},
@@ -113,14 +113,14 @@ func (b *backgroundWork) folderError(err error) error {
 	return e
 }
 
-// attach connects to the node of the data folder. A keeper that it starts gets the chance to run that node.
+// attach connects to the node of the data folder. A background worker that it starts gets the chance to run that node.
 func (b *backgroundWork) attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
 	if b.handover == nil {
 		resumed := b.resume(ctx)
 		cfg.LeaveToBackgroundWorker = func(context.Context) (bool, error) { return resumed.Running(), nil }
 		return node.Attach(ctx, cfg)
 	}
-	// The keeper of this command starts first, because it takes over the tickets of its predecessor.
+	// The background worker of this command starts first, because it takes over the tickets of its predecessor.
 	at, err := b.handover.Attach(ctx, cfg)
 	if err == nil {
 		b.resume(ctx)
@@ -143,7 +143,7 @@ func (b *backgroundWork) resume(ctx context.Context) background.ResumeResult {
 	return resumed
 }
 
-// close lets the keeper of a command with --detach exit.
+// close lets the background worker of a command with --detach exit.
 func (b *backgroundWork) close() {
 	if b != nil && b.handover != nil {
 		b.handover.Close()
@@ -220,7 +220,7 @@ func (s *Session) commit(ctx context.Context, failed error) error {
 	return nil
 }
 
-// pauseWork stops work that has got no ticket. Otherwise it would run for as long as the keeper has other work.
+// pauseWork stops work that has got no ticket. Otherwise it would run for as long as the background worker has other work.
 func (s *Session) pauseWork(ctx context.Context, t *background.Ticket) {
 	s.PauseAll(t.Transfers...)
 	for _, run := range t.Syncs {
@@ -236,7 +236,7 @@ func (s *Session) BackgroundFolder() (_ background.Folder, ok bool) {
 	return s.background.folder, true
 }
 
-// Followed is the work that keepers follow. The end of a command does not stop it.
+// Followed is the work that background workers follow. The end of a command does not stop it.
 type Followed struct{ Transfers, Syncs map[string]bool }
 
 // InBackground returns the work that runs in the background of the data folder at present.
@@ -245,7 +245,7 @@ func (s *Session) InBackground() Followed {
 	if s.background == nil {
 		return f
 	}
-	tickets, _ := s.background.folder.Followed() // no keeper follows a ticket that cannot be read
+	tickets, _ := s.background.folder.Followed() // no background worker follows a ticket that cannot be read
 	for _, t := range tickets {
 		for _, id := range t.Transfers {
 			f.Transfers[id] = true
@@ -265,7 +265,7 @@ func (s *Session) WasDetached(id string) bool {
 		return false
 	}
 	b.readDetached.Do(func() {
-		// A ticket that cannot be read has no work. One that is revived between these calls is seen by at least one.
+		// A ticket that cannot be read has no work. One that is resumed between these calls is seen by at least one.
 		idle, _ := b.folder.Idle()
 		followed, _ := b.folder.Followed()
 		b.detached = map[string]bool{}
@@ -279,7 +279,7 @@ func (s *Session) WasDetached(id string) bool {
 }
 
 // keepPaused records that a user has interrupted work. If that work has been in the background before, and its
-// keeper has died, the next login would otherwise resume it.
+// background worker has died, the next login would otherwise resume it.
 func (s *Session) keepPaused(transfers []string, syncName string) {
 	if s.background == nil {
 		return
@@ -289,7 +289,7 @@ func (s *Session) keepPaused(transfers []string, syncName string) {
 	}
 }
 
-// ResumeBackground resumes background work whose keeper has died since the command has started, and returns [Session.InBackground].
+// ResumeBackground resumes background work whose background worker has died since the command has started, and returns [Session.InBackground].
 func (s *Session) ResumeBackground(ctx context.Context) Followed {
 	if s.background != nil {
 		s.background.resume(ctx)
@@ -297,7 +297,7 @@ func (s *Session) ResumeBackground(ctx context.Context) Followed {
 	return s.InBackground()
 }
 
-// Settle finishes the idle tickets whose work has ended without their keeper, for example because a user has paused it,
+// Settle finishes the idle tickets whose work has ended without their background worker, for example because a user has paused it,
 // and then resumed it in the foreground.
 func (s *Session) Settle(ctx context.Context) {
 	b := s.background
@@ -306,7 +306,7 @@ func (s *Session) Settle(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	// Errors are not reported: the next command tries again, and revive has warned of a damaged ticket.
+	// Errors are not reported: the next command tries again, and resume has warned of a damaged ticket.
 	_, _ = b.folder.Resume(ctx, b.launcher, func(t *background.Ticket) bool {
 		if t.Owner == background.Failed || !s.HasEnded(ctx, t) {
 			return false

@@ -73,7 +73,7 @@ func serveRelay(ctx context.Context, a *cli.App, dataDir string) error {
 	return err
 }
 
-// supervise starts keepers for all tickets, replaces those that are killed, and waits until none has work.
+// supervise starts workers for all tickets, replaces those that are killed, and waits until none has work.
 func supervise(ctx context.Context, a *cli.App, folder background.Folder) error {
 	program, err := os.Executable()
 	if err != nil {
@@ -101,7 +101,7 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 				return err
 			}
 		}
-		// The keepers that have exited are counted once more, because they may have been killed after Revive.
+		// The workers that have exited are counted once more, because they may have been killed after Resume.
 		if len(workers)+len(followed) == 0 {
 			return reportRest(ctx, a, folder)
 		}

@@ -21,13 +21,13 @@ import (
 )
 
 const (
-	// poll is how often a keeper looks for new tickets. Their work does not wait for that.
+	// poll is how often a worker looks for new tickets. Their work does not wait for that.
 	poll = 200 * time.Millisecond
-	// linger is how long a keeper stays without tickets and guests, so that the commands of a script share it.
+	// linger is how long a worker stays without tickets and guests, so that the commands of a script share it.
 	linger = time.Second
-	// retryDelay is the pause before a keeper follows a ticket again after an error.
+	// retryDelay is the pause before a worker follows a ticket again after an error.
 	retryDelay = 5 * time.Second
-	// maxFollowed bounds the tickets that a keeper follows at a time, each of which takes a connection.
+	// maxFollowed bounds the tickets that a worker follows at a time, each of which takes a connection.
 	maxFollowed = 1000
 )
 
@@ -44,7 +44,7 @@ type worker struct {
 	done      chan background.Name
 }
 
-// keep makes this process a keeper, and returns when it has no more work.
+// keep makes this process a worker, and returns when it has no more work.
 func keep(ctx context.Context, a *cli.App, target *session.Target, folder background.Folder) error {
 	own, err := folder.BecomeWorker(a.Stdin)
 	if err != nil {
@@ -70,7 +70,7 @@ func keep(ctx context.Context, a *cli.App, target *session.Target, folder backgr
 		k.session = s
 		err := k.run(ctx)
 		if ctx.Err() != nil {
-			// The tickets are parked before the node stops. Otherwise a command that watches their work would wait for this keeper.
+			// The tickets are parked before the node stops. Otherwise a command that watches their work would wait for this worker.
 			return stop()
 		}
 		return err
@@ -99,7 +99,7 @@ func (k *worker) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// A keeper that runs the node stays for its guests, because their downloads might have to start over.
+		// A worker that runs the node stays for its guests, because their downloads might have to start over.
 		if guests > 0 || len(k.following) > 0 {
 			lastBusy = time.Now()
 		} else if time.Since(lastBusy) >= linger && !k.delivers(ctx) {
@@ -117,7 +117,7 @@ func (k *worker) run(ctx context.Context) error {
 	}
 }
 
-// resumeQueues resumes the members of queues that an earlier keeper has left. Their tickets are followed in any order.
+// resumeQueues resumes the members of queues that an earlier worker has left. Their tickets are followed in any order.
 func (k *worker) resumeQueues(ctx context.Context) {
 	names, _ := k.Tickets() // followNew reports the error
 	if slices.ContainsFunc(names, k.Inherited) {

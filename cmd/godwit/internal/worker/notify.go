@@ -16,7 +16,7 @@ import (
 // notifyTimeout bounds the program that shows a notification.
 const notifyTimeout = 10 * time.Second
 
-// withNotices also logs the notifications of the channel "log", which are below the level of a keeper's log.
+// withNotices also logs the notifications of the channel "log", which are below the level of a worker's log.
 type withNotices struct{ slog.Handler }
 
 func (withNotices) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelInfo }
