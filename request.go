@@ -69,7 +69,7 @@ func (m *Manager) message(r Request) (*pb.Transfer, error) {
 		r.Edit(t)
 	}
 	if isEmptyPut(t) {
-		message := "downloading with PUT and no body would truncate the file on the server; to send Path, set Upload"
+		message := "downloading with PUT and no body would truncate the file on the server; set Upload to upload the file at Path"
 		return nil, &client.Error{Op: "create transfer", Code: "method.invalid", Field: "Upload", Message: message}
 	}
 	if t.RetryFor == nil && t.Retries == nil {

@@ -68,7 +68,7 @@ func (r *recovery) loadCheckpoints(ctx context.Context, log *slog.Logger) {
 	}
 	if err := r.checkpoints.Load(ctx); err != nil && ctx.Err() == nil {
 		log.WarnContext(ctx, "failed to restore checkpoints: if the state store was rolled back, "+
-			"some inbox files may be missing their events", slog.Any("error", err))
+			"some inbox events may be lost", slog.Any("error", err))
 	}
 }
 

@@ -244,7 +244,7 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	}
 	d.probed(area, probe.Records(d.ctx, records, statestore.ProbePrefix))
 	if state.Spool() == "" {
-		d.add(area, "spool", SeverityWarning, "no spool is set in the URL: uploads from standard input or from sources without range support will be rejected")
+		d.add(area, "spool", SeverityWarning, "state store URL has no spool parameter: uploads from standard input or from sources without range support will be rejected")
 	}
 	if state.Dir != "" {
 		d.features(area, state.Dir)

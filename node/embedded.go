@@ -294,7 +294,7 @@ func join(ctx context.Context, socket string, settings attach.Settings, secrets 
 
 // errOutdatedHolder refuses a node that cannot receive the settings of a command. That node would use its own.
 var errOutdatedHolder = errcode.Errorf(errcode.NodeOutdated,
-	"data folder is in use by a much older version of godwit: wait for that command to finish, or choose another folder with --data-dir")
+	"data folder is in use by a much older version of godwit: wait for it to exit, or choose another folder with --data-dir")
 
 // introduce opens a connection that stays open until ctx or the node ends, and sends the settings
 // of this process. The returned function serves the connection until it ends.

@@ -26,7 +26,7 @@ func (n *Node) checkFormat(ctx context.Context) error {
 	if format := n.formats.Known(); format > record.NewestFormat {
 		return errcode.Errorf(errcode.NodeOutdated,
 			"state store uses record format %d, but this version of godwit supports only up to %d: upgrade this "+
-				"node. To downgrade, remove the records listed by the newer version's 'godwit state fsck', then run it again with --repair",
+				"node. To downgrade, remove the records listed by the newer version's 'godwit state fsck', then rerun fsck with --repair",
 			format, record.NewestFormat)
 	}
 	return nil

@@ -61,7 +61,7 @@ func (n *Node) continueLease(ctx context.Context, cfg *actors.Config) error {
 	cfg.RolledBack = stored.Before(written)
 	if cfg.RolledBack && stored.Epoch > 0 {
 		n.onRollback("nodes/" + n.cfg.Name)
-		n.cfg.Logger.WarnContext(ctx, "events may be missed for some files if an inbox runs before all nodes have restarted with their data folders")
+		n.cfg.Logger.WarnContext(ctx, "inbox events may be lost until all nodes have restarted with their data folders")
 	}
 	return nil
 }

@@ -129,7 +129,7 @@ func (n *Node) warnOfHistory(ctx context.Context, most int) {
 	if fitting := crowding.Fitting; fitting > 0 && fitting < n.cfg.Retention { // otherwise the node is deleting expired records
 		err = fmt.Errorf("running low on memory (capacity: about %d finished transfers): set --retention %s, or give the node more memory", most, fitting)
 	} else if fitting < 0 {
-		err = fmt.Errorf("running low on memory (capacity: about %d finished transfers): acknowledge those labeled godwit/keep, or give the node more memory", most)
+		err = fmt.Errorf("running low on memory (capacity: about %d finished transfers): acknowledge transfers labeled godwit/keep, or give the node more memory", most)
 	}
 	n.warn(warnHistory, err)
 }

@@ -127,7 +127,7 @@ func TestLargeHistoryWarnsWithARetentionThatFits(t *testing.T) {
 			kept.Labels = map[string]string{"godwit/keep": "true"}
 			s.After(api, time.Second, kept)
 		}
-		want("acknowledge those labeled godwit/keep", 1)
+		want("acknowledge transfers labeled godwit/keep", 1)
 	})
 }
 

@@ -25,7 +25,7 @@ func (m *machine) onStart() *errcode.Error {
 		m.renewSubmission()
 		m.queue(time.Time{})
 	case m.Phase.Terminal():
-		return m.conflict("start", "already finished; retry it if it failed, or create a new transfer")
+		return m.conflict("start", "already finished; retry the transfer if it failed, or create a new one")
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (m *machine) onResume() *errcode.Error {
 	case m.Phase == PhaseIdle:
 		return m.conflict("resume", "not started yet")
 	case m.Phase.Terminal():
-		return m.conflict("resume", "already finished; retry it if it failed")
+		return m.conflict("resume", "already finished; retry the transfer if it failed")
 	case m.Phase != PhasePaused:
 		m.tryAtOnce()
 		return nil

@@ -20,7 +20,7 @@ func (s *State) CheckSupply(size int64) *errcode.Error {
 	m := machine{State: s}
 	switch {
 	case !s.Spec.Stream:
-		return m.conflict(supplyOp, "transfer already has a source; create a transfer with upload.stream instead")
+		return m.conflict(supplyOp, "transfer already has a source; to send content, create a transfer with upload.stream")
 	case s.Phase == PhaseCanceled && s.CancelReason != "":
 		return m.conflict(supplyOp, "canceled with reason: "+s.CancelReason)
 	case s.Phase.Terminal():

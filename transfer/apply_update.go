@@ -173,7 +173,7 @@ func (m *machine) sourcesReplaced() {
 func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	switch {
 	case spec.Stream || m.Spec.Stream:
-		return m.conflict("replace", "streams cannot be replaced or used as a replacement; cancel the transfer and create a new one")
+		return m.conflict("replace", "replacement is not supported for streaming uploads; cancel the transfer and create a new one")
 	case spec.Direction != m.Spec.Direction:
 		return m.conflict("replace", "direction cannot be changed")
 	case (m.Phase.Terminal() && m.Phase != PhaseFailed) || m.Purging:

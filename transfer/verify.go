@@ -69,7 +69,7 @@ func (s *State) compareServer(found content.Checksum) *errcode.Error {
 		return nil
 	}
 	return errcode.Errorf(errcode.Mismatch, "%s mismatch: server reported %s, got %s, so nothing was %s; "+
-		"retry, or if the server is wrong, pass the right checksum, which takes precedence",
+		"retry, or pass the right checksum to override the server's",
 		found.Algorithm, want.Digits, found.Digits, s.outcome())
 }
 

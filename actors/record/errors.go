@@ -99,7 +99,7 @@ func OtherSetting(id, setting string) *errcode.Error {
 func OtherDisk(id string) *errcode.Error {
 	e := IDConflict(id)
 	e.Field = request.OtherDiskField
-	e.Message = "existing transfer with this ID uses a different disk at this mount point; mount that disk, or cancel the transfer and choose another ID"
+	e.Message = "a transfer with this ID was created with a different disk mounted; mount that disk, or cancel the transfer and choose another ID"
 	return e
 }
 

@@ -107,7 +107,7 @@ func (c *Config) tellBatches(ctx context.Context, ids []string, op string) {
 			}
 		})
 		if unreached.Load() {
-			return errors.New("failed to reach batch")
+			return errors.New("failed to reach a batch of transfers")
 		}
 		return nil
 	})

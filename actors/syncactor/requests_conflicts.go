@@ -60,7 +60,7 @@ func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *plan.Spec, ch
 			return errcode.Errorf(backend.AsError(err).Code, "cannot check for conflicting syncs in other namespaces; try again")
 		case conflicting != "":
 			return errcode.Errorf(errcode.State, "a sync in another namespace also deletes files in this destination; "+
-				"omit --delete, choose another folder, or ask an operator who owns that sync")
+				"omit --delete, choose another folder, or contact an operator")
 		}
 	}
 	return nil

@@ -123,7 +123,7 @@ func (r *report) checkCanceled(canceled int) *errcode.Error {
 	if g.Canceled >= canceled || g.Completed+g.Failed+g.Canceled == r.counted || g.State.Spec.Policy == completion.Quorum {
 		return nil
 	}
-	return errcode.Errorf(errcode.StoreUnavailable, "state store lost a group member's cancellation: waiting for the transfer to finish again")
+	return errcode.Errorf(errcode.StoreUnavailable, "state store lost the cancellation of a transfer in the group: waiting for the transfer to finish again")
 }
 
 // checkEnded postpones a task while a member is unfinished that had ended when the group fired. That

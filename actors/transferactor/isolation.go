@@ -123,5 +123,5 @@ func (t *transferActor) whyQueued() string {
 	if !t.awaitsIsolation() {
 		return ""
 	}
-	return "a node crashed several times while running this transfer; such transfers run one at a time"
+	return "a node crashed several times while running this transfer; transfers suspected of causing crashes run one at a time"
 }

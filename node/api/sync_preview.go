@@ -30,7 +30,7 @@ func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncReques
 	case req.GetKeepOrder():
 		return s.syncs.Repeat(ctx, name)
 	case req.GetFailed() && len(req.GetFiles()) > 0:
-		return nil, errcode.Invalid(errcode.Filter, "failed", "failed and files are mutually exclusive")
+		return nil, errcode.Invalid(errcode.Filter, "failed", "fields \"failed\" and \"files\" are mutually exclusive")
 	case req.GetPreview() == nil && req.GetFailed():
 		return s.syncs.RunFailed(ctx, name, req.GetDryRun(), nil)
 	case req.GetPreview() == nil:

@@ -365,7 +365,7 @@ func (c *Config) checkEgress() error {
 	if e, ok := errors.AsType[*errcode.Error](network.CheckProxy(network.ServerPolicy(allow, nil), c.Proxy)); ok {
 		message := e.Message
 		if e.Code == errcode.Egress {
-			message = "address is private: add it to egress-allow"
+			message = "private address is not allowed: add it to egress-allow"
 		}
 		return Errorf("proxy", "%s", message)
 	}

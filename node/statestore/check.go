@@ -193,7 +193,7 @@ func (c *checker) lowerFormat(ctx context.Context, cluster *recordpb.Cluster, ve
 		return fmt.Errorf("write record %s: %w", record.ClusterKey, err)
 	}
 	c.addFinding(SeverityWarning, record.ClusterKey, "record format %d is no longer in use; versions that support format %d can now "+
-		"join, but versions before %s only after all newer nodes are stopped", before, max(c.format, record.OldestFormat), record.LastRelease)
+		"join. Stop all newer nodes before starting a version older than %s", before, max(c.format, record.OldestFormat), record.LastRelease)
 	return nil
 }
 

@@ -149,7 +149,7 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 			out.Findings = append(out.Findings, Finding{
 				Severity: SeverityWarning,
 				Subject:  "secrets",
-				Detail:   fmt.Sprintf("secrets in %d records were not checked, key not found: specify it with --secrets-key-file", guess.unread),
+				Detail:   fmt.Sprintf("cannot check secrets in %d records: key not found, specify it with --secrets-key-file", guess.unread),
 			})
 		}
 		return err

@@ -150,7 +150,7 @@ func (m *machine) onSetDeadline(deadline time.Time) {
 func (m *machine) onDelete(force bool) *errcode.Error {
 	switch {
 	case len(m.Adopting) > 0:
-		return m.refuse(errcode.State, "delete", "a retry is still moving its members; wait for it to finish")
+		return m.refuse(errcode.State, "delete", "a retry of the group is still in progress; wait for it to finish")
 	case m.Phase == PhaseOpen && m.MembersUnread && !force:
 		return m.refuse(errcode.Overloaded, "delete", "members are still being loaded; try again")
 	case m.Phase == PhaseOpen && len(m.Members) > 0 && !force:
@@ -159,7 +159,7 @@ func (m *machine) onDelete(force bool) *errcode.Error {
 		m.do(Remove{})
 		return nil
 	case m.Phase == PhaseTriggered:
-		return m.refuse(errcode.State, "delete", "task is still running; to cancel the task: godwit task cancel "+m.TaskID)
+		return m.refuse(errcode.State, "delete", "task is still running; cancel it with: godwit task cancel "+m.TaskID)
 	}
 	return m.refuse(errcode.State, "delete", "not finished yet")
 }

@@ -36,7 +36,7 @@ func applyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Err
 		arrange(order, from, to, positions)
 	}
 	if len(positions) > maxPositions {
-		return s, refuse(errcode.Members, mv.ID, "too many transfers were reordered")
+		return s, refuse(errcode.Members, mv.ID, "group has too many reordered transfers")
 	}
 	s.Positions = positions
 	s.Updated = now

@@ -152,7 +152,7 @@ var schemes = []*Scheme{
 // if the scheme has no kind, or if its name is taken or not in lower case.
 func Register(s Scheme) {
 	if !s.Known() || s.Name == "" || s.Name != strings.ToLower(s.Name) || lookUp(s.Name) != nil {
-		panic("place: cannot register the scheme " + s.Name)
+		panic("place: invalid or duplicate scheme " + s.Name)
 	}
 	schemes = append(schemes, &s)
 }

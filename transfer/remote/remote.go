@@ -104,7 +104,7 @@ func NotFound(name string) *errcode.Error {
 		Code:    errcode.RemoteNotFound,
 		Op:      "find remote",
 		Subject: name,
-		Message: "there is no remote named " + name,
+		Message: "no remote named " + name,
 	}
 }
 

@@ -42,8 +42,8 @@ func TwoUsersNote(s *Spec) string {
 	if !s.BetweenServers() || (from.UserKey() == to.UserKey() && from.Account.Remote == to.Account.Remote) {
 		return ""
 	}
-	return "; two accounts on one server are assumed to share files, " +
-		"so if they do not, copy through a local folder"
+	return "; if the two accounts on this server do not share files, " +
+		"copy through a local folder"
 }
 
 // normalizeSourceEnd checks the headers and network settings for the source of a copy between two

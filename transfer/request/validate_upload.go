@@ -87,7 +87,7 @@ func refuseDownloadFields(s *Spec) *errcode.Error {
 	case !s.ContinueFrom.IsZero():
 		return errcode.Invalid(errcode.Field, "continueFrom", "only downloads can resume another program's partial file")
 	case len(s.ObjectHeaders) > 0:
-		return errcode.Invalid(errcode.Field, "objectHeaders", "object headers require an object store destination; use request headers")
+		return errcode.Invalid(errcode.Field, "objectHeaders", "object headers require an object store destination; use request headers instead")
 	case !s.BodySource.IsZero():
 		return errcode.Invalid(errcode.Body, "bodySource", "request body cannot be used with an upload: use a source or form")
 	}
@@ -113,7 +113,7 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 	case method == http.MethodGet:
 		return errcode.Invalid(errcode.Method, "method", "method GET cannot be used for an upload")
 	case o.Protocol == outgoing.ProtocolPut && method == http.MethodPost:
-		return errcode.Invalid(errcode.Method, "method", "protocol put cannot be used with method POST; use post or auto")
+		return errcode.Invalid(errcode.Method, "method", "protocol put cannot be used with method POST; use protocol post or auto")
 	case form && o.Protocol.Resumes():
 		return errcode.Invalid(errcode.Form, "upload.protocol", "form uploads require protocol put, post or auto")
 	case o.Protocol == outgoing.ProtocolAuto && (form || method != http.MethodPut):

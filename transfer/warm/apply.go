@@ -47,7 +47,7 @@ func NotFound(name string) *errcode.Error {
 		Code:    errcode.WarmNotFound,
 		Op:      "find warm set",
 		Subject: name,
-		Message: "there is no warm set named " + namespace.Plain(name),
+		Message: "warm set " + namespace.Plain(name) + " not found",
 	}
 }
 

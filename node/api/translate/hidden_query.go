@@ -36,7 +36,7 @@ func refuseHiddenQuery(field string, endpoints ...*pb.Endpoint) *errcode.Error {
 	for _, m := range endpoints {
 		if m.GetQueryHidden() && !strings.Contains(m.GetUrl(), "?") {
 			return errcode.Invalid(errcode.URLInvalid, field+".url",
-				"URL was copied from an API response and its query is redacted; pass the full URL in a new endpoint, or retry the transfer by id")
+				"URL from an API response has a redacted query string; pass the full URL in a new endpoint, or retry the transfer by id")
 		}
 	}
 	return nil

@@ -293,7 +293,7 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	}
 	add(s.Spec.DryRun && !s.Draft, "This sync is in dry-run mode; to copy files, replace its settings.")
 	add(s.Previewing() && !s.Draft, "A dry run is in progress; other runs start when it finishes.")
-	add(s.SourceChange.BlocksRuns(), "The source changed; runs are delayed until the index is rebuilt.")
+	add(s.SourceChange.BlocksRuns(), "Runs are delayed until the index is rebuilt for the new source.")
 	add(s.Queued, "Another run is queued.")
 	add(!s.NextRun.IsZero() && !s.Paused, "The next scheduled run is at %s.", s.NextRun.UTC().Format(time.RFC3339))
 	add(!silent && !s.SilentFrom().IsZero(), "The next file is expected by %s.", s.SilentFrom().UTC().Format(time.RFC3339))

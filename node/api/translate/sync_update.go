@@ -39,7 +39,7 @@ func (n Names) UpdateSyncSpec(old *plan.Spec, values *pb.Sync, fields []string) 
 	next := *old
 	for _, field := range fields {
 		if !copySyncField(&next, &given, field) {
-			return plan.Spec{}, errcode.Invalid(errcode.Field, "updateMask", "%.80q cannot be updated individually; recreate the sync with replace", field)
+			return plan.Spec{}, errcode.Invalid(errcode.Field, "updateMask", "%.80q cannot be updated individually; create the sync again with the replace option", field)
 		}
 	}
 	return old.Updated(next, fields)

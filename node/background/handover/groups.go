@@ -42,7 +42,7 @@ func (n *Node) createGroup(ctx context.Context, req *pb.CreateCompletionGroupReq
 	case g.GetExec() == "" && at < 0:
 		return call()
 	case g.GetPolicy() > pb.CompletionGroup_ALL_FINISHED, g.GetAutoEnableAfter() != nil:
-		return nil, refuseGroup(g, errcode.Field, "using a policy or auto_enable_after with a command or desktop notification requires a service")
+		return nil, refuseGroup(g, errcode.Field, "combining a policy or auto_enable_after with a command or desktop notification requires a service")
 	case slices.ContainsFunc(g.GetNotifications()[at+1:], isForDesktop):
 		return nil, refuseGroup(g, errcode.Template, "only one desktop notification is allowed per group")
 	}

@@ -122,7 +122,7 @@ func (t *Transfers) commandAll(ctx context.Context, ids []string, op string, do 
 		defer cancel()
 		err := t.Repeat(limited, func() error { return do(limited, id) })
 		if err != nil && !errcode.Has(err, errcode.NotFound) && ctx.Err() == nil {
-			t.Logger.WarnContext(ctx, "request to sync transfer failed",
+			t.Logger.WarnContext(ctx, "failed to send a request to one of the sync's transfers",
 				slog.String("op", op), slog.String("id", id), slog.Any("error", err))
 		}
 	})

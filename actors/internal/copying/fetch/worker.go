@@ -33,7 +33,7 @@ const (
 )
 
 // errStoreDue interrupts the reading of a part whose bytes must be stored.
-var errStoreDue = errors.New("buffered data must be written")
+var errStoreDue = errors.New("read interrupted to flush buffered data")
 
 // worker is one connection. It fetches a run of parts, one after another. If the store can resume
 // parts, the worker stores a slow part in several steps.

@@ -217,7 +217,7 @@ func (a *Nodes) setRole(ctx context.Context, role ownership.Role) error {
 			Code:    errcode.StoreUnavailable,
 			Op:      "change node",
 			Subject: a.Self,
-			Message: "node failed to save the change, which would be lost on restart; retry the request",
+			Message: "failed to save the change, so it will be lost if the node restarts; retry the request",
 		}
 	}
 	return err

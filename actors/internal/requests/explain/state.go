@@ -71,7 +71,7 @@ func idleText(s *transfer.State) string {
 // failedFor returns advice for a failed transfer.
 func failedFor(e *errcode.Error) string {
 	if e != nil && e.Code == errcode.MaybeDuplicate {
-		return "the upload failed; check whether the server received it, since a retry sends it again"
+		return "the upload failed; check whether the server received it before retrying, to avoid a duplicate"
 	}
 	return "the transfer failed; fix the cause, then retry it"
 }

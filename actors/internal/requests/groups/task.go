@@ -55,7 +55,7 @@ func (s *Requests) deliverableTask(ctx context.Context, id string) (Task, error)
 	}
 	g, err := s.askCompletion(ctx, t.CompletionGroup, message.OpGet)
 	if errcode.Has(err, errcode.CompletionNotFound) || (err == nil && completion.TaskID(t.CompletionGroup, g.State.Run) != t.ID) {
-		err = errcode.Errorf(errcode.State, "cannot deliver the task: completion group %s was removed or replaced; to dismiss it: godwit task rm %s", t.CompletionGroup, t.ID)
+		err = errcode.Errorf(errcode.State, "cannot deliver the task: completion group %s was removed or replaced; remove the task with: godwit task rm %s", t.CompletionGroup, t.ID)
 	}
 	return found, err
 }

@@ -103,7 +103,7 @@ func (h *holder) onRolledBack(ctx actor.Context, evidence string) {
 // onRestored writes the lease of the new incarnation.
 func (h *holder) onRestored(ctx actor.Context, msg *restored) {
 	if msg.err != nil {
-		h.cfg.Logger.Error("failed to fully restore syncs: runs may fail, and some inbox files may have no event", slog.Any("error", msg.err))
+		h.cfg.Logger.Error("failed to fully restore syncs: runs may fail and inbox events may be lost", slog.Any("error", msg.err))
 	}
 	h.restoring = false
 	h.renew(ctx)
