@@ -24,7 +24,7 @@ func (s *State) Bind(number int64, spec *plan.Spec) (*plan.Binding, *errcode.Err
 	case p.Run.Status != StatusSucceeded && p.Run.Status != StatusIncomplete:
 		return nil, errcode.Errorf(errcode.State, "dry run is incomplete; wait for it to finish, or run it again")
 	case !p.Spec.SameEnds(spec):
-		return nil, errcode.Errorf(errcode.State, "dry run compared different folders; run it again")
+		return nil, errcode.Errorf(errcode.State, "dry run used a different source or destination; run it again")
 	}
 	return &plan.Binding{Table: p.Run.Table, Of: s.Spec.Name, Created: s.Created}, nil
 }

@@ -126,7 +126,7 @@ func unstableReason(spec *plan.Spec, run *Run) string {
 		return ""
 	}
 	if run.Counts.Changing() == 0 {
-		return "marker files count as unstable and are not copied until all their files have arrived"
+		return "marker files are not copied until all their files have arrived"
 	}
 	reason := "some files changed during the run or are open for writing; run the sync again once they are complete"
 	if spec.IfExists == request.IfExistsFail && run.Counts.Arrived > run.Counts.Removed {

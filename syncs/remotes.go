@@ -55,7 +55,7 @@ func (m *machine) followRemotes(r plan.Remotes) bool {
 	// replace or delete files on the new one that it has never listed.
 	// TestDeletionsOfAnotherServerCannotBeApproved shows this.
 	if stale {
-		m.fail(errcode.Errorf(errcode.RemoteOutside, "server or user changed during the run; run the sync again"))
+		m.fail(errcode.Errorf(errcode.RemoteOutside, "remote's server or user changed during the run; run the sync again"))
 		return false
 	}
 	m.persist()

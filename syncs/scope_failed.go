@@ -25,7 +25,7 @@ func (s *State) FailedPaths(failed func(*Run) iter.Seq2[[]plan.Entry, error]) ([
 			case s.Spec.Delete != "" && e.Source == nil:
 				return nil, s.needsWholeRun("a deletion failed")
 			case !utf8.ValidString(e.Path) || plan.CheckPath(e.Path) != nil:
-				return nil, s.needsWholeRun("a failed file cannot be found without a full listing")
+				return nil, s.needsWholeRun("a file with an invalid path cannot be retried individually")
 			}
 			list.Files = append(list.Files, e.Path)
 		}

@@ -14,7 +14,7 @@ const NoListedPath = "the source has none of the listed paths"
 
 // SomeListedMissing says that the source lacks n listed paths.
 func SomeListedMissing(n int64) string {
-	return fmt.Sprintf("the source lacks %d of the paths in --files-from (a folder must end in a slash)", n)
+	return fmt.Sprintf("the source is missing %d of the paths in --files-from (a folder must end in a slash)", n)
 }
 
 // shortfall returns why a run without failures is incomplete, or "". TestShortfall has its false alarms.

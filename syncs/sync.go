@@ -115,7 +115,7 @@ func NotFound(name string) *errcode.Error {
 		Code:    errcode.SyncNotFound,
 		Op:      "find sync",
 		Subject: name,
-		Message: "there is no sync named " + namespace.Plain(name),
+		Message: "sync not found: " + namespace.Plain(name),
 	}
 }
 

@@ -51,7 +51,7 @@ func (l *limiter) recount(waiting, exclusive map[*limiter]int) error {
 	holders := 0
 	for _, p := range l.holders {
 		if p.state != admitted {
-			return errors.New("request holds a connection without being admitted")
+			return errors.New("request holds a connection but was not admitted by the limiter")
 		}
 		bySide[p.call.Side]++
 		if !p.request.Multiplexed {

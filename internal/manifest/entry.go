@@ -337,7 +337,7 @@ func (f field) isUnusedURL() bool {
 }
 
 func (b *builder) warnOfURLs(f field) {
-	b.warn("ignoring URLs in %s; select the URLs to download with --url-column, or rename it to \"mirror\"", f)
+	b.warn("ignoring URLs in %s; select the URLs to download with --url-column, or rename the column to \"mirror\"", f)
 }
 
 // entriesOf returns the entries that a field describes, or nil if that is not clear.

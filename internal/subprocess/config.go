@@ -132,12 +132,12 @@ func (p prepared) findProgram() (string, *ConfigError) {
 	case info.Mode()&0o111 == 0:
 		return "", &ConfigError{Key: "argv", Message: "program is not executable"}
 	case info.Mode()&0o002 != 0:
-		return "", &ConfigError{Key: "argv", Message: "program is writable by other users; use chmod o-w"}
+		return "", &ConfigError{Key: "argv", Message: "program is writable by other users; remove their write permission with chmod o-w"}
 	}
 	// In a folder that is open to all, any user may have replaced the program or a link to it.
 	same := os.SameFile(info, p.first) && info.ModTime().Equal(p.first.ModTime())
 	if folder := cmp.Or(openFolder(p.argv[0]), openFolder(path)); !same && folder != "" {
-		return "", &ConfigError{Key: "argv", Message: "program was replaced, and other users can write to " + folder + "; use chmod o-w"}
+		return "", &ConfigError{Key: "argv", Message: "program was replaced, and other users can write to " + folder + "; remove their write permission with chmod o-w"}
 	}
 	return path, nil
 }

@@ -69,8 +69,8 @@ func Prove(ctx context.Context, src Copied) error {
 	// destroy that program's data. So both files stay, unless the file is known to be the move's own.
 	// TestFileThatReplacesANewCopyIsKept in cmd/godwit/systemtest shows this.
 	case !src.hasWritten(dst, now):
-		return errDamaged(errcode.DestExists, "source not removed: %s does not match the data sent; "+
-			"it was corrupted in transit or replaced by another program; check it, then remove it or run the command again with --if-exists overwrite",
+		return errDamaged(errcode.DestExists, "source not removed: %s does not match the data sent "+
+			"(corrupted in transit or replaced by another program); check it, then remove it or run the command again with --if-exists overwrite",
 			src.Copy.redacted())
 	}
 	return src.discardDamaged(ctx, now)

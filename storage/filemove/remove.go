@@ -373,7 +373,7 @@ func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) erro
 		return nil
 	case err == nil && now.ETag == source.ETag && now.SameTime(source):
 		return errcode.Errorf(errcode.NotRemoved,
-			"source not removed: cannot rename it, and %s may be a link to it; check both paths and remove one", c.Copy.redacted())
+			"source not removed: rename failed, and %s may be a link to the source; check both paths and remove one", c.Copy.redacted())
 	}
 	return err
 }

@@ -66,7 +66,7 @@ func (t *Tree) CheckDispensable(path string) error {
 	needsLink := t.backends.NeedsLink
 	if t.Local != nil && needsLink != nil && needsLink(t.At(path).Path()) {
 		return errcode.Errorf(errcode.PathDenied,
-			"symlink leads to godwit's state, its keys or another namespace; leave it in place")
+			"symlink leads to godwit's state, its keys or another namespace; do not remove or replace it")
 	}
 	return nil
 }

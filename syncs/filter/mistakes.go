@@ -67,7 +67,7 @@ func (s *Selection) mistake(text string, exclude bool) string {
 	case !exclude && s.comparable() && !slices.ContainsFunc(alternatives, s.canSelect):
 		return "matches only excluded files, and excludes take precedence; remove it, or exclude fewer files"
 	case strings.HasPrefix(text, "~/"):
-		return "matches only a folder named ~; patterns are relative to SRC, so use [~] if you mean that name"
+		return "matches only a folder named ~; patterns are relative to SRC, so use [~] to match that name literally"
 	case strings.Contains(escapes, `\*`) || strings.Contains(escapes, `\.`):
 		return "contains a backslash, which escapes the next character; separate folders with /, leave dots unescaped, and use [*] for a literal asterisk"
 	case text != strings.TrimSpace(text) && !strings.HasSuffix(text, `\ `):

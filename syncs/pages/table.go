@@ -112,7 +112,7 @@ func (s *Store) readTable(ctx context.Context, ref plan.PageRef) (plan.Table, er
 	}
 	table := TableOf(page.GetRefs())
 	if table.Len() != ref.Pages {
-		return nil, s.fail("read page", ref.Name, storage.ErrCorrupt, errors.New("page does not match its reference"))
+		return nil, s.fail("read page", ref.Name, storage.ErrCorrupt, errors.New("page table has an unexpected number of pages"))
 	}
 	return table, nil
 }

@@ -36,9 +36,9 @@ func checkFolderVariables(s *Spec) *errcode.Error {
 	const cause = "{time} is supported only in --backup-suffix, not in folder names"
 	switch {
 	case strings.Contains(place.Of(s.ArchiveDir).Path(), timeVariable):
-		return errcode.Invalid(errcode.Field, "archive_dir", "%s; omit it, since archived files are never overwritten", cause)
+		return errcode.Invalid(errcode.Field, "archive_dir", "%s; remove {time}, since archived files are never overwritten", cause)
 	case strings.Contains(place.Of(s.BackupDir).Path(), timeVariable):
-		return errcode.Invalid(errcode.Field, "backup_dir", "%s; move it to that option", cause)
+		return errcode.Invalid(errcode.Field, "backup_dir", "%s; move {time} to --backup-suffix", cause)
 	}
 	return CheckNoTime(s.Template.Destination.Path())
 }

@@ -71,5 +71,5 @@ func mayBeSameVersion(shown, now *content.Version) bool {
 
 // NotPreviewed returns the error for a file that is left untouched because the dry run did not report the change.
 func NotPreviewed(loss string) *errcode.Error {
-	return errcode.Errorf(errcode.NotPreviewed, "file not %s: it was added or changed after the dry run; review a new dry run", loss)
+	return errcode.Errorf(errcode.NotPreviewed, "file not %s: it was added or changed after the dry run; repeat the dry run and review it", loss)
 }

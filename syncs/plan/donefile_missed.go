@@ -47,6 +47,6 @@ func (r *Rules) inheritFailure(e, last *Entry) {
 }
 
 func errIncompleteDelivery(path string) *errcode.Error {
-	return errcode.Errorf(errcode.SourceMissing, "marker file covers %.200q, which failed and is now missing from the source; "+
+	return errcode.Errorf(errcode.SourceMissing, "marker file covers %.200q, which failed to copy and is now missing from the source; "+
 		"restore that file, or rewrite the marker to continue without it", path)
 }

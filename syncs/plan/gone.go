@@ -60,6 +60,6 @@ func (r *Rules) MayBeLost(e *Entry, source place.Scheme) *errcode.Error {
 	if !r.policy().mayHaveConsumed(e, source) {
 		return nil
 	}
-	return errcode.Errorf(errcode.SourceMissing, "file disappeared after it was opened and was not copied; "+
+	return errcode.Errorf(errcode.SourceMissing, "file disappeared after it was opened, before it could be copied; "+
 		"if the source deletes files once they are read, ask the sender to resend it")
 }

@@ -65,7 +65,7 @@ func (s *Spec) Follow(r Remotes) (*Spec, *errcode.Error) {
 		next.ArchiveDir = archive.URL()
 	}
 	if checkOverlap(&next) != nil {
-		return nil, errcode.Errorf(errcode.DestInvalid, "source and destination overlap after a remote's server was changed; update the remote")
+		return nil, errcode.Errorf(errcode.DestInvalid, "source and destination overlap because a remote's server was changed; update the remote")
 	}
 	return &next, cmp.Or(normalizeBackupDir(&next), normalizeArchiveDir(&next))
 }

@@ -382,7 +382,7 @@ func mayDeleteSource(s *Spec) bool {
 
 func normalizeModes(s *Spec) *errcode.Error {
 	if mayDeleteSource(s) {
-		return errcode.Invalid(errcode.DestInvalid, "delete", "destination may contain the source if both endpoints are the same server; use --delete instead of --delete=all")
+		return errcode.Invalid(errcode.DestInvalid, "delete", "destination may contain the source if both endpoints refer to the same server; use --delete instead of --delete=all")
 	}
 	s.Compare = cmp.Or(s.Compare, CompareVersion)
 	s.IfExists = cmp.Or(s.IfExists, request.IfExistsOverwrite)

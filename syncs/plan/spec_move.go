@@ -22,11 +22,11 @@ func normalizeMove(s *Spec) *errcode.Error {
 	case !s.DeliversOnce():
 		return nil
 	case s.IsFeed() && s.Delete != "":
-		return errcode.Invalid(errcode.Field, "outbox", "cannot delete in an outbox: uncollected files would be lost; omit --delete")
+		return errcode.Invalid(errcode.Field, "outbox", "cannot use --delete with --outbox: uncollected files would be lost; omit --delete")
 	case s.IsFeed():
 		return normalizeReplacing(s)
 	case s.Delete != "":
-		return errcode.Invalid(errcode.Field, field, "cannot delete in a move: the next run would delete the moved files; omit --delete")
+		return errcode.Invalid(errcode.Field, field, "cannot use --delete when moving files: the next run would delete the moved files; omit --delete")
 	case !writable(s.Template.Source.Scheme()):
 		return errcode.Invalid(errcode.URLScheme, field,
 			"removing source files requires a local path or a URL that starts with %s", place.Prefixes(writable))

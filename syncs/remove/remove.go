@@ -187,7 +187,7 @@ func (r *remover) removeFile(ctx context.Context, it *filework.Item, name string
 // removeFolder removes an empty folder, whose name has no final slash.
 func (r *remover) removeFolder(ctx context.Context, name string) error {
 	at := filetree.WithoutSlash(r.tree.At(name))
-	notEmpty := errcode.Errorf(errcode.DestExists, "folder is not empty; it contains files that are new, could not be removed or belong to godwit")
+	notEmpty := errcode.Errorf(errcode.DestExists, "folder is not empty; check for new files, files that could not be removed, or godwit's own files")
 	folders, hasFolders := r.tree.Backend.(backend.FolderRemover)
 	switch {
 	case !hasFolders:

@@ -21,7 +21,7 @@ var errTruncated = errors.New("server stored fewer bytes than were sent")
 // because another attempt would store the truncated copy as the backup of the old file.
 func leftTruncated() error {
 	return errcode.Errorf(errcode.DestExists, "file on the server is truncated; unless another program wrote it, "+
-		"remove it before the next run, which might keep it or back it up")
+		"remove it so that the next run does not keep it or back it up")
 }
 
 // write publishes a small file at the destination, and ends the entry.

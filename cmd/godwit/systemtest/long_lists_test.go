@@ -50,7 +50,7 @@ func TestLongListsOfPaths(t *testing.T) {
 		writeFiles(t, src, map[string]string{"a": "1", "d/b": "2", "unlisted": "3"})
 		writeFiles(t, dst, map[string]string{"gone": "4", "other": "5"})
 
-		if out := godwit(0, "sync", src, dst, "--files-from", "list", "--delete=all"); !strings.Contains(out, "lacks 800") {
+		if out := godwit(0, "sync", src, dst, "--files-from", "list", "--delete=all"); !strings.Contains(out, "is missing 800") {
 			t.Errorf("sync does not count the missing paths:\n%s", out)
 		}
 		expect(dst, "a d/b other")

@@ -79,7 +79,7 @@ func (o object) blockedError(ctx context.Context) error {
 	advice := "use another name, or rename the existing blob first"
 	switch _, err := o.head(ctx); {
 	case isAbsent(err):
-		advice = "the blob does not exist, so upload an empty file to its name, then retry with --if-exists overwrite"
+		advice = "to discard that upload, upload an empty file with the same name, then retry with --if-exists overwrite"
 	case err != nil:
 		return err
 	}

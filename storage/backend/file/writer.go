@@ -72,7 +72,7 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 		return nil, disk.Invalid(op, up.Name, reason)
 	}
 	if beginning.Size < 0 || beginning.Size > size {
-		return nil, disk.Invalid(op, up.Name, "committed prefix is longer than the part")
+		return nil, disk.Invalid(op, up.Name, "resume offset is outside the part")
 	}
 	p, err := o.openUpload(ctx, op, up)
 	if err != nil {

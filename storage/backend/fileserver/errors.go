@@ -19,7 +19,7 @@ func errFolder() error {
 func errNotReopened() error { return StartOver("cannot reopen the partial file on the server") }
 
 // UseInPlace is the advice to write without a temporary file, which a move refuses to do.
-const UseInPlace = "use --inplace (to move a file: cp --inplace, then check, then rm)"
+const UseInPlace = "use --inplace (to move a file: cp --inplace, verify with check, then remove the source with rm)"
 
 // errTaken returns the error for a temporary file that disappeared from the server after it was
 // closed. The error's code prevents the content from being sent again.

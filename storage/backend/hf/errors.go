@@ -38,7 +38,7 @@ func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasTo
 	case e.Status == http.StatusUnauthorized && hasToken && code != "RepoNotFound":
 		set(errcode.HubDenied, "hub rejected the token; it may be mistyped, expired or revoked")
 	case code == "RepoNotFound", e.Status == http.StatusUnauthorized, e.Status == http.StatusNotFound:
-		private := "it is private and requires HF_TOKEN"
+		private := "the repository is private and requires HF_TOKEN"
 		if hasToken {
 			private = "the token has no access to it"
 		}

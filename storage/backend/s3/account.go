@@ -80,7 +80,7 @@ func (c *Config) useProfile(name string) error {
 		c.Keys = Keys{}
 		c.find = func(context.Context, aws.Server) (aws.Credentials, error) {
 			return aws.Credentials{}, &aws.CredentialsError{
-				Message:   "transfer's AWS profile is not available from any running command; run the original command again",
+				Message:   "no running command provides the AWS profile for this transfer; run the original command again",
 				Temporary: true,
 			}
 		}

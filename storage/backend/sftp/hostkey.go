@@ -147,7 +147,7 @@ func (v *verifier) explain(err error) (again bool, _ error) {
 	for _, key := range v.refused {
 		shown = append(shown, key.Type()+" "+ssh.FingerprintSHA256(key))
 	}
-	return false, errcode.Errorf(errcode.HostKey, "no host key matches the given fingerprint, server offered %s; "+
+	return false, errcode.Errorf(errcode.HostKey, "no host key matches the given fingerprint: server offered %s; "+
 		"if its operator confirms one, pass it with --host-key (for a remote, use 'godwit remote "+
 		"set'). For a copy between two servers, use --source-host-key and --dest-host-key", strings.Join(shown, ", "))
 }

@@ -149,7 +149,7 @@ var lockout = lazyregexp.New(`(?i)\blocked\b|failed (log[io]n|attempt)|(log[io]n
 func (l *login) outcomes() (details []string) {
 	refused := slices.Clone(l.tried)
 	if l.accepted {
-		details = append(details, fmt.Sprintf("it accepted the password, but also requires %.100q", strings.Join(l.allowed, " or ")))
+		details = append(details, fmt.Sprintf("server accepted the password, but also requires %.100q", strings.Join(l.allowed, " or ")))
 		refused = slices.DeleteFunc(refused, func(tried string) bool { return tried == thePassword })
 	}
 	if len(refused) > 0 {
@@ -176,18 +176,18 @@ func (l *login) explain(err error) error {
 		}
 		return closed
 	case said != nil && len(l.keys.signers) > 1:
-		details = []string{fmt.Sprintf("it closed the connection with %.200s, possibly before all %d keys were offered; "+
+		details = []string{fmt.Sprintf("server closed the connection with %.200s, possibly before all %d keys were offered; "+
 			"select a key with --key KEY, --key KEY.pub, or IdentityFile in ~/.ssh/config", said[1], len(l.keys.signers))}
 		wantsPassword = false
 	case said != nil:
-		details = append(details, fmt.Sprintf("it closed the connection with %.200s", said[1]))
+		details = append(details, fmt.Sprintf("server closed the connection with %.200s", said[1]))
 	case strings.Contains(text, "agent: "):
 		details = []string{"SSH agent failed to sign with the accepted key"}
 		wantsPassword = false
 	case !strings.Contains(text, "unable to authenticate") && !strings.Contains(text, refusedUnasked) && !errors.Is(err, errAskedAgain):
 		return err
 	case l.unanswered != "":
-		details = append(details, fmt.Sprintf("it prompted for %.100q after the password", l.unanswered))
+		details = append(details, fmt.Sprintf("server prompted for %.100q after the password", l.unanswered))
 	case l.refused && l.sentBy == methodPassword && l.preferred[0] == methodPassword && slices.Contains(l.allowed, methodInteractive):
 		details = append(details, "if the password is correct, try --ssh-option PreferredAuthentications="+methodInteractive)
 	case len(l.tried) > 0:

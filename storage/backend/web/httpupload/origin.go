@@ -24,7 +24,7 @@ func trusts(d *upload.Upload, home, target *url.URL) bool {
 
 func elsewhere(u *url.URL) *errcode.Error {
 	return upload.SendError(errcode.Errorf(errcode.RedirectBody,
-		"cannot upload to %s: not the host in the URL; to allow it, pass --allow-upload-host %s", originOf(u), originOf(u)), u)
+		"cannot upload to %s: host differs from the destination URL; to allow it, pass --allow-upload-host %s", originOf(u), originOf(u)), u)
 }
 
 // resourceURL returns the URL of an upload that the server has created, given the values of the
