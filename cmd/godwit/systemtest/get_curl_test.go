@@ -83,7 +83,7 @@ func TestCopyAsCurl(t *testing.T) {
 		{firefox, []string{url, "-X", "POST", "-H", "Content-Type: " + form, "--data-raw", "a=1&b=2"}, 0, "POST /a.csv||" + form + "|a=1&b=2"},
 		{firefox, []string{url, "-X", "POST", "-H", "Content-Type: " + multipart, "--data-binary", parts}, 0, "POST /a.csv||" + multipart + "|" + parts},
 
-		{firefox, []string{url, "-I"}, 2, "omit it"},
+		{firefox, []string{url, "-I"}, 2, "printing headers is not supported"},
 		{firefox, []string{url, "-H", "Range: bytes=100-"}, 2, "omit the header"},
 		{firefox, []string{url, "-H", "Proxy-Authorization: Basic sesame"}, 2, "--proxy"},
 		{nil, []string{url, "-X", "PUT", "-H", "If-None-Match: *"}, 2, "cannot be overridden"},

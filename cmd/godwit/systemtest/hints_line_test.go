@@ -11,7 +11,7 @@ func TestOneMessageNamesAllForeignFlags(t *testing.T) {
 	// The parts of a command line are separated by spaces, and "~" is a space within one. Each line of the message
 	// must contain its part of want.
 	for line, want := range map[string][]string{
-		"sync -avz -e ssh A B":                             {"-a; omit it", "-z: ", "-e: SFTP is built in"},
+		"sync -avz -e ssh A B":                             {"-a; this flag is not needed", "-z: ", "-e: SFTP is built in"},
 		"sync -avze ssh --bwlimit=2M A B":                  {"-a; ", "-z: ", "-e: ", "--bwlimit: use --limit-rate 2M ("},
 		"sync -n -az A B":                                  {"use --dry-run", "-a: ", "-z: "},
 		"sync -a -n -H A B":                                {"-a; ", "-n: use --dry-run", "-H: "},

@@ -125,7 +125,7 @@ func TestFlagsOfOtherPrograms(t *testing.T) {
 		"serve --listen 127.0.0.1:1":     "use --api-addr",
 		"sync B":                         "missing destination",
 		"get -nc URL":                    "use --if-exists skip",
-		"get -r -np URL":                 "omit it",
+		"get -r -np URL":                 "this flag is not needed",
 		"get -nd URL":                    "this wget flag is not supported",
 		"get -nv URL":                    "use --no-progress",
 		"get -n URL":                     "netrc",
@@ -151,7 +151,7 @@ func TestFlagsOfOtherPrograms(t *testing.T) {
 		"check --download A B":           "use --content",
 		"move A B":                       "'godwit mv'",
 		"purge -v --dry-run A":           "'godwit rm -r'",
-		"s3 cp --recursive A B":          "omit it",
+		"s3 cp --recursive A B":          `run the command without "s3"`,
 		"du A":                           "--total",
 		"mode":                           `"mode"; see `,
 	} {

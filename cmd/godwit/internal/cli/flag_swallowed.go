@@ -154,7 +154,7 @@ func (s swallowed) cause(isFlag bool) string {
 
 func (s swallowed) remedy() string {
 	if s.afterO {
-		return "omit curl's -O: get uses the remote file name by default; to pass it as a value, use --out=VALUE"
+		return "omit curl's -O, since get uses the remote file name by default, or use --out=VALUE to set a name"
 	}
 	return "to pass it as a value, use --" + s.flag.Name + "=VALUE"
 }

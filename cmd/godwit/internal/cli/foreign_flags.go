@@ -66,7 +66,7 @@ func (a *App) adapt(in, advice string) string {
 	case !namesFlag, a.Offers(flag):
 		return advice
 	case a.Given(flag):
-		return "omit it: --" + flag + " is already set"
+		return "this flag is not needed because --" + flag + " is already set"
 	case a.scopeOf(flag) == ForFolders:
 		return "with -r, " + advice
 	}

@@ -62,7 +62,7 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 			f.edit().required = append(slices.Clone(own.required), sums.Strongest())
 			f.edit().listed = slices.Concat(own.listed, sums)
 		case len(own.required) > 0 || (len(own.entry.Checksums) > 0 && !own.fromMetalink):
-			dl.warn("some downloads are not listed in the checksum file; only their own checksums will be verified")
+			dl.warn("some downloads are not listed in the checksum file; they will be verified only against checksums specified elsewhere")
 		default:
 			return &cli.Error{
 				Code:    string(errcode.Checksum),

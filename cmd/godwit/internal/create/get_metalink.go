@@ -115,7 +115,7 @@ func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manife
 	}
 	files := list.Entries
 	if len(files) > 1 && (r.transfer.GetId() != "" || len(r.downloader.checksum)+len(outer.Checksums)+len(outer.Mirrors) > 0 || outer.Size > 0) {
-		return nil, cli.Usagef("ID, checksum, size and mirror require a single download, but the Metalink lists %d files; use --checksum-file to verify multiple files", len(files))
+		return nil, cli.Usagef("cannot set an ID, checksum, size or mirror for a Metalink that lists %d files; use --checksum-file to verify multiple files", len(files))
 	}
 	own := slices.DeleteFunc(slices.Clone(outer.Mirrors), isMetalink)
 	if len(own) < len(outer.Mirrors) {

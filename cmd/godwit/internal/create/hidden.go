@@ -50,7 +50,7 @@ func (r *removal) excusesFolder(t *removalTarget, entry *pb.Entry) bool {
 		return false
 	}
 	if t.excused == "" {
-		r.App.Warn("server does not list dotfiles: leaving them in place, along with emptied folders such as " +
+		r.App.Warn("server does not list dotfiles, so they are left in place along with emptied folders such as " +
 			cli.ShownPath(client.EntryPath(t.located(entry))))
 	}
 	t.excused = folder

@@ -146,7 +146,7 @@ func (c *syncCommand) warnOfDropped(ctx context.Context, s *session.Session, old
 	}
 	now, err := s.Sync(ctx, old.GetName())
 	if dropped := progress.SettingsOnlyIn(old, now); err == nil && dropped != "" {
-		c.App.Warn("--replace removed " + dropped + "; use 'godwit sync set' to change some settings and keep the rest")
+		c.App.Warn("--replace removed " + dropped + "; use 'godwit sync set' to change individual settings")
 	}
 }
 

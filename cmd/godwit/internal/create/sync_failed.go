@@ -25,7 +25,7 @@ func (c *command) checkEarlierFailures(ctx context.Context, s *session.Session, 
 			if entry.GetOutcome() == pb.SyncEntry_FAILED && !handled[entry.GetPath()] {
 				return &cli.Error{
 					Code:    string(errcode.State),
-					Message: fmt.Sprintf("%q failed in run %d, and later runs were only partial", entry.GetPath(), run.GetRun()),
+					Message: fmt.Sprintf("%q failed in run %d, and no full run has retried it", entry.GetPath(), run.GetRun()),
 					Advice:  "To start a full run: " + submit.SyncCommandLine(&c.Target, "run", m.GetName()),
 				}
 			}

@@ -49,7 +49,7 @@ func (inv *invocation) checkUnset(name string) error {
 	case name == "storage-class":
 		return cli.Usagef("storage class is stored as an object header; use --unset s3-header to remove all object headers")
 	case strings.HasSuffix(name, "user"):
-		return cli.Usagef("credentials are stored as a header; use --unset %sheader to remove all headers", strings.TrimSuffix(name, "user"))
+		return cli.Usagef("cannot unset credentials separately from other headers; use --unset %sheader to remove all headers", strings.TrimSuffix(name, "user"))
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (c *syncCommand) checkDestruction(old, values *pb.Sync, fields []string) er
 	moves := after("remove_source").GetRemoveSource() || values.GetArchiveDir() != ""
 	switch {
 	case deletes && moves && !slices.Contains(fields, "delete"):
-		return cli.Usagef("the next run would delete previously moved files; add --unset delete")
+		return cli.Usagef("the next run would delete previously moved files; add --unset delete to keep them")
 	case deletes, moves, values.GetDeleteExcluded():
 		return cmp.Or(c.safeguard.checkNotEmpty(true), c.checkExclusions(old, after(excludeField).GetFilter().GetExclude()))
 	}
@@ -44,7 +44,7 @@ func (c *syncCommand) checkExclusions(old *pb.Sync, patterns []string) error {
 	}
 	return &cli.Error{
 		Code:    cli.CodeUsage,
-		Message: fmt.Sprintf("removing %s would allow the next run to delete those files", cli.QuoteAll(excludeFlags(dropped))),
+		Message: fmt.Sprintf("removing %s would allow the next run to delete the excluded files", cli.QuoteAll(excludeFlags(dropped))),
 		Advice: fmt.Sprintf("To keep or remove the old patterns, run one of these commands with your other flags:\n  %s\n  %s",
 			line(excludeFlags(dropped)...), line("--unset", "exclude")),
 	}

@@ -133,7 +133,7 @@ func (m *matcher) candidates(ctx context.Context, s *session.Session, listing *p
 		for entry, err := range s.Entries(ctx, listing) {
 			if name, ok := m.interruptedMove(scheme, client.EntryPath(entry)); ok {
 				if !m.recursive {
-					m.warn("found %s left by an interrupted move; if %s is missing, run that move again or use -r",
+					m.warn("found %s left by an interrupted move; to recover %s, run that move again or use -r",
 						cli.Printable(client.EntryPath(entry)), cli.Printable(name))
 				}
 				entry.RawPath = []byte(name)

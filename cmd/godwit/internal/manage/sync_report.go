@@ -94,7 +94,7 @@ accessed. The exit code is 7 if any file differs. The next run repairs such file
 			}
 		})
 		if unread > 0 {
-			a.Warn(fmt.Sprintf("no checksum in the index for %d of the files: compared by version only", unread))
+			a.Warn(fmt.Sprintf("%d of the files had no checksum in the index and were compared by version only", unread))
 		}
 		switch {
 		case err != nil:

@@ -83,5 +83,5 @@ func bulkText(w io.Writer, done *pb.BulkTransfersResponse, dryRun bool) {
 	if more := int(done.GetMatched()) - len(done.GetIds()); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}
-	fmt.Fprintf(w, "%s would be changed; nothing was changed\n", cli.Counted(int(done.GetMatched()), "transfer", "transfers"))
+	fmt.Fprintf(w, "%s would be changed (dry run)\n", cli.Counted(int(done.GetMatched()), "transfer", "transfers"))
 }

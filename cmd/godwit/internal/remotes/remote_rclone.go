@@ -265,7 +265,7 @@ func (s *rcloneSection) s3() {
 	}
 	if s.take("server_side_encryption")+s.take("sse_kms_key_id") != "" {
 		s.remote.ReadOnly = true
-		s.notes = append(s.notes, "imported as read-only: remotes do not request server-side encryption; see --s3-header")
+		s.notes = append(s.notes, "imported as read-only because remotes cannot request server-side encryption; see --s3-header")
 	}
 	if s.options["acl"] == "private" { // the default of S3
 		s.take("acl")

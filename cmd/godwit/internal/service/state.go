@@ -262,7 +262,7 @@ func printAccess(w io.Writer, access *statestore.Access) {
 	if len(access.Tokens)+len(access.Bindings) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "These tokens and bindings are valid. Start a node and revoke any that had been revoked after the backup was made:")
+	fmt.Fprintln(w, "These tokens and bindings are now valid. If any were revoked after the backup, start a node and revoke them again:")
 	table := &cli.TextTable{}
 	table.AddTitles("NAME", "NAMESPACE", "ROLE", "TO REVOKE")
 	for _, c := range slices.Concat(access.Tokens, access.Bindings) {

@@ -46,7 +46,7 @@ removed. Keep the old key for as long as you keep older backups.`,
 			}
 			advice := "Keep the old key. Repair or remove these records, and run the command again."
 			if keyLost {
-				advice = "Nodes can now start with this key. Delete and recreate these records."
+				advice = "Nodes can now start with the new key. Delete and recreate the records that could not be decrypted."
 			}
 			return &cli.Error{Code: cli.CodeStateDamaged, Message: "some records cannot be read", Advice: advice}
 		},

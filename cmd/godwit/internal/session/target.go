@@ -192,7 +192,7 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	}
 	err = do(s)
 	if s.Embedded() && client.CodeOf(err) == string(errcode.NodeOutdated) {
-		err = cli.WithAdvice(err, "An older version of godwit is using the data folder. Omit the option, or wait for its jobs to finish.")
+		err = cli.WithAdvice(err, "An older version of godwit is using the data folder. Wait for its jobs to finish, or omit the unsupported option.")
 	}
 	t.opened = nil
 	err = cmp.Or(s.commit(ctx, err), err)

@@ -44,6 +44,6 @@ func (r *Runner) acknowledgeMoves(ctx context.Context, s *session.Session, all .
 		}
 	}
 	if err := acknowledge(ctx, s, ids); err != nil {
-		r.App.Warn("failed to acknowledge move (the same command may report it again): " + cli.Describe(err).GetMessage())
+		r.App.Warn("failed to acknowledge the move, so it may be reported again: " + cli.Describe(err).GetMessage())
 	}
 }

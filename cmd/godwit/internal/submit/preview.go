@@ -42,7 +42,7 @@ func (r *Runner) Preview(ctx context.Context, all []*Request) error {
 			}
 			fmt.Fprintf(w, "would %s %s to %s\n", verb, displayLocation(t.GetSource()), displayLocation(t.GetDestination()))
 		}
-		fmt.Fprintln(w, "dry run; single files are not compared with their destinations")
+		fmt.Fprintln(w, "dry run: individual files were not compared with their destinations")
 	})
 	return cmp.Or(err, someFailed(failed, len(all)))
 }

@@ -167,7 +167,7 @@ func (r Repair) Explain(a *cli.App, err error) error {
 	if r.Hint == "" || err == nil {
 		return err
 	}
-	advice := "Retrying alone will not help: " + r.Hint + "."
+	advice := "Before retrying, fix the cause: " + r.Hint + "."
 	if r.Step != nil {
 		advice += " First run: " + a.CommandLine(r.Step...)
 	}

@@ -15,7 +15,7 @@ var controlSuffixes = []string{".aria2", ".lftp-pget-status", ".st"}
 func SegmentsWarning(path string) string {
 	for _, suffix := range controlSuffixes {
 		if _, err := os.Lstat(path + suffix); err == nil {
-			return fmt.Sprintf("cannot resume %s: %s indicates a segmented download that may have gaps",
+			return fmt.Sprintf("cannot resume %s: found control file %s, so the partial download may have gaps",
 				cli.Printable(path), cli.Printable(path+suffix))
 		}
 	}

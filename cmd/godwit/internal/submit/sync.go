@@ -60,7 +60,7 @@ func runSync(ctx context.Context, r *Runner, s *session.Session, want *pb.Sync, 
 		fmt.Fprintf(r.App.Stderr, "Webhook signing secret: %s\n", secret)
 	}
 	if other := m.GetPredecessor(); other != "" && !r.Quiet.Quiet && r.App.Format == cli.Table {
-		fmt.Fprintf(r.App.Stderr, "Replacing sync %s, which had a different source, and taking over its destination files.\n", cli.Printable(other))
+		fmt.Fprintf(r.App.Stderr, "Replacing sync %s, which copied a different source to this destination, and taking over its files.\n", cli.Printable(other))
 		if m.GetPredecessorCanceled() {
 			fmt.Fprintln(r.App.Stderr, "Canceled the replaced sync's unfinished run.")
 		}
