@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 
 	"godwit/internal/cloudtest"
@@ -27,8 +28,11 @@ func TestInitializationAllocatesLittle(t *testing.T) {
 		t.Fatalf("running the test binary with inittrace: %v: %s", err, trace)
 	}
 	total := 0
-	for _, line := range regexp.MustCompile(`(?m)^init godwit/.* (\d+) bytes`).FindAllStringSubmatch(string(trace), -1) {
-		size, _ := strconv.Atoi(line[1]) // the pattern matches only digits
+	for _, line := range regexp.MustCompile(`(?m)^init (godwit/\S+) .* (\d+) bytes`).FindAllStringSubmatch(string(trace), -1) {
+		if strings.HasSuffix(line[1], "test") { // not part of the program
+			continue
+		}
+		size, _ := strconv.Atoi(line[2]) // the pattern matches only digits
 		total += size
 		t.Log(line[0])
 	}
