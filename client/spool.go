@@ -4,6 +4,10 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect"
 
 	pb "godwit/protos/godwit/v1"
 )
@@ -11,9 +15,14 @@ import (
 // spoolChunk is the number of source bytes in one message.
 const spoolChunk = 256 << 10
 
+// spoolKeepAlive is how often an empty message is sent while the source is slow. Servers end a stream that
+// is silent for 30 seconds, and proxies have similar limits.
+const spoolKeepAlive = 10 * time.Second
+
 // Spool sends the content of r to the server, which stores it as the source for a later upload with
 // upload.spooled set. It returns the URL of the source and its size in bytes. Because r can be read
 // only once, another server is tried only if no more than the first 256 KiB have been read.
+// Reads from r may block for any length of time.
 func (c *Client) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	src := &spoolSource{r: r}
 	first, err := src.read(make([]byte, spoolChunk))
@@ -59,9 +68,16 @@ type spoolSource struct {
 }
 
 func (s *spoolSource) read(into []byte) ([]byte, error) {
-	n, err := io.ReadFull(s.r, into)
+	// Unlike io.ReadFull, this loop tells the end of the source from its failure with io.ErrUnexpectedEOF.
+	var n int
+	var err error
+	for n < len(into) && err == nil {
+		var read int
+		read, err = s.r.Read(into[n:])
+		n += read
+	}
 	switch {
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+	case errors.Is(err, io.EOF):
 		s.ended = true
 	case err != nil:
 		s.err = &Error{Op: "spool source", Code: CodeInvalid, Message: "failed to read source", Err: err}
@@ -84,7 +100,10 @@ func spool(ctx context.Context, s *server, first []byte, src *spoolSource) (*pb.
 		}
 		src.pastFirst = true
 		var err error
-		if piece, err = src.read(buffer); err != nil {
+		stop := keepAlive(stream)
+		piece, err = src.read(buffer)
+		stop()
+		if err != nil {
 			cancel()
 			_, _ = stream.CloseAndReceive() // a canceled stream has no response
 			return nil, err
@@ -95,4 +114,24 @@ func spool(ctx context.Context, s *server, first []byte, src *spoolSource) (*pb.
 		return nil, err
 	}
 	return answer.Msg.Message.(*pb.SpoolSourceResponse), nil
+}
+
+// keepAlive sends empty messages on stream. The caller must not use stream until stop has returned.
+func keepAlive(stream *connect.ClientStreamForClient[message, message]) (stop func()) {
+	stopped := make(chan struct{})
+	var sender sync.WaitGroup
+	sender.Go(func() {
+		for {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(spoolKeepAlive):
+				_ = stream.Send(&message{&pb.SpoolSourceRequest{}}) // after a failure, the next message fails too
+			}
+		}
+	})
+	return func() {
+		close(stopped)
+		sender.Wait()
+	}
 }

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"net/http"
 	"strings"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -31,12 +34,14 @@ func TestSpoolSendsEverything(t *testing.T) {
 }
 
 func TestSpoolKeepsNothingOfASourceThatFails(t *testing.T) {
-	f := &fakeServer{}
-	broken := errors.New("broken")
-	source := io.MultiReader(strings.NewReader(strings.Repeat("x", 300<<10)), iotest.ErrReader(broken))
-	_, _, err := connectTo(t, serve(t, f)).Spool(t.Context(), source)
-	if client.CodeOf(err) != client.CodeInvalid || !errors.Is(err, broken) {
-		t.Errorf("it fails with %v", err)
+	f := &fakeServer{spool: func([]byte) (*pb.SpoolSourceResponse, error) { return &pb.SpoolSourceResponse{}, nil }}
+	// A truncated HTTP response or gzip file fails with io.ErrUnexpectedEOF.
+	for _, broken := range []error{errors.New("broken"), io.ErrUnexpectedEOF} {
+		source := io.MultiReader(strings.NewReader(strings.Repeat("x", 300<<10)), iotest.ErrReader(broken))
+		_, _, err := connectTo(t, serve(t, f)).Spool(t.Context(), source)
+		if client.CodeOf(err) != client.CodeInvalid || !errors.Is(err, broken) {
+			t.Errorf("got %v, want %v", err, broken)
+		}
 	}
 }
 
@@ -53,5 +58,56 @@ func TestSpoolRepeatsOnlyWhatItHas(t *testing.T) {
 		if (calls == 2 && (err != nil || n != int64(size))) || (calls == 1 && client.CodeOf(err) != "server.stopping") || f.callCount("spool") != calls {
 			t.Errorf("%d bytes: %d (%v) in %d calls", size, n, err, f.callCount("spool"))
 		}
+	}
+}
+
+// slowSource waits before each read.
+type slowSource struct {
+	io.Reader
+	pause time.Duration
+}
+
+func (s slowSource) Read(p []byte) (int, error) {
+	<-time.After(s.pause)
+	return s.Reader.Read(p)
+}
+
+// impatientBody fails after a read that took as long as a server's timeout.
+type impatientBody struct{ io.ReadCloser }
+
+func (b impatientBody) Read(p []byte) (int, error) {
+	start := time.Now()
+	n, err := b.ReadCloser.Read(p)
+	if time.Since(start) >= 30*time.Second {
+		return 0, errors.New("timed out")
+	}
+	return n, err
+}
+
+func TestSpoolOutlastsASlowSource(t *testing.T) {
+	start := strings.Repeat("x", 300<<10)
+	const end = "0123456789"
+	for name, rest := range map[string]io.Reader{
+		"pause":   slowSource{strings.NewReader(end), time.Hour},
+		"trickle": slowSource{iotest.OneByteReader(strings.NewReader(end)), 5 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var got string
+			f := &fakeServer{spool: func(content []byte) (*pb.SpoolSourceResponse, error) {
+				got = string(content)
+				return &pb.SpoolSourceResponse{}, nil
+			}}
+			server := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				r.Body = impatientBody{r.Body}
+				handler(f).ServeHTTP(w, r)
+			})
+			c, err := client.New(client.Config{Servers: []string{"node"}, HTTPClient: inMemory{"node": server}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, _, err := c.Spool(t.Context(), io.MultiReader(strings.NewReader(start), rest)); err != nil || got != start+end {
+				t.Errorf("%s: %d of %d bytes arrived (%v)", name, len(got), len(start+end), err)
+			}
+		})
 	}
 }
