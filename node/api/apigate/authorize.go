@@ -170,7 +170,6 @@ func refuseCall(w http.ResponseWriter, r *http.Request, err error) {
 	if e.Code == errcode.Auth {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="godwit"`)
 	}
-	// The server discards the start of the unread body, and would wait forever for a client that stalls.
-	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
+	discardBody(w, r)
 	Refuse(w, r, e.Code.Info().HTTP, e)
 }

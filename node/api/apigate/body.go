@@ -50,6 +50,16 @@ func ContentBody(w http.ResponseWriter, r *http.Request) (io.Reader, *errcode.Er
 	return streamedBody(w, r), nil
 }
 
+// discardBody reads the body of a denied request, because many clients read no response until they have sent
+// all of it. It skips streams, bodies above the limit for calls, and clients that wait for "100 Continue".
+func discardBody(w http.ResponseWriter, r *http.Request) {
+	// The deadline also applies to the server, which discards the start of an unread body.
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
+	if r.ContentLength > 0 && r.ContentLength <= MaxListRequest && r.Header.Get("Expect") == "" {
+		_, _ = io.Copy(io.Discard, r.Body) // the request is denied either way
+	}
+}
+
 // deadlineBody is a request body that fails if the client stalls or loses its rights.
 type deadlineBody struct {
 	ctx      context.Context

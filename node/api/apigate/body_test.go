@@ -6,6 +6,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"godwit/storage/storagetest"
 )
 
 // The original request must keep its body, from which the HTTP server sees that the request was not
@@ -23,5 +25,29 @@ func TestServeStreamLeavesTheServersRequest(t *testing.T) {
 	}
 	if seen != "content" {
 		t.Errorf("the handler read %q", seen)
+	}
+}
+
+func TestDeniedBodyIsDiscardedIfItsSenderWouldMissTheResponse(t *testing.T) {
+	handler := newGuard(t, storagetest.NewMemory()).Authenticate(http.NotFoundHandler())
+	for name, tc := range map[string]struct {
+		length    int64
+		expect    string
+		discarded bool
+	}{
+		"large call":      {length: largeBody, discarded: true},
+		"stream":          {length: -1},
+		"above the limit": {length: MaxListRequest + 1},
+		"not sent yet":    {length: largeBody, expect: "100-continue"},
+	} {
+		body := bodyOfSize(largeBody)
+		r := httptest.NewRequest(http.MethodPost, createSync, body)
+		r.ContentLength = tc.length
+		r.Header.Set("Expect", tc.expect)
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, r)
+		if w.Code != http.StatusUnauthorized || (body.Len() == 0) != tc.discarded {
+			t.Errorf("%s: got status %d with %d unread bytes, want 401 and discarded = %t", name, w.Code, body.Len(), tc.discarded)
+		}
 	}
 }
