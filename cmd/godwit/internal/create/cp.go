@@ -170,8 +170,7 @@ func (c *copyCommand) prepareFiles(r route, all *sources) error {
 	}
 	readsStdin := slices.ContainsFunc(all.files, func(f *file) bool { return f.from.isStream() })
 	streams := readsStdin || c.stdout.redirect(all.to.URL()) == standardStream
-	info, err := os.Stat(cmp.Or(all.to.Path(), all.to.URL()))
-	toFolder := all.to.IsFolder() || (!all.to.Scheme().OverNetwork() && err == nil && info.IsDir())
+	toFolder := all.to.IsFolder() || (!all.to.Scheme().OverNetwork() && isLocalFolder(cmp.Or(all.to.Path(), all.to.URL())))
 	switch {
 	case streams && c.moves:
 		return cli.Usagef("mv does not support standard input or output; use 'godwit cp' instead")

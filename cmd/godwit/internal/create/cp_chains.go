@@ -1,6 +1,7 @@
 package create
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -49,10 +50,7 @@ func (sf *sourceFinder) checkChains(ctx context.Context, s *session.Session, all
 		}
 		return identity + at.nameOnServer()
 	})
-	if failure != nil {
-		return failure
-	}
-	return chain
+	return cmp.Or(failure, chain)
 }
 
 // findChain fails if the destination of a file has the same key as the source of another.

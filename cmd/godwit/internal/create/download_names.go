@@ -124,11 +124,7 @@ func nameHint(all []*file) func(*pb.Transfer) string {
 		if t.GetResponse() == nil || !found {
 			return ""
 		}
-		var response content.Response
-		for _, h := range t.GetResponse().GetHeaders() {
-			response.Headers = append(response.Headers, place.Header{Name: h.GetName(), Value: h.GetValue()})
-		}
-		offered := content.AnswerName(response, "")
+		offered := content.AnswerName(content.Response{Headers: toHeaders(t.GetResponse().GetHeaders())}, "")
 		if offered == "" || offered == resultName(to) {
 			return ""
 		}

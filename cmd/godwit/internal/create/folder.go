@@ -129,16 +129,15 @@ func (b *syncBuilder) addFolderSettings(ctx context.Context, m *pb.Sync, from, t
 	if m.ArchiveDir, err = b.folderBeside(from, "SRC", b.archiveDir, "--archive-dir"); err != nil {
 		return err
 	}
-	if b.flagSet.Changed("checksum-file") {
-		s, err := b.Target.Session(ctx, b.App)
-		if err != nil {
-			return err
-		}
-		if m.Checksums, err = b.checksums(ctx, s, m.GetTemplate().GetSource()); err != nil {
-			return err
-		}
+	if !b.flagSet.Changed("checksum-file") {
+		return nil
 	}
-	return nil
+	s, err := b.Target.Session(ctx, b.App)
+	if err != nil {
+		return err
+	}
+	m.Checksums, err = b.checksums(ctx, s, m.GetTemplate().GetSource())
+	return err
 }
 
 // checkEmptyValues refuses values that would turn their flags off.

@@ -16,7 +16,6 @@ import (
 	"godwit/transfer/place"
 )
 
-// getCommand executes get.
 type getCommand struct {
 	*command
 	lists *listReader

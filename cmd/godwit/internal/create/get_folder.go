@@ -2,7 +2,6 @@ package create
 
 import (
 	"context"
-	"os"
 	"path"
 	"strings"
 
@@ -86,7 +85,7 @@ func (c *getCommand) getMatches(ctx context.Context, args []string) (done bool, 
 	}
 	return true, c.Target.With(ctx, c.App, func(s *session.Session) error {
 		dir := c.folderArgument(args, ".")
-		if info, err := os.Stat(dir); len(args) == 2 && !place.NamesFolder(dir) && !strings.HasSuffix(dir, ":") && (err != nil || !info.IsDir()) {
+		if len(args) == 2 && !place.NamesFolder(dir) && !strings.HasSuffix(dir, ":") && !isLocalFolder(dir) {
 			return cli.Usagef("DEST must be a folder (end it with a slash) when the URL contains wildcards")
 		}
 		return c.runSync(ctx, s, w.Folder, dir, w)

@@ -21,7 +21,6 @@ import (
 	"godwit/transfer/place"
 )
 
-// lsCommand executes ls.
 type lsCommand struct {
 	*command
 }

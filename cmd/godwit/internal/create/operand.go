@@ -179,7 +179,7 @@ func sourceURL(source string, local bool) (string, error) {
 func checkSource(path string) error {
 	info, err := os.Stat(path)
 	switch {
-	case err != nil && os.IsNotExist(err):
+	case os.IsNotExist(err):
 		return &cli.Error{Code: string(errcode.SourceMissing), Message: "no such file: " + path, Err: err}
 	case err != nil:
 		return cli.Unreadable("SRC", err)

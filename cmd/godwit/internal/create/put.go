@@ -15,7 +15,6 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// putCommand executes put.
 type putCommand struct {
 	*command
 }

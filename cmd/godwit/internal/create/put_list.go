@@ -79,8 +79,7 @@ func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 	if !isURL {
 		at = s.source
 	}
-	info, err := os.Stat(at)
-	if place.SchemeOf(s.source).HasBuckets() || !c.local() || err != nil || !info.IsDir() {
+	if place.SchemeOf(s.source).HasBuckets() || !c.local() || !isLocalFolder(at) {
 		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(at))}}, nil
 	}
 	below := s.name

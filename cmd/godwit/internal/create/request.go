@@ -71,9 +71,7 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	if t.Webhook, err = b.hook(); err != nil {
 		return nil, err
 	}
-	if b.attentionTTL != 0 {
-		t.AttentionTtl = durationpb.New(b.attentionTTL)
-	}
+	t.AttentionTtl = optionalDuration(cli.Duration(b.attentionTTL))
 	switch {
 	case b.resolver != "":
 		t.Resolver = &pb.Webhook{Url: b.resolver}

@@ -30,7 +30,6 @@ const (
 	removalBytes   = 256 << 10
 )
 
-// rmCommand executes rm.
 type rmCommand struct {
 	*command
 }

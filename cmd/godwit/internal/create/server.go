@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/login"
@@ -103,16 +102,14 @@ func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err er
 	a := c.App
 	s = &server{serverFlags: own.over(shared), headers: slices.Concat(c.headers, own.headers), ssh: &c.ssh}
 	n := &pb.Network{
-		Proxy:         s.proxy,
-		NoProxy:       c.noProxy,
-		InsecureTls:   s.insecure,
-		ProxyInsecure: c.proxyInsecure,
-		HostKey:       s.hostKey,
-		SftpMode:      c.sftpMode,
-		DigestOnly:    c.digest.login,
-	}
-	if c.firstByte != 0 {
-		n.FirstByteTimeout = durationpb.New(c.firstByte)
+		Proxy:            s.proxy,
+		NoProxy:          c.noProxy,
+		InsecureTls:      s.insecure,
+		ProxyInsecure:    c.proxyInsecure,
+		HostKey:          s.hostKey,
+		SftpMode:         c.sftpMode,
+		DigestOnly:       c.digest.login,
+		FirstByteTimeout: optionalDuration(cli.Duration(c.firstByte)),
 	}
 	if c.local() && !c.onlyGivenLogins {
 		login.ReadProxyVariables(n, a.Lookup)
@@ -206,10 +203,7 @@ func (c *connector) limit(at *pb.Endpoint, mirrors ...string) {
 
 // bucketNetwork returns the network settings that apply to the buckets among some ends, or nil.
 func (c *connector) bucketNetwork(ends ...*pb.Endpoint) *pb.Network {
-	n := &pb.Network{}
-	if c.firstByte != 0 {
-		n.FirstByteTimeout = durationpb.New(c.firstByte)
-	}
+	n := &pb.Network{FirstByteTimeout: optionalDuration(cli.Duration(c.firstByte))}
 	if c.both.proxy != "" && proxyReachesS3(!c.local(), ends...) {
 		n.Proxy = c.both.proxy
 		n.NoProxy = c.noProxy

@@ -1,6 +1,7 @@
 package create
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -120,9 +121,7 @@ func destinationAt(t *pb.Transfer, url string) *pb.Endpoint {
 	at.Url = url
 	if t.GetDirection() == pb.Transfer_UPLOAD {
 		at.Headers = slices.Concat(t.GetHeaders(), at.GetHeaders())
-		if at.GetNetwork() == nil {
-			at.Network = t.GetNetwork()
-		}
+		at.Network = cmp.Or(at.GetNetwork(), t.GetNetwork())
 	}
 	return at
 }

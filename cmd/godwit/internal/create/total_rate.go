@@ -18,13 +18,10 @@ type totalRate struct {
 	key string
 }
 
-// String implements pflag.Value.
 func (r *totalRate) String() string { return r.text }
 
-// Type implements pflag.Value.
 func (r *totalRate) Type() string { return "rate" }
 
-// Set implements pflag.Value.
 func (r *totalRate) Set(text string) error {
 	r.text = text
 	_, err := link.ParseTimetable(text)

@@ -15,10 +15,9 @@ import (
 // spool uploads standard input to the server's spool.
 func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer) error {
 	k := &spoolReader{r: contextReader{ctx: ctx, r: u.App.Stdin}, w: io.Discard, now: time.Now, lastPrint: time.Now()}
-	terminal := cli.IsTerminal(u.App.Stderr)
 	if !u.Quiet.Quiet && !u.Quiet.NoProgress {
 		k.w = u.App.Stderr
-		k.inPlace = terminal
+		k.inPlace = cli.IsTerminal(u.App.Stderr)
 		if cli.IsTerminal(u.App.Stdin) {
 			fmt.Fprintln(u.App.Stderr, "Reading from standard input; press Ctrl-D to finish.")
 		}
