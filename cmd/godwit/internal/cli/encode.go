@@ -80,13 +80,10 @@ func asYAML(doc []byte) ([]byte, error) {
 }
 
 func blockStyle(n *yaml.Node) {
-	if n.Kind == yaml.ScalarNode && n.Tag == "!!str" {
-		n.Style = 0
-		if n.Value == "" || looksTyped(n.Value) || strings.ContainsFunc(n.Value, isTerminalControl) {
-			n.Style = yaml.DoubleQuotedStyle
-		}
-	} else {
-		n.Style = 0
+	n.Style = 0
+	isString := n.Kind == yaml.ScalarNode && n.Tag == "!!str"
+	if isString && (n.Value == "" || looksTyped(n.Value) || strings.ContainsFunc(n.Value, isTerminalControl)) {
+		n.Style = yaml.DoubleQuotedStyle
 	}
 	for _, child := range n.Content {
 		blockStyle(child)

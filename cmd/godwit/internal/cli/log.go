@@ -32,7 +32,7 @@ func NewLogger(w io.Writer, level string) *slog.Logger {
 		handler = slog.NewTextHandler(w, options)
 	}
 	logger := slog.New(handler)
-	logLibraries(logger)
+	log.SetOutput(libraryLog{logger})
 	return logger
 }
 
@@ -42,10 +42,7 @@ func SilenceLibraries() {
 	log.SetOutput(io.Discard)
 }
 
-// logLibraries logs what libraries write to the standard logger, at debug level.
-func logLibraries(to *slog.Logger) { log.SetOutput(libraryLog{to}) }
-
-// libraryLog is the output of the standard logger; it gets one line at a time.
+// libraryLog logs the output of the standard logger at debug level; it gets one line at a time.
 type libraryLog struct{ log *slog.Logger }
 
 // Write logs a line up to its first quote: quoted text may come from a remote host.

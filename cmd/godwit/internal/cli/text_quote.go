@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"godwit/internal/lazyregexp"
+	"godwit/transfer/chars"
 	"godwit/transfer/place"
 )
 
@@ -78,13 +79,8 @@ func QuoteAll(args []string) string {
 
 // Quote quotes an argument as one word for a POSIX shell.
 func Quote(arg string) string {
-	if arg != "" && strings.IndexFunc(arg, needsQuotes) < 0 {
+	if arg != "" && chars.Only(arg, "%+,-./:=@_") {
 		return arg
 	}
 	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-}
-
-func needsQuotes(r rune) bool {
-	return !strings.ContainsRune("%+,-./:=@_", r) &&
-		(r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z')
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -37,12 +38,7 @@ func JoinLabels(labels map[string]string) string {
 }
 
 // OrDash returns s, or a dash if s is empty, so that an empty table cell stays visible.
-func OrDash(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return s
-}
+func OrDash(s string) string { return cmp.Or(s, "-") }
 
 // Lowered returns an enum value in the lower-case spelling of output and flags.
 func Lowered(v any) string {

@@ -39,8 +39,6 @@ func (w wordFlag) Set(s string) error {
 	return nil
 }
 
-var _ pflag.Value = wordFlag{}
-
 // AddWord adds a flag that takes one of the allowed words.
 func AddWord(cmd *cobra.Command, value *string, name, short, usage string, allowed ...string) {
 	cmd.Flags().VarP(wordFlag{value: value, allowed: allowed}, name, short, usage)

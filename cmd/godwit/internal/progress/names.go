@@ -56,7 +56,7 @@ func shortName(name string, others []string, width int) string {
 		return short
 	}
 	start := differs
-	for start > differs-width/4 && start > 1 && isAlphanumeric(runes[start-1]) { // back to the start of the word
+	for start > differs-width/4 && start > 1 && unicode.In(runes[start-1], unicode.Letter, unicode.Digit) { // back to the start of the word
 		start--
 	}
 	for start > 1 && cli.Width(string(runes[start-1:])) < width { // fill the width
@@ -72,5 +72,3 @@ func commonLength(a, b []rune) (n int) {
 	}
 	return n
 }
-
-func isAlphanumeric(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }

@@ -13,8 +13,7 @@ import (
 // or created in the state first. elapsed is the duration of the command.
 func Summary(first, t *pb.Transfer, elapsed time.Duration) string {
 	size := t.GetProgress().GetBytesDone()
-	words := []string{Destination(t), cli.HumanBytes(size)}
-	words = append(words, Checksums(t)...)
+	words := []string{ShortSummary(t)}
 	if t.GetSkipped() {
 		return strings.Join(append(words, "skipped: already exists"), "  ")
 	}
@@ -96,19 +95,14 @@ func Checksums(t *pb.Transfer) []string {
 
 // TimeAndRate returns the elapsed time and the average rate.
 func TimeAndRate(elapsed time.Duration, fetched int64) string {
-	text := shortTime(elapsed)
+	text := cli.ShortDuration(elapsed)
+	if elapsed < time.Minute {
+		text = fmt.Sprintf("%.1fs", elapsed.Seconds())
+	}
 	if seconds := elapsed.Seconds(); seconds > 0 && fetched > 0 {
 		text += fmt.Sprintf(" (%s/s)", cli.HumanBytes(int64(float64(fetched)/seconds)))
 	}
 	return text
-}
-
-// shortTime formats a duration, with tenths of a second where they matter.
-func shortTime(d time.Duration) string {
-	if d < time.Minute {
-		return fmt.Sprintf("%.1fs", d.Seconds())
-	}
-	return cli.ShortDuration(d)
 }
 
 // ShortSummary is a Summary without time, rate and retries, for transfers that this command did

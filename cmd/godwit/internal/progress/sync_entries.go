@@ -58,7 +58,6 @@ func entryLine(format string, archives bool, e *pb.SyncEntry) string {
 	return fmt.Sprintf("%-9s  %12d  %s%s\n", outcome, e.GetSize(), path, note)
 }
 
-// csvLine returns a record.
 func csvLine(fields ...string) string {
 	var line strings.Builder
 	_ = csv.NewWriter(&line).WriteAll([][]string{fields}) // a Builder never fails
