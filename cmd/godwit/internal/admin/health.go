@@ -24,7 +24,7 @@ const defaultServer = "http://" + config.DefaultAPIAddr
 // NewHealth makes the command that asks servers whether they are ready.
 func NewHealth(a *cli.App) *cobra.Command {
 	var t session.Target
-	var timeout time.Duration
+	timeout := healthTimeout
 	cmd := &cobra.Command{
 		Use:   "health",
 		Short: "Check whether servers are ready",
@@ -43,7 +43,6 @@ and its state store, run 'godwit status'.`,
 		},
 	}
 	t.AddServers(cmd)
-	timeout = healthTimeout
 	cmd.Flags().Var(cli.TimeoutValue(&timeout), "timeout", "timeout for each request")
 	a.AddOutput(cmd)
 	return cmd

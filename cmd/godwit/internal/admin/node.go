@@ -21,11 +21,11 @@ func NewNode(a *cli.App) *cobra.Command {
   godwit node drain n1 --server http://10.0.0.1:7480,http://10.0.0.2:7480
   godwit node uncordon n1`,
 		newNodeLs(a), newNodeHosts(a), newNodeDrain(a),
-		newNodeCommand(a, nodeVerb{"show", "Show a node's state, and when and why it changed", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
+		newNodeCommand(a, "show", "Show a node's state, and when and why it changed", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
 			return a.Print(n, func(w io.Writer) { nodeDetails(w, n, time.Now()) })
-		}}),
-		newNodeCommand(a, nodeVerb{"cordon", "Mark a node as unschedulable and move its jobs without waiting", (*session.Session).Cordon, printNode}),
-		newNodeCommand(a, nodeVerb{"uncordon", "Allow a cordoned or drained node to accept jobs again", (*session.Session).Uncordon, printNode}),
+		}),
+		newNodeCommand(a, "cordon", "Mark a node as unschedulable and move its jobs without waiting", (*session.Session).Cordon, printNode),
+		newNodeCommand(a, "uncordon", "Allow a cordoned or drained node to accept jobs again", (*session.Session).Uncordon, printNode),
 	)
 }
 
@@ -46,25 +46,14 @@ func newNodeLs(a *cli.App) *cobra.Command {
 	})
 }
 
-// nodeVerb is a command that does one thing to a node.
-type nodeVerb struct {
-	name, short string
-	do          func(*session.Session, context.Context, string) (*pb.Node, error)
-	print       func(*cli.App, *pb.Node) error
-}
-
-func newNodeCommand(a *cli.App, v nodeVerb) *cobra.Command {
-	var t session.Target
-	return t.ClusterCommand(a, &cobra.Command{
-		Use:     v.name + " NAME",
-		Short:   v.short,
-		Example: fmt.Sprintf("  godwit node %s n1 --server http://127.0.0.1:7480", v.name),
-		Args:    cli.Arguments(1, 1),
-	}, func(ctx context.Context, s *session.Session, args []string) error {
-		found, err := v.do(s, ctx, args[0])
-		if err != nil {
-			return err
-		}
-		return v.print(a, found)
+func newNodeCommand(a *cli.App, name, short string,
+	do func(*session.Session, context.Context, string) (*pb.Node, error), show func(*cli.App, *pb.Node) error,
+) *cobra.Command {
+	return session.NewClusterVerb(a, session.Verb[*pb.Node]{
+		Use:     name + " NAME",
+		Short:   short,
+		Example: fmt.Sprintf("  godwit node %s n1 --server http://127.0.0.1:7480", name),
+		Do:      do,
+		Print:   show,
 	})
 }

@@ -94,7 +94,6 @@ func nodeDetails(w io.Writer, n *pb.Node, now time.Time) {
 	})
 }
 
-// printNode prints the state of a node.
 func printNode(a *cli.App, n *pb.Node) error {
 	if text := n.GetWarningDetails()[progress.AllDrained]; text != "" {
 		a.Warn(text)

@@ -113,7 +113,6 @@ func (d *download) isSame(path string) bool {
 	return err == nil && got == want && d.last.GetChecksums().GetSha256() == want
 }
 
-// write prints the report.
 func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 	paint := func(color func(string) string, text string) string {
 		if colored {

@@ -178,15 +178,14 @@ func (c *completionCommand) run(ctx context.Context, s *session.Session, want *p
 	if want.GetWebhook() == nil || want.GetWebhook().GetSecret() != "" || c.a.Format != cli.Table {
 		return nil
 	}
-	if secret := made.GetWebhook().GetSecret(); secret != "" {
+	switch secret := made.GetWebhook().GetSecret(); {
+	case secret != "":
 		showSecret(c.a, secret)
-		return nil
-	}
-	if c.again {
+	case c.again:
 		fmt.Fprintln(c.a.Stderr, "Webhook requests are signed with the previous group's secret.")
-		return nil
+	default:
+		fmt.Fprintln(c.a.Stderr, "The group already exists; its secret was shown when it was created.")
 	}
-	fmt.Fprintln(c.a.Stderr, "The group already exists; its secret was shown when it was created.")
 	return nil
 }
 

@@ -66,10 +66,9 @@ func fillMessage(m protoreflect.Message, node *yaml.Node, parent string) error {
 			return fmt.Errorf("line %d: unknown field %s", key.Line, name)
 		case m.Has(field):
 			return fmt.Errorf("line %d: duplicate field %s", key.Line, name)
-		default:
-			if err := fillField(m, field, value, name); err != nil {
-				return err
-			}
+		}
+		if err := fillField(m, field, value, name); err != nil {
+			return err
 		}
 	}
 	return nil

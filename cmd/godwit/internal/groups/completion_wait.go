@@ -181,7 +181,6 @@ func (c *completionWaitCommand) printNextSteps(s *session.Session, id string, er
 	fmt.Fprintf(c.a.Stderr, "The group is still in progress. To wait for it: %s\n", again)
 }
 
-// printCompletion prints the state of a completion group.
 func printCompletion(a *cli.App, g *pb.CompletionGroup) error {
 	return a.Print(g, func(w io.Writer) {
 		fmt.Fprintf(w, "%s %s\n", cli.Printable(g.GetId()), progress.CompletionStatusLine(g))

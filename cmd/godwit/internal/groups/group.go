@@ -50,7 +50,6 @@ func NewGroup(a *cli.App) *cobra.Command {
 	)
 }
 
-// groupFlags are the settings of a group.
 type groupFlags struct {
 	behavior string
 	limit    int32

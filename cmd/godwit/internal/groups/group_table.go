@@ -68,7 +68,6 @@ func groupDetails(w io.Writer, g *pb.Group) {
 	cli.PrintProperties(w, rows)
 }
 
-// printGroup prints the state of a group.
 func printGroup(a *cli.App, g *pb.Group) error {
 	return a.Print(g, func(w io.Writer) {
 		limit := ""

@@ -52,7 +52,6 @@ func NewTask(a *cli.App) *cobra.Command {
 	)
 }
 
-// printTask prints the state of a task.
 func printTask(a *cli.App, t *pb.Task) error {
 	return a.Print(t, func(w io.Writer) {
 		fmt.Fprintf(w, "%s %s\n", cli.Printable(t.GetId()), progress.TaskStatusLine(t, time.Now()))

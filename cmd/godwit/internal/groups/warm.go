@@ -84,7 +84,6 @@ func newWarmLs(a *cli.App) *cobra.Command {
 	})
 }
 
-// warmFlags are the settings of a set.
 type warmFlags struct {
 	manifest, to, every, cron string
 	items, keep               int32
@@ -251,7 +250,6 @@ func (f *warmFlags) completion() (*pb.CompletionGroup, error) {
 	return g, c.addTask(g)
 }
 
-// readWarmList reads a local list.
 func readWarmList(name string, stdin io.Reader) ([]byte, error) {
 	content, err := cli.File{Flag: "--manifest", Name: name, Stdin: stdin}.Head(warm.MaxList + 1)
 	if err != nil {

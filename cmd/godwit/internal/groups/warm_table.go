@@ -95,7 +95,6 @@ func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
 	tb.Print(w)
 }
 
-// printWarmSet prints the state of a warm set.
 func printWarmSet(a *cli.App, s *pb.WarmSet) error {
 	for _, warning := range s.GetListWarnings() {
 		a.Warn(warning)

@@ -27,7 +27,6 @@ func (f *webhookFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.timeout, "webhook-timeout", "", "maximum `duration` to wait for a response, up to 10m (default 30s)")
 }
 
-// message returns the webhook of the flags.
 func (f *webhookFlags) message() (*pb.Webhook, error) {
 	bare, userinfo := place.CutLogin(f.url)
 	hook := &pb.Webhook{Url: bare}

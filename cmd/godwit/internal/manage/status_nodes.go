@@ -134,13 +134,12 @@ func (c clusterStatus) rows(a *cli.App, now time.Time) (rows []statusRow) {
 }
 
 func nodeRow(n *pb.Node, result, text string) statusRow {
-	row := statusRow{result: result, hint: text}
-	row.StatusRow = &pb.StatusRow{
+	row := &pb.StatusRow{
 		Section:     pb.StatusRow_NEEDS_ATTENTION,
 		Kind:        kindNode,
 		Id:          n.GetName(),
 		Destination: n.GetApiAddr(),
 		Description: text,
 	}
-	return row
+	return statusRow{StatusRow: row, result: result, hint: text}
 }

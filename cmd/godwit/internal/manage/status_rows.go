@@ -155,7 +155,6 @@ func syncsWithFailures(ctx context.Context, s *session.Session) ([]*pb.Sync, err
 	return all, err
 }
 
-// transferStatus returns the row of a transfer.
 func transferStatus(a *cli.App, t *pb.Transfer, now time.Time) statusRow {
 	row := statusRow{result: transferResult(t)}
 	row.StatusRow = &pb.StatusRow{
@@ -245,7 +244,6 @@ func warningText(t *pb.Transfer) string {
 	return progress.ErrorText(t.GetAttention())
 }
 
-// syncStatus returns the row of a sync.
 func syncStatus(a *cli.App, m *pb.Sync, now time.Time) statusRow {
 	_, destination := progress.SyncEnds(m)
 	row := statusRow{result: syncResult(m)}
@@ -322,7 +320,6 @@ func syncActivity(a *cli.App, m *pb.Sync, row *pb.StatusRow, now time.Time) stri
 	return text
 }
 
-// silenceText describes a silent sync.
 func silenceText(m *pb.Sync, now time.Time) string {
 	if m.GetArrivalTime() == nil {
 		return "silent: no files received yet"

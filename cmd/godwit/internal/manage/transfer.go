@@ -179,14 +179,15 @@ func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []str
 	if w.target.Detach.On {
 		return eachTransfer(w.a, ids, func(id string) (*pb.Transfer, error) {
 			t, err := do(s, ctx, id)
-			if err == nil && s.Embedded() && t.GetRetryFor() == nil && t.GetRetries() == request.DefaultRetries {
+			if err != nil {
+				return t, err
+			}
+			if s.Embedded() && t.GetRetryFor() == nil && t.GetRetries() == request.DefaultRetries {
 				// The transfer may have ended meanwhile, and then needs no patience.
 				_, _ = s.Update(ctx, &pb.UpdateTransferRequest{Id: id, RetryFor: durationpb.New(request.BackgroundRetryFor)})
 			}
-			if err == nil {
-				s.Keep(t.GetId(), t.GetStatus(), t)
-			}
-			return t, err
+			s.Keep(t.GetId(), t.GetStatus(), t)
+			return t, nil
 		})
 	}
 	for _, id := range ids {

@@ -39,7 +39,7 @@ func transferDetails(w io.Writer, t *pb.Transfer, now time.Time) {
 		{"destination limits", cli.HostLimitsText(t.GetDestination().GetHostLimits())},
 		{"progress", strings.TrimSpace(progress.Percent(t) + " " + progress.Amount(t))},
 		{"node", ownerText(t)},
-		{"attempts", transferCounts(t)},
+		{"attempts", fmt.Sprintf("%d, %s", t.GetAttempts(), cli.Counted(int(t.GetProgress().GetRestarts()), "restart", "restarts"))},
 		{"priority", strings.ToLower(t.GetPriority().String())},
 		{"sync", t.GetSync()},
 		{"group", t.GetGroup()},
@@ -101,10 +101,6 @@ func ownerText(t *pb.Transfer) string {
 	return fmt.Sprintf("%s (epoch %d)", t.GetOwner().GetNode(), t.GetOwner().GetEpoch())
 }
 
-func transferCounts(t *pb.Transfer) string {
-	return fmt.Sprintf("%d, %s", t.GetAttempts(), cli.Counted(int(t.GetProgress().GetRestarts()), "restart", "restarts"))
-}
-
 func answerText(t *pb.Transfer) string {
 	r := t.GetResponse()
 	if r.GetStatusCode() == 0 {
@@ -136,14 +132,10 @@ func sourceText(t *pb.Transfer) string {
 
 // protocolText is how an upload is sent, and why.
 func protocolText(u *pb.Upload) string {
-	switch chosen := u.GetChosenProtocol(); {
-	case chosen == "":
-		return u.GetProtocol()
-	case u.GetChosenReason() != "":
-		return chosen + ", because " + u.GetChosenReason()
-	default:
-		return chosen
+	if u.GetChosenProtocol() != "" && u.GetChosenReason() != "" {
+		return u.GetChosenProtocol() + ", because " + u.GetChosenReason()
 	}
+	return cmp.Or(u.GetChosenProtocol(), u.GetProtocol())
 }
 
 // answerBody describes how much of the response to an upload is available to read.

@@ -85,7 +85,6 @@ func firstTransfers(limit int, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*p
 	}
 }
 
-// transferLsFlags say which transfers are listed, and how.
 type transferLsFlags struct {
 	filters              listFilters
 	all                  allNamespaces

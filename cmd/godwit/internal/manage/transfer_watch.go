@@ -67,8 +67,7 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 		return cli.StillRunning(err, "job", cli.SameCommand(w.a.Args))
 	}
 	w.printResult(last)
-	ended := slices.Collect(maps.Values(last))
-	slices.SortFunc(ended, func(x, y *pb.Transfer) int { return strings.Compare(x.GetId(), y.GetId()) })
+	ended := slices.SortedFunc(maps.Values(last), func(x, y *pb.Transfer) int { return strings.Compare(x.GetId(), y.GetId()) })
 	inBackground := s.InBackground().Transfers
 	var failures []error
 	for _, t := range ended {

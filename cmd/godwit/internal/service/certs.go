@@ -86,10 +86,12 @@ to the node and send the node SIGHUP.`,
 			}
 			var all []secret.Bundle
 			for _, arg := range args[1:] {
-				name, list, _ := strings.Cut(arg, "=")
-				hosts, err := hostList(arg, list)
-				if err != nil {
-					return err
+				name, list, hasHosts := strings.Cut(arg, "=")
+				var hosts []string
+				if list != "" {
+					hosts = strings.Split(list, ",")
+				} else if hasHosts {
+					return cli.Usagef("%q: missing host after '='", arg)
 				}
 				made, err := secret.IssueNode(args[0], name, hosts)
 				if err != nil {
@@ -102,17 +104,6 @@ to the node and send the node SIGHUP.`,
 	}
 	a.AddOutput(cmd)
 	return cmd
-}
-
-// hostList splits the hosts after the = of an argument, if there are any.
-func hostList(arg, list string) ([]string, error) {
-	switch {
-	case list != "":
-		return strings.Split(list, ","), nil
-	case strings.Contains(arg, "="):
-		return nil, cli.Usagef("%q: missing host after '='", arg)
-	}
-	return nil, nil
 }
 
 func newCertsClient(a *cli.App) *cobra.Command {
@@ -129,7 +120,8 @@ certificate.`,
 			if err != nil {
 				return certsError(err)
 			}
-			return printBundles(a, []secret.Bundle{made}, []string{"To use the certificate:", clientCommand(made)})
+			example := cli.QuoteAll([]string{"godwit", "node", "ls", "--server", "https://HOST:7480", "--keys-dir", made.Folder})
+			return printBundles(a, []secret.Bundle{made}, []string{"To use the certificate:", "  " + example})
 		},
 	}
 	a.AddOutput(cmd)
@@ -138,56 +130,33 @@ certificate.`,
 
 // serveCommands returns the commands that start the nodes.
 func serveCommands(all []secret.Bundle) []string {
+	_, port, _ := net.SplitHostPort(config.DefaultAPIAddr)
 	lines := []string{"Copy each folder to its node, readable only by the user that runs godwit. Then start the nodes, adding --state-store:"}
 	for _, m := range all {
-		lines = append(lines, "  "+cli.QuoteAll(serveCommand(m)))
+		lines = append(lines, "  "+cli.QuoteAll([]string{
+			"godwit", "serve", "--name", m.Name, "--advertise", m.Hosts[0],
+			"--api-addr", net.JoinHostPort("0.0.0.0", port), "--keys-dir", m.Folder,
+		}))
 	}
 	return lines
 }
 
-// wildcardAddr returns the default address of a listener with the host 0.0.0.0.
-func wildcardAddr(addr string) string {
-	_, port, _ := net.SplitHostPort(addr)
-	return net.JoinHostPort("0.0.0.0", port)
-}
-
-// serveCommand returns the command that starts a node with the files of its folder.
-func serveCommand(m secret.Bundle) []string {
-	return []string{
-		"godwit", "serve", "--name", m.Name, "--advertise", m.Hosts[0],
-		"--api-addr", wildcardAddr(config.DefaultAPIAddr), "--keys-dir", m.Folder,
-	}
-}
-
-// clientCommand returns a command that calls a node with the files of a folder.
-func clientCommand(m secret.Bundle) string {
-	return "  " + cli.QuoteAll([]string{"godwit", "node", "ls", "--server", "https://HOST:7480", "--keys-dir", m.Folder})
-}
-
 // certsError gives an error its stable code.
 func certsError(err error) error {
-	code := cli.CodeUnwritable
+	e := &cli.Error{Code: cli.CodeUnwritable, Message: err.Error(), Err: err}
 	switch {
 	case errors.Is(err, secret.ErrInvalidName):
 		return cli.Usagef("%s", err)
 	case errors.Is(err, fs.ErrExist):
-		return &cli.Error{
-			Code:    cli.CodeFileExists,
-			Message: err.Error(),
-			Advice:  "Move the existing file, or choose a different name.",
-			Err:     err,
-		}
+		e.Code = cli.CodeFileExists
+		e.Advice = "Move the existing file, or choose a different name."
 	case errors.Is(err, secret.ErrAuthority) && errors.Is(err, fs.ErrNotExist):
-		return &cli.Error{
-			Code:    cli.CodeUnreadable,
-			Message: err.Error(),
-			Advice:  "Create a CA with 'godwit certs init DIR'.",
-			Err:     err,
-		}
+		e.Code = cli.CodeUnreadable
+		e.Advice = "Create a CA with 'godwit certs init DIR'."
 	case errors.Is(err, secret.ErrAuthority):
-		code = cli.CodeUnreadable
+		e.Code = cli.CodeUnreadable
 	}
-	return &cli.Error{Code: code, Message: err.Error(), Err: err}
+	return e
 }
 
 // printBundles prints the created files and, to a terminal, what to do next.

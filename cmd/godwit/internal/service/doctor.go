@@ -57,7 +57,6 @@ func printReport(a *cli.App, r node.Report) error {
 	})
 }
 
-// severityColors are the colours of findings by severity.
 var severityColors = cli.Palette{
 	string(node.SeverityError):   cli.Red,
 	string(node.SeverityWarning): cli.Yellow,

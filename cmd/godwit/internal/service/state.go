@@ -2,7 +2,6 @@ package service
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -229,11 +228,7 @@ var stateAdvice = map[string]string{
 // printSummary prints what was copied, to standard error if the copy goes to standard output.
 func printSummary(a *cli.App, s statestore.Summary, path, what string) error {
 	if a.Format != cli.Table && (path != "-" || what != "written") {
-		text, err := json.Marshal(s)
-		if err != nil {
-			return err
-		}
-		return a.PrintJSON(text)
+		return a.Print(s, nil)
 	}
 	w := a.Stdout
 	if path == "-" {
