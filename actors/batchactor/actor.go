@@ -168,7 +168,8 @@ func (a *batchActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, 
 	case r.Op == message.OpDelete:
 		a.deleters = append(a.deleters, to)
 	case r.Op == message.OpExplain && a.slot != nil:
-		a.explain(ctx, to)
+		a.explainers = append(a.explainers, to) // onExplanation responds
+		ctx.Request(a.cfg.Admission, &admission.Explain{ID: a.At.ID})
 	default:
 		// Capture the status now, so that it does not show an end whose write is queued behind the
 		// response.

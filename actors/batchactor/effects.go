@@ -32,11 +32,18 @@ func (a *batchActor) Perform(ctx actor.Context, effect any) {
 	case batch.AskSync:
 		a.askSync(ctx)
 	case batch.Announce:
-		a.announce()
+		send := a.syncRequest(message.OpBatchEnded)
+		c := context.WithoutCancel(a.Scope)
+		panics.Go(c, func() { _ = send(c) }) // the sync also polls
 	case batch.Release:
 		a.release(ctx)
 	case recordRemoved:
-		a.onRemoved()
+		a.report(batch.Removed{})
+		entity.StopTimers(a.timer)
+		for _, to := range a.deleters {
+			a.Answer(to, nil)
+		}
+		a.deleters = nil
 
 	case batch.ReadPlan:
 		a.readPlan(ctx)
@@ -102,23 +109,8 @@ func (a *batchActor) askSync(ctx actor.Context) {
 	})
 }
 
-func (a *batchActor) announce() {
-	send := a.syncRequest(message.OpBatchEnded)
-	c := context.WithoutCancel(a.Scope)
-	panics.Go(c, func() { _ = send(c) }) // the sync also polls
-}
-
 // release tells the shard that it may stop the actor.
 func (a *batchActor) release(ctx actor.Context) { ctx.Send(a.Reports, &entity.Released{At: a.At}) }
-
-func (a *batchActor) onRemoved() {
-	a.report(batch.Removed{})
-	entity.StopTimers(a.timer)
-	for _, to := range a.deleters {
-		a.Answer(to, nil)
-	}
-	a.deleters = nil
-}
 
 func (a *batchActor) readPlan(ctx actor.Context) {
 	prefix := a.body.GetPages()

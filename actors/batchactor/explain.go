@@ -3,18 +3,11 @@ package batchactor
 import (
 	"fmt"
 
-	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/internal/scheduling/admission"
 	"godwit/syncs/plan"
 )
-
-// explain asks admission why the batch waits. The sender gets its response in onExplanation.
-func (a *batchActor) explain(ctx actor.Context, to *actor.PID) {
-	a.explainers = append(a.explainers, to)
-	ctx.Request(a.cfg.Admission, &admission.Explain{ID: a.At.ID})
-}
 
 func (a *batchActor) onExplanation(why *admission.Explanation) {
 	status := encodeStatus(a.state.Status(a.slot.bytesRead()))

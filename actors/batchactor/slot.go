@@ -101,18 +101,13 @@ func (s *slot) copies() bool { return s != nil && (s.open.Load() > 0 || s.used.S
 
 // disconnect frees a connection. A lowered limit takes precedence over waiting files.
 func (s *slot) disconnect() {
-	if !s.reduce() {
+	left := s.excess.Add(-1) // it is set anew for each change, so it may fall below 0
+	switch {
+	case left == 0:
+		s.reduced <- struct{}{}
+	case left < 0:
 		s.connections <- struct{}{}
 	}
-}
-
-// reduce subtracts a closed connection from the excess, and reports whether there was any.
-func (s *slot) reduce() bool {
-	left := s.excess.Add(-1) // it is set anew for each change, so it may fall below 0
-	if left == 0 {
-		s.reduced <- struct{}{}
-	}
-	return left >= 0
 }
 
 // host returns the host whose links the batch uses, and for which its traffic is counted.

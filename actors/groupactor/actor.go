@@ -25,6 +25,12 @@ const (
 	recountRetryDelay = 500 * time.Millisecond
 )
 
+// Config is the configuration that the transfer groups of a node share.
+type Config struct {
+	*entity.Config
+	Cluster groups.Cluster
+}
+
 // groupActor grants turns to the members of one transfer group; see package group. Turns are not
 // recorded, because each member knows its own turn. A new owner therefore asks all nodes before it
 // grants any turn.
@@ -178,7 +184,6 @@ func (g *groupActor) create(ctx actor.Context, r *message.EntityRequest, to *act
 	return nil
 }
 
-// begin creates the group.
 func (g *groupActor) begin(ctx actor.Context, spec group.Spec) {
 	g.state = group.New(spec, time.Now().UTC())
 	g.exists = true
@@ -250,12 +255,6 @@ func (g *groupActor) put(m message.Member, h memberReport) {
 	g.reports[m.ID] = h
 }
 
-func (g *groupActor) forgetMember(id string) {
-	g.members.Remove(id)
-	delete(g.reports, id)
-}
-
-// groupMember converts a member for package group.
 func groupMember(m *message.Member) group.Member {
 	out := group.Member{
 		ID:        m.ID,

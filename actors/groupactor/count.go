@@ -81,7 +81,8 @@ func (g *groupActor) onCounted(ctx actor.Context, msg *counted) {
 	}
 	for id, h := range gone {
 		if h.step <= msg.step {
-			g.forgetMember(id)
+			g.members.Remove(id)
+			delete(g.reports, id)
 		}
 	}
 	g.updatePermits(ctx)

@@ -38,7 +38,9 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 	a := &syncActor{cfg: cfg}
 	a.Shell = entity.New(cfg.Config.Config, start, a)
 	if cfg.Checkpoints != nil {
-		a.Read = cfg.readRestored
+		a.Read = func(ctx context.Context, at record.Address) (*record.Entity, *errcode.Error) {
+			return cfg.Checkpoints.Read(ctx, cfg.Records, at)
+		}
 	}
 	return a
 }

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/internal/sharding/rollback"
-	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/syncs"
 	"godwit/syncs/pages"
@@ -87,14 +86,13 @@ func (w *worker) keep(ctx context.Context, c *checkpoint) {
 		return
 	}
 	const problem = "record of received files may be lost in a state store rollback"
-	at := record.Address{Kind: record.KindSync, ID: w.name}
 	cached := pages.Open(cachedPages{w.cfg.Pages, w.checkpointed.pages}, w.prefix)
 	var refusal error
 	w.tryPages(ctx, problem, func() (err error) {
 		c.Pages, err = cached.Backup(ctx, rollback.MaxCheckpointBytes, c.refs)
 		switch {
 		case err == nil:
-			refusal = w.cfg.Checkpoints.Keep(at, &c.Checkpoint)
+			refusal = w.cfg.Checkpoints.Keep(syncAt(w.name), &c.Checkpoint)
 			if refusal == nil {
 				w.checkpointed.pages = c.Pages
 			}
@@ -115,15 +113,10 @@ func (w *worker) keep(ctx context.Context, c *checkpoint) {
 	}
 }
 
-func (c *Config) readRestored(ctx context.Context, at record.Address) (*record.Entity, *errcode.Error) {
-	return c.Checkpoints.Read(ctx, c.Records, at)
-}
-
 // detectRollback reads the record of the sync. If the store has lost a write of that record, the read makes
 // the node restart its work, and ctx has ended when detectRollback returns.
 func (w *worker) detectRollback(ctx context.Context) {
-	if w.cfg.Checkpoints == nil {
-		return
+	if w.cfg.Checkpoints != nil {
+		_, _ = w.cfg.Records.ReadEntity(ctx, syncAt(w.name))
 	}
-	_, _ = w.cfg.Records.ReadEntity(ctx, record.Address{Kind: record.KindSync, ID: w.name})
 }

@@ -9,7 +9,6 @@ import (
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/copying/tracing"
-	"godwit/actors/record"
 	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
@@ -144,9 +143,8 @@ func (w *worker) removeTransfers(ctx context.Context) {
 
 // removeSync deletes another sync, and retries while it cannot be reached.
 func (w *worker) removeSync(ctx context.Context, name string) {
-	at := record.Address{Kind: record.KindSync, ID: name}
 	for {
-		err := entity.Ask(ctx, w.cfg.Cluster, at, message.OpDelete, &recordpb.SyncCall{}, nil)
+		err := entity.Ask(ctx, w.cfg.Cluster, syncAt(name), message.OpDelete, &recordpb.SyncCall{}, nil)
 		if err == nil || errcode.Has(err, errcode.SyncNotFound) {
 			return
 		}

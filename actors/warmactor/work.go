@@ -61,7 +61,6 @@ func (w *work) tryItem(ctx context.Context, down *atomic.Bool, do func() error) 
 	return err
 }
 
-// list reads the list of the set.
 func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string, _ *errcode.Error) {
 	text := w.spec.List
 	if source := w.spec.Download; source.Source.URL() != "" {
@@ -79,7 +78,7 @@ func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string,
 		return nil, nil, errcode.Errorf(errcode.TooLarge, "list is larger than 1 MiB")
 	}
 	parsed, err := manifest.Parse(text, manifest.Options{MaxBytes: warm.MaxList})
-	if coded := (*errcode.Error)(nil); errors.As(err, &coded) {
+	if coded, ok := errors.AsType[*errcode.Error](err); ok {
 		return nil, nil, listError(coded.Message)
 	} else if err != nil {
 		return nil, nil, listError(err.Error())
@@ -87,12 +86,11 @@ func (w *work) list(ctx context.Context) (_ []warm.ListEntry, warnings []string,
 	for _, warning := range parsed.Warnings {
 		w.log.WarnContext(ctx, "ignoring field in URL list", slog.String("warning", warning))
 	}
-	entries := parsed.Entries
-	if len(entries) == 0 {
+	if len(parsed.Entries) == 0 {
 		return nil, nil, listError("no URLs found")
 	}
-	list := make([]warm.ListEntry, len(entries))
-	for i, e := range entries {
+	list := make([]warm.ListEntry, len(parsed.Entries))
+	for i, e := range parsed.Entries {
 		if !place.SchemeOf(e.URL).Known() {
 			return nil, nil, listError("entry " + strconv.Itoa(i+1) + " is not a URL")
 		}

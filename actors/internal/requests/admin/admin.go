@@ -169,7 +169,6 @@ func (a *Nodes) node(ctx context.Context, name string) (NodeStatus, error) {
 	return n, nil
 }
 
-// assign sets the role of a node.
 func (a *Nodes) assign(ctx context.Context, name string, role ownership.Role) error {
 	m, err := a.Router.Member(name)
 	switch {

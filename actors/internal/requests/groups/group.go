@@ -13,7 +13,6 @@ import (
 	"godwit/transfer/group"
 )
 
-// maxGroups is the limit for transfer groups.
 const maxGroups = 1000
 
 // CreateGroup creates a transfer group, or returns the existing one if the specs are the same; the

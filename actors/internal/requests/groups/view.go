@@ -70,7 +70,6 @@ func DecodeTask(res *clusterpb.TaskState) Task {
 	return Task{State: record.DecodePublicTask(res.GetTask()), ETag: res.GetEtag(), Sync: res.GetSync()}
 }
 
-// decodeGroup decodes the response of a group's owner.
 func decodeGroup(res *clusterpb.GroupState) Group {
 	return Group{
 		State:   record.DecodeGroup(res.GetGroup()),

@@ -80,7 +80,7 @@ func (in *Inspector) Destination(ctx context.Context, spec *request.Spec) (there
 	if in.Stores.At(spec.Destination.URL()) == nil {
 		return there, false
 	}
-	info, err := in.result(ctx, spec)
+	info, err := in.Stores.For(ctx).DestinationStore(spec).Stat(ctx, backend.At(spec.Destination.URL()))
 	if errors.Is(err, backend.ErrNotPermitted) {
 		return current.Destination{Hidden: true}, true
 	}
@@ -176,7 +176,7 @@ func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url stri
 	if errcode.IsMissing(err) {
 		return c, err
 	}
-	if e := (*errcode.Error)(nil); errors.As(err, &e) && (e.Code == errcode.Range || e.Code == errcode.Status || e.Code == errcode.Timeout) {
+	if e, ok := errors.AsType[*errcode.Error](err); ok && (e.Code == errcode.Range || e.Code == errcode.Status || e.Code == errcode.Timeout) {
 		req.Whole = true // the server may refuse ranges
 		return in.describeSource(ctx, spec, req)
 	}
@@ -204,9 +204,4 @@ func (in *Inspector) describeSource(ctx context.Context, spec *request.Spec, req
 		Changed:   resp.File.Changed,
 	}
 	return Comparison{Source: source, Response: resp.Redacted}, nil
-}
-
-// result describes the object at the destination of a download.
-func (in *Inspector) result(ctx context.Context, d *request.Spec) (backend.Info, error) {
-	return in.Stores.For(ctx).DestinationStore(d).Stat(ctx, backend.At(d.Destination.URL()))
 }

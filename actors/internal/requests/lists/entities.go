@@ -44,8 +44,7 @@ func (l *Lister) Entities(ctx context.Context, kind record.Kind, after string, l
 	}
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
-	more = len(ids) > limit
-	return ids[:min(len(ids), limit)], more, nil
+	return ids[:min(len(ids), limit)], len(ids) > limit, nil
 }
 
 func (l *Lister) entitiesHere(ctx context.Context, c *clusterpb.EntityListCall) (found[string], error) {

@@ -101,12 +101,14 @@ func (l *Lister) recall(ctx context.Context, e *index.Entry) (*record.View, *err
 	return view, err
 }
 
-// read returns the transfer of an entry.
 func (l *Lister) read(ctx context.Context, e *index.Entry) (*record.View, *errcode.Error) {
 	if view := l.recorded(ctx, e); view != nil {
 		return view, nil
 	}
-	res := l.get(ctx, e.ID)
+	res, err := message.Ask[*message.Result](ctx, l.cfg.Registry, &message.Get{ID: e.ID})
+	if err != nil {
+		return nil, backend.AsError(err)
+	}
 	if res.Err != nil {
 		return nil, res.Err
 	}
@@ -147,15 +149,6 @@ func (l *Lister) ServeList(ctx context.Context, c *clusterpb.ListCall) (*cluster
 		out.Transfers = append(out.Transfers, record.EncodeView(view, l.cfg.Records.Sealer, false))
 	}
 	return out, nil
-}
-
-// get returns a transfer of this node.
-func (l *Lister) get(ctx context.Context, id string) *message.Result {
-	res, err := message.Ask[*message.Result](ctx, l.cfg.Registry, &message.Get{ID: id})
-	if err != nil {
-		return &message.Result{Err: backend.AsError(err)}
-	}
-	return res
 }
 
 func listCall(q index.Query) *clusterpb.ListCall {
