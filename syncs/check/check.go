@@ -15,6 +15,7 @@ import (
 	"godwit/syncs/internal/filework"
 	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
+	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -213,4 +214,26 @@ func (c *checker) judgeAll(ctx context.Context, entries []plan.Entry, found []Fi
 		found[i].Err = failures[n]
 	}
 	return err
+}
+
+// atEnd adds to an error which of the two places it concerns.
+func atEnd(destination bool, err error) *errcode.Error {
+	e := *backend.AsError(err)
+	if destination {
+		e.Message = "destination: " + e.Message
+	} else {
+		e.Message = errcode.AboutSource(e.Message)
+	}
+	return &e
+}
+
+// atPlace is like atEnd for an error of a whole place, and also names that place.
+func atPlace(destination bool, at backend.Location, err error) *errcode.Error {
+	shown := at.Redacted()
+	if at.Scheme().IsLocal() {
+		shown = chars.EscapeInvalid(at.Path())
+	}
+	e := *backend.AsError(err)
+	e.Message = shown + ": " + e.Message
+	return atEnd(destination, &e)
 }

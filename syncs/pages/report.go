@@ -152,9 +152,8 @@ func readContent(ctx context.Context, d Destination, entries []plan.Entry) error
 		}
 		group.Go(panics.Func(ctx, func() error {
 			crc, err := d.VerifyContent(ctx, e.Path)
-			var cause *errcode.Error
-			switch {
-			case errors.As(err, &cause):
+			switch cause, coded := errors.AsType[*errcode.Error](err); {
+			case coded:
 				e.Fail(cause)
 			case err != nil:
 				return err

@@ -189,7 +189,6 @@ func (a *applier) proveArrival(ctx context.Context, e *plan.Entry, pending plan.
 	return err
 }
 
-// copy executes the action Copy.
 func (a *applier) copy(ctx context.Context, e *plan.Entry) error {
 	if e.Source.Kind == content.Link && a.rules.Links != plan.LinksKeep {
 		e.Skip()

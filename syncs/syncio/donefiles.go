@@ -1,14 +1,20 @@
 package syncio
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"io"
 	"iter"
 	"maps"
 	"slices"
 
+	"godwit/storage/backend"
+	"godwit/syncs/filetree"
 	"godwit/syncs/filter"
 	"godwit/syncs/plan"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
@@ -72,4 +78,73 @@ func (l *Lister) WithDeliveries(ctx context.Context, paths []string) ([]string, 
 	}
 	slices.Sort(all)
 	return slices.Compact(all), nil
+}
+
+// FailBlockedDoneFiles gives an error to each found done file that a move could not copy, because its name is
+// taken at the destination. Such a done file would stay at the source, and would mark the next data file of
+// the same name as complete while that is still being written.
+func (l *Lister) FailBlockedDoneFiles(ctx context.Context, found map[string]plan.File) error {
+	return l.policy.checkDoneFiles(ctx, l, found)
+}
+
+func (deliverer) checkDoneFiles(ctx context.Context, l *Lister, found map[string]plan.File) error {
+	if l.rules.MayReplace() {
+		return nil
+	}
+	paths := slices.DeleteFunc(slices.Sorted(maps.Keys(found)), func(path string) bool {
+		f := found[path]
+		return !f.IsDoneFile()
+	})
+	for _, existing := range l.statAll(ctx, l.destination, paths) {
+		f := found[existing.Path]
+		f.Err = l.checkRoom(ctx, &f, &existing)
+		if f.Err != nil && (existing.Path == "" || f.Err.Code.Retryable()) {
+			return f.Err
+		}
+		found[existing.Path] = f
+	}
+	return nil
+}
+
+// checkRoom returns an error unless the destination lacks a done file or has an equal one.
+func (l *Lister) checkRoom(ctx context.Context, f, existing *plan.File) *errcode.Error {
+	if existing.Err != nil || existing.Absent {
+		return existing.Err
+	}
+	switch same, err := l.sameContent(ctx, f.Path, &f.Version, &existing.Version); {
+	case same, backend.IsMissing(err): // the recipient may have just taken it
+		return nil
+	case err != nil:
+		return backend.AsError(err)
+	}
+	return errcode.Errorf(errcode.DestExists, "not moved: a different marker file %q exists at the destination; "+
+		"move it away, or keep both with --backup-suffix '.{time}'", f.Path)
+}
+
+func (l *Lister) sameContent(ctx context.Context, path string, source, destination *content.Version) (bool, error) {
+	switch {
+	case source.Kind != content.Regular || destination.Kind != content.Regular:
+		return source.Kind == destination.Kind && source.ETag == destination.ETag, nil
+	case source.Size == 0 && destination.Size == 0:
+		return true, nil
+	}
+	want, err := digestOfFile(ctx, l.source, path)
+	if err != nil {
+		return false, err
+	}
+	got, err := digestOfFile(ctx, l.destination, path)
+	return bytes.Equal(got, want), err
+}
+
+func digestOfFile(ctx context.Context, tree *filetree.Tree, path string) ([]byte, error) {
+	f, err := tree.Open(ctx, path, true)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Body.Close() }()
+	digest := sha256.New()
+	if _, err := io.Copy(digest, f); err != nil {
+		return nil, err
+	}
+	return digest.Sum(nil), nil
 }

@@ -25,7 +25,7 @@ func (f *Folders) Copy(ctx context.Context, prune bool) []plan.FolderError {
 	if f.movesMarkers() {
 		return f.copyMarkers(ctx)
 	}
-	want := f.lister.listTree(ctx, f.source.Tree)
+	want := f.lister.listFolders(ctx, f.source.Tree, nil)
 	if len(want.folders) == 0 && !prune { // a move has taken the source
 		return want.folderErrs
 	}

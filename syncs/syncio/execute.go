@@ -3,6 +3,7 @@ package syncio
 import (
 	"context"
 
+	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/syncs/internal/filework"
@@ -94,17 +95,28 @@ func (s *Syncer) execute(
 		result := s.result(one.entry, one.attempt.listed, failure)
 		s.rules.CheckSize(&result, entries[one.index].Synced)
 		entries[one.index] = result
-		hooks.report(one.index, entries[one.index])
+		report := hooks.Done
+		if result.Action != plan.NoAction {
+			report = hooks.Large
+		}
+		if report != nil {
+			report(one.index, result)
+		}
 	}
 	return s.pool.Run(hooks.Guard.fence(ctx), paths, work)
 }
 
-func (h *Hooks) report(index int, e plan.Entry) {
-	hook := h.Done
-	if e.Action != plan.NoAction {
-		hook = h.Large
+// Guard is called before each attempt to change a place, and may block. Its error stops the work. It may be nil.
+type Guard func(ctx context.Context) error
+
+func (g Guard) check(ctx context.Context) error {
+	if g == nil {
+		return nil
 	}
-	if hook != nil {
-		hook(index, e)
-	}
+	return filework.Stop(g(ctx))
+}
+
+// fence returns a context in which the backends call the guard.
+func (g Guard) fence(ctx context.Context) context.Context {
+	return storage.WithPrecondition(ctx, func() error { return g.check(ctx) })
 }

@@ -11,11 +11,6 @@ import (
 
 // This file handles S3 servers that change keys.
 
-func errGarbled() *errcode.Error {
-	return errcode.Errorf(errcode.ListName,
-		"server listed a key that does not exist, probably because the real key contains a control character; rename the object")
-}
-
 // confirmKey fails an entry that has succeeded with a path such as "a//b", if the destination has stored it
 // as "a/b". Servers that keep their objects in folders do that.
 func (c *copier) confirmKey(ctx context.Context, e *plan.Entry) {

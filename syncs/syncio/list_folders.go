@@ -23,16 +23,11 @@ type folderSet struct {
 // SourceFolders returns a function that reports whether the source has a selected folder. Its first call
 // lists the source.
 func (l *Lister) SourceFolders(ctx context.Context) func(path string) bool {
-	list := sync.OnceValue(func() folderSet { return l.listTree(ctx, l.source) })
+	list := sync.OnceValue(func() folderSet { return l.listFolders(ctx, l.source, nil) })
 	return func(path string) bool { return list().folders[path] }
 }
 
-// listTree lists the folders of a side.
-func (l *Lister) listTree(ctx context.Context, x *filetree.Tree) folderSet {
-	return l.listFolders(ctx, x, nil)
-}
-
-// listFolders is like listTree, but does not read the folders that skips selects. It may be nil.
+// listFolders lists the folders of a side. It does not read those that skips selects, which may be nil.
 func (l *Lister) listFolders(ctx context.Context, x *filetree.Tree, skips func(folder string) bool) folderSet {
 	t := folderSet{folders: map[string]bool{}, occupied: map[string]bool{}, links: map[string]bool{}}
 	add := func(f plan.File) bool {

@@ -114,7 +114,7 @@ func foldersAbove(paths iter.Seq[string]) map[string]bool {
 // listSource returns the folders of the source that can be listed. It fails only if the server stays busy.
 func (f *Folders) listSource(ctx context.Context) (map[string]bool, error) {
 	return retry.Get(ctx, f.whileBusy("", f.Waiting), func() (map[string]bool, error) {
-		tree := f.lister.listTree(ctx, f.source.Tree)
+		tree := f.lister.listFolders(ctx, f.source.Tree, nil)
 		for _, failed := range tree.folderErrs {
 			if backend.IsBusy(failed.Err) {
 				return nil, failed.Err
@@ -136,12 +136,12 @@ func (f *Folders) movesMarkers() bool { return f.emptiesIntoBucket() && f.source
 // unmovedFolders returns the innermost empty folders of the source that the destination lacks, including the source
 // itself with withRoot. The folder errors are those of the source.
 func (f *Folders) unmovedFolders(ctx context.Context, withRoot bool) (folders []string, folderErrs []plan.FolderError) {
-	want := f.lister.listTree(ctx, f.source.Tree)
+	want := f.lister.listFolders(ctx, f.source.Tree, nil)
 	maps.DeleteFunc(want.folders, func(folder string, _ bool) bool { return want.occupied[folder] || (folder == "" && !withRoot) })
 	if len(want.folders) == 0 {
 		return nil, want.folderErrs
 	}
-	have := f.lister.listTree(ctx, f.destination.Tree).folders
+	have := f.lister.listFolders(ctx, f.destination.Tree, nil).folders
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(want.folders))) {
 		if !have[folder] {
 			folders = append(folders, folder)

@@ -60,10 +60,9 @@ func (p *pair) folderInTheWay(what string) *errcode.Error {
 // place of one of the file's folders.
 func (p *preparer) obstacle(ctx context.Context, e *plan.Entry) error {
 	x := p.destination
-	if x.Scheme.HasBuckets() || e.Destination != nil {
-		return nil
-	}
 	switch {
+	case x.Scheme.HasBuckets() || e.Destination != nil:
+		return nil
 	case x.IsFolder(ctx, e.Path):
 		return p.folderInTheWay("a folder where a file is expected")
 	case x.HasFileAbove(ctx, e.Path):

@@ -35,7 +35,8 @@ func (r *reader) sourceFailed(ctx context.Context, e *plan.Entry, err error) err
 		return err
 	}
 	if r.source.MayBeGarbled(e.Path) {
-		return errGarbled()
+		return errcode.Errorf(errcode.ListName,
+			"server listed a key that does not exist, probably because the real key contains a control character; rename the object")
 	}
 	if lost := r.rules.MayBeLost(e, r.source.Scheme); lost != nil {
 		r.restoreDestination(e)
@@ -105,7 +106,6 @@ func (r *relister) list(ctx context.Context) (*plan.Relisting, error) {
 	return r.relisted, nil
 }
 
-// relist lists the sorted paths.
 func (x *side) relist(ctx context.Context, paths []string) (*plan.Relisting, error) {
 	listing := &plan.Relisting{Has: map[string]bool{}, FolderErrors: map[string]*errcode.Error{}}
 	for info, err := range x.ListOnly(ctx, paths) {
