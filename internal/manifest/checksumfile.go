@@ -65,7 +65,10 @@ func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
 				return ChecksumFile{}, err
 			}
 		default:
-			file.addLine(line, section)
+			algorithm, digits, name := splitChecksumLine(line, section)
+			if sum, err := readDigest(algorithm, digits); err == nil {
+				file.add(sum, name)
+			}
 		}
 	}
 	for _, lines := range file.byName {
@@ -113,14 +116,6 @@ func (f ChecksumFile) addManifestLine(words []string) {
 		if sum, err := readDigest(strings.ToLower(words[i]), words[i+1]); err == nil {
 			f.add(sum, words[1])
 		}
-	}
-}
-
-// addLine adds a line with one checksum. algorithm is the algorithm of the line's section, or "".
-func (f ChecksumFile) addLine(line, algorithm string) {
-	algorithm, digits, name := splitChecksumLine(line, algorithm)
-	if sum, err := readDigest(algorithm, digits); err == nil {
-		f.add(sum, name)
 	}
 }
 
