@@ -210,24 +210,29 @@ func (s *Backend) RemoveVersion(ctx context.Context, at backend.Location, etag s
 		return err
 	}
 	remove := func(opts backend.CompleteOptions) (string, error) {
-		ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
-		defer cancel()
-		ctx, t := newExchange(ctx, bucket)
-		kind := kindWrite
-		if opts.ReplaceETag != "" {
-			kind = kindSwap
-			t.header = http.Header{"If-Match": {`"` + opts.ReplaceETag + `"`}}
-		}
-		err := s.core.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
-		if err == nil || minio.ToErrorResponse(err).Code == minio.NoSuchKey {
-			return "", nil
-		}
-		return "", t.fail("delete", name, kind, err)
+		return "", s.removeOnce(ctx, name, bucket, key, opts.ReplaceETag)
 	}
 	return objstore.Retry(ctx, func() error {
 		_, err := s.replaceVersion(ctx, "delete", name, backend.CompleteOptions{Replace: true, ReplaceETag: etag}, remove)
 		return err
 	})
+}
+
+// removeOnce sends one DELETE for the version etag, or for any if that is "". A missing key is not an error.
+func (s *Backend) removeOnce(ctx context.Context, name, bucket, key, etag string) error {
+	ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
+	defer cancel()
+	ctx, t := newExchange(ctx, bucket)
+	kind := kindWrite
+	if etag != "" {
+		kind = kindSwap
+		t.header = http.Header{"If-Match": {`"` + etag + `"`}}
+	}
+	err := s.core.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
+	if err == nil || minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+		return nil
+	}
+	return t.fail("delete", name, kind, err)
 }
 
 // Sync implements [backend.PartWriter]: a stored part is as durable as the

@@ -132,8 +132,7 @@ func (s *Backend) checkConditions(ctx context.Context, name, bucket, key string)
 
 // withHeaderHint adds the user's headers to an error that they may have caused.
 func withHeaderHint(err error, header http.Header) error {
-	var e *storage.Error
-	if len(header) > 0 && refusesChecksum(err) && errors.As(err, &e) {
+	if e, ok := errors.AsType[*storage.Error](err); ok && len(header) > 0 && refusesChecksum(err) {
 		e.Err = fmt.Errorf("server may not support one of the object headers (%s): %w",
 			strings.Join(slices.Sorted(maps.Keys(header)), ", "), e.Err)
 	}
@@ -194,7 +193,6 @@ func (s *Backend) abortLeftovers(ctx context.Context, name, bucket, key string, 
 		return err
 	}
 	for _, id := range found {
-		up := backend.Upload{Name: name, ID: id}
 		empty, err := s.isEmpty(ctx, name, bucket, key, id)
 		if err != nil && !errors.Is(err, backend.ErrNoUpload) {
 			return err
@@ -202,7 +200,7 @@ func (s *Backend) abortLeftovers(ctx context.Context, name, bucket, key string, 
 		if !empty {
 			continue
 		}
-		if err := s.Abort(ctx, up); err != nil {
+		if err := s.Abort(ctx, backend.Upload{Name: name, ID: id}); err != nil {
 			return err
 		}
 	}

@@ -84,11 +84,6 @@ func (s *Backend) verifiesChecksums() bool {
 	return (s.putEchoesCRC.Load() || s.partEchoesCRC.Load()) && !s.noChecksums.Load()
 }
 
-// crcHeader returns the headers with the CRC of a part.
-func crcHeader(crc uint64) http.Header {
-	return http.Header{headerCRC: {encodeCRC(crc)}, headerAlgorithm: {algorithmCRC}}
-}
-
 // storedChecksums returns the digests of the whole object in the response to a HEAD or GET, by
 // algorithm.
 //

@@ -120,7 +120,7 @@ func (s *Backend) assemble(ctx context.Context, up backend.Upload, bucket, key s
 		put.UserMetadata = map[string]string{headerCRC: encodeCRC(opts.CRC64), headerType: typeFullObject}
 	}
 	kind := setCondition(&put, opts)
-	ctx, cancel := hostgate.WithTimeout(ctx, completeTimeout+time.Duration(opts.Size/assemblyRate)*time.Second)
+	ctx, cancel := hostgate.WithTimeout(ctx, copyTimeout(opts.Size))
 	defer cancel()
 	ctx, t := newExchange(ctx, bucket)
 	t.answer = new(bytes.Buffer)

@@ -140,7 +140,6 @@ func (c Config) WithSettings(settings aws.Settings, find aws.Finder) (Config, er
 	return c, nil
 }
 
-// withDefaults returns a copy with the defaults filled in.
 func (c Config) withDefaults() Config {
 	c.Endpoint = cmp.Or(c.Endpoint, DefaultEndpoint)
 	c.Region = cmp.Or(c.Region, DefaultRegion)
@@ -151,13 +150,11 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// endpoint parses and checks the endpoint.
 func (c Config) endpoint() (*url.URL, error) {
 	u, err := url.Parse(c.Endpoint)
-	if err != nil {
-		return nil, objstore.Invalid("open", "endpoint", "is not a URL")
-	}
 	switch {
+	case err != nil:
+		return nil, objstore.Invalid("open", "endpoint", "is not a URL")
 	case u.Scheme != "http" && u.Scheme != "https":
 		return nil, objstore.Invalid("open", "endpoint", "must start with http:// or https://")
 	case u.User != nil:

@@ -24,7 +24,7 @@ func copyHeaders(from backend.CopySource) map[string]string {
 	return map[string]string{"X-Amz-Copy-Source-If-Match": `"` + from.ETag + `"`}
 }
 
-// errNoETag is the cause for a copy whose response has status 200 and an error in its body.
+// errNoETag is the cause for a response with status 200 but no result, such as that of a copy with an error in its body.
 var errNoETag = errors.New("response has no ETag")
 
 // CopyFile implements [backend.Copier]. The copy has the metadata and the headers of opts, and the
@@ -163,16 +163,32 @@ func (s *Backend) CopyPart(ctx context.Context, from backend.CopySource, up back
 		ctx, t := newExchange(ctx, bucket)
 		copied, err := s.core.CopyObjectPart(ctx, fromBucket, fromKey, bucket, key, id, part.Number, part.Offset, part.Size, copyHeaders(from))
 		etag, err = t.copyResult(copied.ETag, err)
-		if err != nil {
+		switch {
+		case err != nil:
 			return s.withPartLimit(nameArchived(t.fail(op, up.Name, kindWrite, err), from), part.Number)
-		}
-		if etag == emptyETag && part.Size > 0 {
+		case etag == emptyETag && part.Size > 0:
 			return badCopyError(up.Name)
-		}
-		if etag == "" {
+		case etag == "":
 			return &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrUnknown, Err: errNoETag}
 		}
 		return nil
 	})
 	return etag, err
+}
+
+// Duplicate implements [backend.Copier].
+func (s *Backend) Duplicate(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) (err error) {
+	defer backend.Convert(&err)
+	if _, _, err := s.permitCopy(ctx, from, to.URL()); err != nil {
+		return err
+	}
+	storePart := func(ctx context.Context, up backend.Upload, part backend.Part, data []byte) (string, error) {
+		ctx, own, err := s.permit(ctx, backend.Stage, to.URL())
+		if err != nil {
+			return "", err
+		}
+		return own.storePart(ctx, up, part, data)
+	}
+	d := objstore.Duplicator{Store: s, MaxCopy: maxCopy, Relays: s.relays, StorePart: storePart}
+	return d.Duplicate(ctx, from, to, opts)
 }

@@ -18,7 +18,7 @@ import (
 // minio.ToErrorResponse does not unwrap errors.
 func (t *exchange) fail(op, name string, n requestKind, err error) error {
 	resp := minio.ToErrorResponse(err)
-	r := failedReply{Status: resp.StatusCode, Code: resp.Code, Sent: t.wasSent()}
+	r := failedReply{Status: resp.StatusCode, Code: resp.Code, Sent: t.sent.Load()}
 	if resp.StatusCode == 0 && resp.Code == "" {
 		cause := t.cause(err)
 		if kind, unsent := objstore.Unsent(cause); unsent != nil {

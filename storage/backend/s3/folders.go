@@ -4,8 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/minio/minio-go/v7"
-
 	"godwit/internal/hostgate"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -67,14 +65,5 @@ func (s *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err er
 	if !marked {
 		return nil
 	}
-	return objstore.Retry(ctx, func() error {
-		ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
-		defer cancel()
-		ctx, t := newExchange(ctx, bucket)
-		err := s.core.RemoveObject(ctx, bucket, marker, minio.RemoveObjectOptions{})
-		if err == nil || minio.ToErrorResponse(err).Code == minio.NoSuchKey {
-			return nil
-		}
-		return t.fail("delete", name, kindWrite, err)
-	})
+	return objstore.Retry(ctx, func() error { return s.removeOnce(ctx, name, bucket, marker, "") })
 }

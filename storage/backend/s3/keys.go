@@ -224,7 +224,6 @@ func (p keyPage) advance(query url.Values, last string) {
 	query.Set("marker", cmp.Or(p.marker, last))
 }
 
-// parseKeyPage parses a page of a listing.
 func parseKeyPage(body string) (keyPage, error) {
 	var doc struct {
 		XMLName                                         xml.Name

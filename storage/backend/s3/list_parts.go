@@ -68,7 +68,6 @@ func uploadGone(err error) error {
 	return err
 }
 
-// convertParts converts the parts that the server has listed.
 func convertParts(listed []minio.ObjectPart) []backend.Part {
 	var parts []backend.Part
 	for _, p := range listed {

@@ -24,7 +24,7 @@ func ValidateBucket(bucket string) error {
 	}
 	for i := range len(bucket) {
 		c := bucket[i]
-		if isLower(c) || isUpper(c) || isDigit(c) {
+		if ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') {
 			continue
 		}
 		if c != '-' && c != '.' && c != '_' {
@@ -83,7 +83,3 @@ func validatePrefix(prefix string) error {
 	}
 	return nil
 }
-
-func isLower(c byte) bool { return 'a' <= c && c <= 'z' }
-func isUpper(c byte) bool { return 'A' <= c && c <= 'Z' }
-func isDigit(c byte) bool { return '0' <= c && c <= '9' }

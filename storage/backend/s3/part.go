@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 
 	"github.com/minio/minio-go/v7"
 
@@ -67,7 +68,7 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 	id, checked := uploadID(up)
 	opts := minio.PutObjectPartOptions{DisableContentSha256: true, Md5Base64: md5Sum}
 	if checked {
-		opts.CustomHeader = crcHeader(crc)
+		opts.CustomHeader = http.Header{headerCRC: {encodeCRC(crc)}, headerAlgorithm: {algorithmCRC}}
 	}
 	ctx, t, end := newUpload(ctx, bucket, body, nil)
 	defer end()
@@ -79,12 +80,7 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 		return "", err
 	}
 	if stored.ETag == "" {
-		return "", &storage.Error{
-			Op:   op,
-			Name: up.Name,
-			Kind: storage.ErrUnknown,
-			Err:  errors.New("response has no ETag"),
-		}
+		return "", &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrUnknown, Err: errNoETag}
 	}
 	return stored.ETag, nil
 }

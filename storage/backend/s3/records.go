@@ -262,13 +262,6 @@ func checkRecord(op, key string, body []byte) error {
 
 // isVersion reports whether v can be an ETag; "*" would match anything.
 func isVersion(v storage.Version) bool {
-	if v == "" || v == "*" || len(v) > 256 {
-		return false
-	}
-	for i := range len(v) {
-		if c := v[i]; c <= ' ' || c > '~' || c == '"' {
-			return false
-		}
-	}
-	return true
+	invalid := func(r rune) bool { return r <= ' ' || r > '~' || r == '"' }
+	return v != "" && v != "*" && len(v) <= 256 && !strings.ContainsFunc(string(v), invalid)
 }

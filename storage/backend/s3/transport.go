@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"godwit/internal/network"
@@ -85,10 +86,11 @@ type exchange struct {
 	answer *bytes.Buffer
 	// received is the header of the last response, before minio-go decodes some of its values.
 	received http.Header
+	// sent is set once the header of the request has been written.
+	sent atomic.Bool
 
-	mu   sync.Mutex // guards the fields below
-	sent bool
-	err  error
+	mu  sync.Mutex // guards the fields below
+	err error
 	// serverDate is the Date header of the last response, and skew is its difference from this
 	// machine's clock, if known.
 	serverDate time.Time
@@ -102,7 +104,7 @@ func newExchange(ctx context.Context, name string) (context.Context, *exchange) 
 	bucket, _, _ := strings.Cut(name, "/")
 	t := &exchange{bucket: bucket}
 	ctx = context.WithValue(ctx, exchangeKey{}, t)
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: t.markSent})
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { t.sent.Store(true) }})
 	t.ctx = ctx
 	return ctx, t
 }
@@ -113,18 +115,6 @@ func newUpload(ctx context.Context, bucket string, body []byte, beforeEnd func()
 	ctx, t = newExchange(ctx, bucket)
 	t.body = payload
 	return ctx, t, end
-}
-
-func (t *exchange) markSent() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.sent = true
-}
-
-func (t *exchange) wasSent() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.sent
 }
 
 func (t *exchange) lastError() error {

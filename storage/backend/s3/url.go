@@ -17,10 +17,9 @@ import (
 // never repeats the URL.
 func ParseURL(raw string) (Config, error) {
 	u, err := url.Parse(raw)
-	if err != nil {
-		return Config{}, objstore.Invalid("parse", "store url", "is not a URL")
-	}
 	switch {
+	case err != nil:
+		return Config{}, objstore.Invalid("parse", "store url", "is not a URL")
 	case u.Scheme != "s3":
 		return Config{}, objstore.Invalid("parse", "store url", "must start with s3://")
 	case u.User != nil:

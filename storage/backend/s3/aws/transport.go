@@ -222,13 +222,5 @@ func refusalReason(resp *http.Response) (code, region string) {
 
 // IsRegion reports whether s is valid in the scope of a signature.
 func IsRegion(s string) bool {
-	if len(s) > 64 {
-		return false
-	}
-	for i := range len(s) {
-		if c := s[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' {
-			return false
-		}
-	}
-	return true
+	return len(s) <= 64 && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
 }
