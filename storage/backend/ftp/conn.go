@@ -168,12 +168,7 @@ func (c *conn) optional(command, argument string) (*reply, error) {
 }
 
 // ping fails if an idle connection has been closed.
-func (c *conn) ping() error {
-	if err := c.run("NOOP", ""); !isRefusal(err) {
-		return err
-	}
-	return nil
-}
+func (c *conn) ping() error { return ignoreRefusal(c.run("NOOP", "")) }
 
 // inStep reports whether the connection works and the next reply will belong to the next command.
 func (c *conn) inStep() bool {

@@ -33,10 +33,7 @@ func (c *conn) makeFolders(name string) error {
 	if err := c.makeFolders(parent); err != nil {
 		return err
 	}
-	if err := c.run("MKD", name); !isRefusal(err) {
-		return err
-	}
-	return nil
+	return ignoreRefusal(c.run("MKD", name))
 }
 
 // RealPath implements [backend.LinkResolver]. Most servers report the current folder without links.
@@ -51,10 +48,7 @@ func (c *Client) realPath(ctx context.Context, at backend.Location) (resolved st
 	}
 	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) (err error) {
 		resolved, err = on.realPath(cmp.Or(pathOf(u), "."))
-		if isRefusal(err) {
-			return nil
-		}
-		return err
+		return ignoreRefusal(err)
 	})
 	if err != nil {
 		return "", network.Describe(ctx, err, u.Host)

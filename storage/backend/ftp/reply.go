@@ -76,6 +76,14 @@ func codeOf(err error) int {
 // isRefusal reports whether the server has refused a command and keeps the connection.
 func isRefusal(err error) bool { return codeOf(err) != 0 && codeOf(err) != codeClosing }
 
+// ignoreRefusal returns nil for a refusal, and any other error unchanged.
+func ignoreRefusal(err error) error {
+	if isRefusal(err) {
+		return nil
+	}
+	return err
+}
+
 // isPermanent reports whether the server has refused a command permanently.
 func isPermanent(err error) bool { return codeOf(err)/100 == permanentFailure }
 
@@ -197,12 +205,10 @@ func (r *reply) folder() string {
 
 // offers reports whether a reply to FEAT names a feature.
 func (r *reply) offers(feature string) bool {
-	for _, line := range r.lines {
-		if name, _, _ := strings.Cut(strings.TrimSpace(line), " "); strings.EqualFold(name, feature) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.lines, func(line string) bool {
+		name, _, _ := strings.Cut(strings.TrimSpace(line), " ")
+		return strings.EqualFold(name, feature)
+	})
 }
 
 // mentions reports whether the reply contains one of the phrases, which are in lower case.

@@ -201,10 +201,7 @@ func (c *uploadConn) SetAttributes(name string, _, _ fileserver.Entry) error {
 		if modified.IsZero() || !c.conn.features.offers("MFMT") {
 			return nil
 		}
-		if err := c.conn.setModTime(name, modified); !isRefusal(err) {
-			return err
-		}
-		return nil
+		return ignoreRefusal(c.conn.setModTime(name, modified))
 	})
 }
 

@@ -88,7 +88,6 @@ func describeIfAllowed(found attributes, err error) (fileserver.File, error) {
 	return describe(found)
 }
 
-// describe converts the attributes of a file.
 func describe(a attributes) (fileserver.File, error) {
 	switch a.kind() {
 	case 0, modeRegular:

@@ -1,6 +1,7 @@
 package sftp
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"slices"
@@ -108,9 +109,7 @@ func (v *verifier) verify(_ string, _ net.Addr, key ssh.PublicKey) error {
 		if err == nil {
 			return nil
 		}
-		if v.reason == nil {
-			v.reason = err
-		}
+		v.reason = cmp.Or(v.reason, err)
 	}
 	v.refused = append(v.refused, plain)
 	return errNotPinned

@@ -46,7 +46,6 @@ func (r *readBack) Read(p []byte) (int, error) {
 	return n, r.conn.conclude(err)
 }
 
-// Close closes the file.
 func (r *readBack) Close() error {
 	if r.broken {
 		return nil

@@ -46,8 +46,7 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location) error {
 		return errcode.Errorf(errcode.Status, "failed to remove file%s", causeText(err))
 	case err != nil:
 		return network.Describe(ctx, err, u.Host)
-	}
-	if isDir {
+	case isDir:
 		return errcode.Errorf(errcode.PathInvalid, "path is a folder")
 	}
 	return nil
@@ -60,13 +59,7 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 		return errcode.Errorf(errcode.URLInvalid, "not an sftp:// URL")
 	}
 	err = c.inSession(ctx, c.accountFor(at.Request(), u), func(r caller) error { return r.do(newPacket(packetRmdir, pathOf(u))) })
-	switch {
-	case isRefusal(err):
-		return errcode.Errorf(errcode.Status, "failed to remove folder%s", causeText(err))
-	case err != nil:
-		return network.Describe(ctx, err, u.Host)
-	}
-	return nil
+	return changeError(ctx, err, u.Host, "failed to remove folder"+causeText(err))
 }
 
 // causeText returns the reason for a refusal, for the end of a message.

@@ -51,7 +51,7 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	if taken {
 		return fileserver.Exists()
 	}
-	return renameError(ctx, err, u.Host)
+	return changeError(ctx, err, u.Host, "failed to rename file"+serverText(err))
 }
 
 // Replace implements [backend.Mover].
@@ -74,7 +74,7 @@ func (c *Client) replaceFile(ctx context.Context, from, to backend.Location) err
 		}
 		return r.do(newPacket(packetRename, pathOf(u)).text(pathOf(target)))
 	})
-	return renameError(ctx, err, u.Host)
+	return changeError(ctx, err, u.Host, "failed to rename file"+serverText(err))
 }
 
 // Lstat implements [backend.LinkDescriber].
@@ -102,11 +102,11 @@ func (c *Client) lstat(ctx context.Context, at backend.Location) (backend.Info, 
 	return dirEntry{attributes: found}.info(), nil
 }
 
-// renameError converts the result of a rename, which may be nil.
-func renameError(ctx context.Context, err error, host string) error {
+// changeError converts the result of a change, which may be nil. A refusal gets the given message.
+func changeError(ctx context.Context, err error, host, message string) error {
 	switch {
 	case isRefusal(err):
-		return errcode.Errorf(errcode.Status, "failed to rename file%s", serverText(err))
+		return errcode.Errorf(errcode.Status, "%s", message)
 	case err != nil:
 		return network.Describe(ctx, err, host)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/url"
 
-	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
@@ -27,11 +26,5 @@ func (c *Client) setModTime(ctx context.Context, at backend.Location, change bac
 		}
 		return r.do(timePacket(pathOf(u), change.ModTime))
 	})
-	switch {
-	case isRefusal(err):
-		return "", errcode.Errorf(errcode.Status, "failed to set modification time")
-	case err != nil:
-		return "", network.Describe(ctx, err, u.Host)
-	}
-	return "", nil
+	return "", changeError(ctx, err, u.Host, "failed to set modification time")
 }

@@ -80,15 +80,14 @@ func (c *uploadConn) write(name string, opts fileserver.WriteOptions, content io
 	c.writer = w
 	c.ahead = nil
 	err := c.call(openTimeout, func(caller) error { return w.run(content, c.lookAhead) })
-	begun := w.begun
 	if err != nil {
 		// The file is not closed after an error, because many servers treat a closed file as complete.
-		c.broken = c.broken || begun
-		return fileserver.Written{Begun: begun}, err
+		c.broken = c.broken || w.begun
+		return fileserver.Written{Begun: w.begun}, err
 	}
 	c.timeout = w.slow
 	return fileserver.Written{
-		Begun:        begun,
+		Begun:        w.begun,
 		Open:         w.beforeClose,
 		Acknowledged: true,
 		Synced:       w.synced,
