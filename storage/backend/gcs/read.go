@@ -14,6 +14,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
+	"godwit/transfer/content"
 	"godwit/transfer/place"
 )
 
@@ -188,4 +189,22 @@ func (c *client) get(ctx context.Context, r *request, known *object, offset, len
 		return nil, nil, err
 	}
 	return stream, o, nil
+}
+
+// Describe implements [backend.ObjectDescriber].
+func (b *Backend) Describe(ctx context.Context, at backend.Location) (content.Object, error) {
+	ctx, c, err := b.permit(ctx, backend.Read, at.URL())
+	if err != nil {
+		return content.Object{}, err
+	}
+	o, err := c.stat(ctx, at.Name())
+	if err != nil {
+		return content.Object{}, backend.ReadError(err)
+	}
+	key, _, _ := strings.Cut(o.KMSKeyName, "/cryptoKeyVersions/") // a write names no version of the key
+	return content.Object{
+		ETag:       o.Generation,
+		Metadata:   objstore.WithStoredNames(o.info().Metadata, o.Metadata, tokenKey),
+		Attributes: content.Attributes{CustomTime: o.CustomTime, Class: o.StorageClass, Key: key},
+	}, nil
 }

@@ -9,6 +9,7 @@ package hf
 import (
 	"cmp"
 	"context"
+	"iter"
 	"maps"
 	"net/http"
 	"net/url"
@@ -236,4 +237,31 @@ func (c *Client) send(ctx context.Context, req backend.Request, about place.Repo
 			about.ID + " is not public; run 'hf auth login', or set HF_TOKEN"
 	}
 	return nil, nil, e
+}
+
+// Bind implements [backend.Client].
+func (c *Client) Bind(_ backend.Location, guard backend.Guard) (backend.Backend, error) {
+	bound := *c
+	bound.guard = guard
+	return &bound, nil
+}
+
+// Stat implements [backend.Backend].
+func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return c.guard.Stat(ctx, at, c.statFile)
+}
+
+// Open implements [backend.Backend].
+func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	return c.guard.Open(ctx, req, c.openFile)
+}
+
+// List implements [backend.Lister].
+func (c *Client) List(ctx context.Context, dir backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	return c.guard.List(ctx, dir, opts, c.listFolder)
+}
+
+// Pin implements [backend.Pinner].
+func (c *Client) Pin(ctx context.Context, at backend.Location) (string, error) {
+	return c.guard.Pin(ctx, at, c.pinRevision)
 }

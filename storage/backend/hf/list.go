@@ -33,20 +33,18 @@ const (
 
 // pinRevision is [Client.Pin] without the guard.
 func (c *Client) pinRevision(ctx context.Context, at backend.Location) (string, error) {
-	p, e := place.ParseRepoPath(at.URL(), "url")
-	if e == nil {
-		p, e = c.pin(ctx, at, p)
-	}
+	p, e := c.pin(ctx, at)
 	if e != nil {
 		return "", e
 	}
 	return p.String(), nil
 }
 
-// pin replaces the revision of a path with its commit.
-func (c *Client) pin(ctx context.Context, at backend.Location, p place.RepoPath) (place.RepoPath, *errcode.Error) {
-	if place.IsCommit(p.Revision) {
-		return p, nil
+// pin returns the path of a location, with its revision replaced by the commit.
+func (c *Client) pin(ctx context.Context, at backend.Location) (place.RepoPath, *errcode.Error) {
+	p, e := place.ParseRepoPath(at.URL(), "url")
+	if e != nil || place.IsCommit(p.Revision) {
+		return p, e
 	}
 	var info struct {
 		SHA string `json:"sha"`
@@ -67,10 +65,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	opts.SortFirst = true
 	return walk.Keys(func(ctx context.Context, _ string) iter.Seq2[backend.Info, error] {
 		return func(yield func(backend.Info, error) bool) {
-			dir, e := place.ParseRepoPath(at.URL(), "url")
-			if e == nil {
-				dir, e = c.pin(ctx, at, dir)
-			}
+			dir, e := c.pin(ctx, at)
 			if e == nil {
 				e = c.readTree(ctx, at, dir, opts.Recursive, func(info backend.Info) bool { return yield(info, nil) })
 			}

@@ -147,7 +147,7 @@ func (a *ahead) find(path string) (int, bool) {
 	return slices.BinarySearchFunc(a.queue, path, func(r *fetch, path string) int { return strings.Compare(r.path, path) })
 }
 
-// take returns the folder whose turn has come, and which may use room bytes. If the walker has to read
+// take returns the folder whose turn has come, and which may use capacity bytes. If the walker has to read
 // the folder, take returns nil and the fetch that has failed, if any.
 func (a *ahead) take(dir string, capacity int) (*folder, *fetch) {
 	if len(a.queue) == 0 || a.queue[0].path != dir {

@@ -22,7 +22,7 @@ type folder struct {
 	stop       func()
 }
 
-// newFolder returns an empty folder that may keep room bytes of entries in memory.
+// newFolder returns an empty folder that may keep capacity bytes of entries in memory.
 func newFolder(parent *folder, path string, capacity int) *folder {
 	return &folder{path: path, parent: parent, entries: &sorter{limit: capacity}}
 }

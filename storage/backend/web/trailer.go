@@ -60,8 +60,7 @@ func (b *trailedBody) Read(p []byte) (int, error) {
 	}
 	b.left -= int64(n)
 	if b.left == 0 && err == nil { // the caller may not read again
-		_, err = io.Copy(io.Discard, b.ReadCloser)
-		if err != nil {
+		if _, err := io.Copy(io.Discard, b.ReadCloser); err != nil {
 			b.err = err
 			return 0, err
 		}

@@ -191,13 +191,12 @@ func (c *Client) removeFile(ctx context.Context, at backend.Location, etag strin
 		}
 		// A weak tag never matches, and some servers fail every condition.
 		now, err := c.statFile(ctx, at)
-		if errcode.IsMissing(err) {
+		switch {
+		case errcode.IsMissing(err):
 			return nil
-		}
-		if err != nil {
+		case err != nil:
 			return err
-		}
-		if content.BareTag(now.ETag) != etag {
+		case content.BareTag(now.ETag) != etag:
 			return backend.StoreError(&storage.Error{Op: "delete", Name: at.Redacted(), Kind: storage.ErrMismatch})
 		}
 	}
@@ -244,4 +243,9 @@ func refused(r *httpupload.Reply, action string) *upload.Failure {
 
 func isMissing(e *errcode.Error) bool {
 	return e != nil && (e.Status == http.StatusNotFound || e.Status == http.StatusGone)
+}
+
+// createFolders is CreateFolders without the guard.
+func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
+	return c.connTo(ctx, at).makeFolder(at.URL())
 }

@@ -80,7 +80,11 @@ func (e requestError) Unwrap() error { return e.Err }
 // that was just stored, because some servers show a new file only after a delay.
 func (c *uploadConn) Lookup(url string) (fileserver.Entry, error) {
 	for looks := 0; ; looks++ {
-		there, err := c.lookupNow(url)
+		var there fileserver.Entry
+		err := repeatIfBusy(c.ctx, func() (err error) {
+			there, err = c.lookupOnce(url)
+			return err
+		})
 		if !there.Missing || url != c.stored || looks == maxLooks {
 			return there, err
 		}
@@ -88,14 +92,6 @@ func (c *uploadConn) Lookup(url string) (fileserver.Entry, error) {
 			return there, nil // an error would allow the content to be sent again
 		}
 	}
-}
-
-func (c *uploadConn) lookupNow(url string) (there fileserver.Entry, err error) {
-	err = repeatIfBusy(c.ctx, func() error {
-		there, err = c.lookupOnce(url)
-		return err
-	})
-	return there, err
 }
 
 func (c *uploadConn) lookupOnce(url string) (fileserver.Entry, error) {

@@ -3,7 +3,6 @@ package httpupload
 import (
 	"bytes"
 	"context"
-	"encoding/base64"
 	"encoding/hex"
 	"errors"
 	"hash"
@@ -37,10 +36,7 @@ func (s *sending) Read(p []byte) (int, error) {
 	case s.left == 0:
 		return 0, io.EOF
 	}
-	if int64(len(p)) > s.left {
-		p = p[:s.left]
-	}
-	n, err := s.body.Read(p)
+	n, err := s.body.Read(p[:min(int64(len(p)), s.left)])
 	s.left -= int64(n)
 	switch {
 	case err == nil || (errors.Is(err, io.EOF) && s.left == 0):
@@ -147,7 +143,7 @@ func setDigests(d *upload.Upload, h http.Header) {
 		return
 	}
 	if sum, err := hex.DecodeString(d.SHA256); err == nil && len(sum) > 0 {
-		value := "sha-256=:" + base64.StdEncoding.EncodeToString(sum) + ":"
+		value := digestField(sum)
 		h.Set("Content-Digest", value)
 		h.Set("Repr-Digest", value)
 	}

@@ -113,7 +113,10 @@ func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, 
 			return nil, f
 		}
 		if r.OK() {
-			return p.finish(r, at+size, d.Size)
+			if at+size < d.Size {
+				return nil, r.Failed(errcode.UploadProtocol, "server completed the upload after only %d of %d bytes", at+size, d.Size)
+			}
+			return r.Answer(), nil
 		}
 		has, _ := Received(r.Header)
 		if has > at+size {
@@ -125,14 +128,6 @@ func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, 
 		progress.Confirmed(has, d.Session.Expires)
 		at = has
 	}
-}
-
-// finish interprets the response to the last chunk.
-func (gcs) finish(r *Reply, end, size int64) (*upload.Answer, *upload.Failure) {
-	if end < size {
-		return nil, r.Failed(errcode.UploadProtocol, "server completed the upload after only %d of %d bytes", end, size)
-	}
-	return r.Answer(), nil
 }
 
 func (gcs) discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure {

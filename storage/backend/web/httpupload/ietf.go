@@ -83,7 +83,6 @@ func (p ietf) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Ope
 	return p.create(ctx, c, d)
 }
 
-// create creates an upload.
 func (p ietf) create(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure) {
 	header := ietfHeader("Upload-Complete", "?0", "Upload-Length", strconv.FormatInt(d.Size, 10))
 	if d.Name != "" {
