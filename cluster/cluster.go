@@ -119,7 +119,6 @@ func (c *Cluster) enter() error {
 	return c.announce(c.cfg.Meta)
 }
 
-// checkFound calls Config.Check.
 func (c *Cluster) checkFound() error {
 	if c.cfg.Check == nil {
 		return nil
@@ -331,7 +330,6 @@ func (c *Cluster) abandon() {
 // failedLeaveTimeout is how long a failed Start may take to announce its departure.
 const failedLeaveTimeout = 300 * time.Millisecond
 
-// keepPublishing publishes topologies as they change.
 func (c *Cluster) keepPublishing() {
 	c.cfg.OnTopology(c.Topology())
 	expiry := time.NewTicker(max(c.cfg.DeadRetention/10, time.Second))

@@ -28,7 +28,6 @@ type gossip struct {
 // maxForeign is the maximum number of rejected joins to remember.
 const maxForeign = 16
 
-// setMeta sets the metadata that this node advertises.
 func (g *gossip) setMeta(meta []byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -143,41 +143,34 @@ func (l *instanceTable) forgetPeers(now time.Time) {
 	}
 }
 
-// others returns the instances that gossip considers alive, except self, ordered by id.
-func (l *instanceTable) others(self string) []instance {
+// filter returns the instances that pass a test, in no order.
+func (l *instanceTable) filter(passes func(instance) bool) (list []instance) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var list []instance
-	for id, known := range l.instances {
-		if id != self && known.gossip == gossipAlive {
+	for _, known := range l.instances {
+		if passes(known) {
 			list = append(list, known)
 		}
 	}
+	return list
+}
+
+// others returns the instances that gossip considers alive, except self, ordered by id.
+func (l *instanceTable) others(self string) []instance {
+	list := l.filter(func(known instance) bool { return known.id != self && known.gossip == gossipAlive })
 	slices.SortFunc(list, func(a, b instance) int { return cmp.Compare(a.id, b.id) })
 	return list
 }
 
 // justGivenUp returns the instances that gossip has declared dead within the last second.
-func (l *instanceTable) justGivenUp() (list []instance) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, known := range l.instances {
-		if known.gossip == gossipDead && time.Since(known.since) < time.Second {
-			list = append(list, known)
-		}
-	}
-	return list
+func (l *instanceTable) justGivenUp() []instance {
+	return l.filter(func(known instance) bool { return known.gossip == gossipDead && time.Since(known.since) < time.Second })
 }
 
 // departed returns the ids of the instances that have left gracefully.
-func (l *instanceTable) departed() []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	var ids []string
-	for id, known := range l.instances {
-		if known.gossip == gossipLeft {
-			ids = append(ids, id)
-		}
+func (l *instanceTable) departed() (ids []string) {
+	for _, known := range l.filter(func(known instance) bool { return known.gossip == gossipLeft }) {
+		ids = append(ids, known.id)
 	}
 	return ids
 }
@@ -203,14 +196,7 @@ func (l *instanceTable) absent(addrs []string) []string {
 
 // isAlive reports whether an instance is alive at a gossip address.
 func (l *instanceTable) isAlive(addr string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, known := range l.instances {
-		if known.gossip == gossipAlive && known.addr() == addr {
-			return true
-		}
-	}
-	return false
+	return len(l.filter(func(known instance) bool { return known.gossip == gossipAlive && known.addr() == addr })) > 0
 }
 
 // addr is the instance's gossip address, host:port.

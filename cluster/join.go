@@ -132,11 +132,8 @@ func (c *Cluster) Join(addr string) error {
 // tryJoin joins one address and judges the outcome.
 func (c *Cluster) tryJoin(ctx context.Context, configured, addr string) joinResult {
 	err := c.join(addr)
-	switch {
-	case err == nil:
-		return joinResult{joined: true}
-	case ctx.Err() != nil:
-		return joinResult{}
+	if err == nil || ctx.Err() != nil {
+		return joinResult{joined: err == nil}
 	}
 	if foreign := c.foreign(err); foreign != nil {
 		return joinResult{err: foreign}

@@ -87,7 +87,6 @@ func (g *gate) shut() {
 	g.isShut = true
 }
 
-// gatedHandler is a handler behind a gate.
 type gatedHandler struct {
 	slog.Handler
 	gate *gate

@@ -117,24 +117,18 @@ func decodeMeta(body []byte) (m Meta, joining bool, err error) {
 // differs returns an error naming the field in which a peer's metadata is incompatible with m, or
 // nil.
 func (m Meta) differs(theirs Meta, node, addr string) *ForeignError {
-	foreign := &ForeignError{Node: node, Addr: addr}
+	foreign := func(field Field, theirs, ours any) *ForeignError {
+		return &ForeignError{Node: node, Addr: addr, Field: field, Theirs: fmt.Sprint(theirs), Ours: fmt.Sprint(ours)}
+	}
 	switch {
 	case theirs.ClusterID != m.ClusterID:
-		foreign.Field = FieldClusterID
-		foreign.Theirs = theirs.ClusterID
-		foreign.Ours = m.ClusterID
+		return foreign(FieldClusterID, theirs.ClusterID, m.ClusterID)
 	case theirs.Shards != m.Shards:
-		foreign.Field = FieldShards
-		foreign.Theirs = fmt.Sprint(theirs.Shards)
-		foreign.Ours = fmt.Sprint(m.Shards)
+		return foreign(FieldShards, theirs.Shards, m.Shards)
 	case theirs.Protocol != m.Protocol:
-		foreign.Field = FieldProtocol
-		foreign.Theirs = fmt.Sprint(theirs.Protocol)
-		foreign.Ours = fmt.Sprint(m.Protocol)
-	default:
-		return nil
+		return foreign(FieldProtocol, theirs.Protocol, m.Protocol)
 	}
-	return foreign
+	return nil
 }
 
 // encodeLeaving encodes the message with which a node announces that it is leaving.
