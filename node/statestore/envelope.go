@@ -143,7 +143,6 @@ func checkStored(key string, body []byte) (proto.Message, *fault) {
 	return checkBody(info, env.GetBody())
 }
 
-// identified are messages with an id.
 type identified interface {
 	proto.Message
 	GetId() string

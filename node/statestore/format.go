@@ -89,7 +89,6 @@ func (s sum) add(key string, body []byte) {
 
 func (s sum) text() string { return hex.EncodeToString(s.Sum(nil)) }
 
-// copyWriter writes a copy.
 type copyWriter struct {
 	tar     *tar.Writer
 	sum     sum

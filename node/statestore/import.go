@@ -1,6 +1,7 @@
 package statestore
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -178,11 +179,7 @@ func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.
 	if err != nil {
 		return fmt.Errorf("encode record %s: %w", record.ClusterKey, err)
 	}
-	_, err = records.CompareAndSwap(ctx, record.ClusterKey, body, version)
-	if err != nil {
-		_, err = storage.Settle(ctx, records, record.ClusterKey, body, version, err)
-	}
-	if err != nil {
+	if err := replace(ctx, records, storage.Record{Key: record.ClusterKey, Version: version}, body); err != nil {
 		return fmt.Errorf("mark restore as complete: %w", err)
 	}
 	return nil
@@ -212,10 +209,7 @@ func restore(ctx context.Context, records storage.RecordStore, objects pages.Obj
 		}))
 		return nil
 	})
-	if failed := g.Wait(); failed != nil {
-		return failed
-	}
-	return err
+	return cmp.Or(g.Wait(), err)
 }
 
 // resetEnvelope gives a record of a shard a new envelope. Only the body of a sync changes.

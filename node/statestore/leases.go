@@ -27,15 +27,6 @@ func AllMemberLeases(ctx context.Context, records storage.RecordStore) (leases [
 	return leases, err
 }
 
-// eachHeldLease calls visit for each readable lease that is not released.
-func eachHeldLease(ctx context.Context, records storage.RecordStore, visit func(stored, *recordpb.Lease)) error {
-	return eachLease(ctx, records, func(one stored, lease *recordpb.Lease) {
-		if !lease.GetReleased() {
-			visit(one, lease)
-		}
-	})
-}
-
 // eachLease calls visit for each readable lease.
 func eachLease(ctx context.Context, records storage.RecordStore, visit func(stored, *recordpb.Lease)) error {
 	all := func(string) bool { return true }

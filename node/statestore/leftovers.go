@@ -3,7 +3,6 @@ package statestore
 import (
 	"context"
 	"errors"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -298,7 +297,7 @@ func (c *checker) isOld(ctx context.Context, scheme string, p backend.Pending) (
 // duplicates and without places below others.
 func (c *checker) allPlaces() []string {
 	places := slices.Clone(c.Places)
-	for bucket := range maps.Keys(c.buckets) {
+	for bucket := range c.buckets {
 		places = append(places, "s3://"+bucket+"/")
 	}
 	slices.Sort(places)

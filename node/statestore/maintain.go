@@ -107,9 +107,8 @@ func Rekey(ctx context.Context, cfg config.Config, keyLost bool) (out RekeyRepor
 		if sealer == nil {
 			return config.Errorf("secrets-key-file", "is required: no key found in the data folder")
 		}
-		log, isLog := records.(*recordlog.Log)
 		out, err = RekeyRecords(ctx, records, RekeyConfig{Sealer: sealer, KeyLost: keyLost, LeaseExpiry: leaseWatch})
-		if err == nil && isLog {
+		if log, isLog := records.(*recordlog.Log); err == nil && isLog {
 			err = log.Compact() // the old key would open the replaced entries
 		}
 		return err

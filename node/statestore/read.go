@@ -3,6 +3,7 @@ package statestore
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -45,16 +46,9 @@ func eachKey(ctx context.Context, records storage.RecordStore, prefix string, vi
 // Records that are deleted meanwhile are omitted.
 func eachRecord(ctx context.Context, records storage.RecordStore, prefix string, wanted func(key string) bool, visit func(stored) error) error {
 	return eachKey(ctx, records, prefix, func(page []string) error {
-		var keys []string
-		for _, key := range page {
-			if wanted(key) {
-				keys = append(keys, key)
-			}
-		}
-		for len(keys) > 0 {
-			now := keys[:min(len(keys), maxReads)]
-			keys = keys[len(now):]
-			found, err := readAll(ctx, records, now)
+		keys := slices.DeleteFunc(slices.Clone(page), func(key string) bool { return !wanted(key) })
+		for chunk := range slices.Chunk(keys, maxReads) {
+			found, err := readAll(ctx, records, chunk)
 			if err != nil {
 				return err
 			}
@@ -73,9 +67,8 @@ func readAll(ctx context.Context, records storage.RecordStore, keys []string) ([
 	all := make([]*stored, len(keys))
 	g, ctx := errgroup.WithContext(ctx)
 	for i, key := range keys {
-		g.Go(panics.Func(ctx, func() error {
-			one, err := readOne(ctx, records, key)
-			all[i] = one
+		g.Go(panics.Func(ctx, func() (err error) {
+			all[i], err = readOne(ctx, records, key)
 			return err
 		}))
 	}
@@ -99,8 +92,7 @@ func readOne(ctx context.Context, records storage.RecordStore, key string) (*sto
 		return nil, nil
 	case record.LacksBody(err):
 		return &stored{Record: storage.Record{Key: key}, readErr: err}, nil
-	}
-	if err != nil {
+	case err != nil:
 		return nil, fmt.Errorf("read record %s: %w", key, err)
 	}
 	return &stored{Record: rec}, nil

@@ -1,6 +1,7 @@
 package statestore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +12,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/protobuf/proto"
 
 	"godwit/actors"
 	"godwit/actors/record"
@@ -126,10 +126,7 @@ func (p *resealPass) run(ctx context.Context) error {
 		writes.Go(panics.Func(ctx, func() error { return p.write(ctx, one.Record, d) }))
 		return nil
 	})
-	if failed := writes.Wait(); failed != nil {
-		return failed
-	}
-	return err
+	return cmp.Or(writes.Wait(), err)
 }
 
 // reseal returns a record with its new secrets, or nil if it need not be written.
@@ -194,12 +191,10 @@ func awaitSealingKey(ctx context.Context, records storage.RecordStore, key strin
 // leasesWithOtherKey returns, by node, the leases that are not released and do not name a key.
 func leasesWithOtherKey(ctx context.Context, records storage.RecordStore, key string) (map[string]*recordpb.Lease, error) {
 	leases := map[string]*recordpb.Lease{}
-	err := eachRecord(ctx, records, actors.LeasePrefix, func(string) bool { return true }, func(one stored) error {
-		lease := &recordpb.Lease{}
-		if one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil && !lease.GetReleased() && lease.GetSealingKey() != key {
+	err := eachLease(ctx, records, func(_ stored, lease *recordpb.Lease) {
+		if !lease.GetReleased() && lease.GetSealingKey() != key {
 			leases[lease.GetNode()] = lease
 		}
-		return nil
 	})
 	return leases, err
 }

@@ -46,8 +46,7 @@ func remove(ctx context.Context, records storage.RecordStore, key string) error 
 			return nil
 		case record.LacksBody(err):
 			return record.Discard(ctx, records, key)
-		}
-		if err == nil {
+		case err == nil:
 			err = records.Delete(ctx, key, rec.Version)
 		}
 		if kind := storage.KindOf(err); err == nil || n == maxTries || kind == storage.ErrMismatch || kind == storage.ErrDenied || kind == storage.ErrCorrupt {
@@ -102,6 +101,10 @@ func wakeLeases(ctx context.Context, records storage.RecordStore) error {
 // heldLeases returns the versions of all leases that are not released.
 func heldLeases(ctx context.Context, records storage.RecordStore) (map[string]storage.Version, error) {
 	held := map[string]storage.Version{}
-	err := eachHeldLease(ctx, records, func(one stored, _ *recordpb.Lease) { held[one.Key] = one.Version })
+	err := eachLease(ctx, records, func(one stored, lease *recordpb.Lease) {
+		if !lease.GetReleased() {
+			held[one.Key] = one.Version
+		}
+	})
 	return held, err
 }
