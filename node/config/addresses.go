@@ -54,15 +54,13 @@ func (c *Config) checkExposure() error {
 	if c.TLSCA != "" && c.TLSCert == "" {
 		return Errorf("tls-ca", "requires tls-cert and tls-key")
 	}
-	safe := c.APITokenFile != "" && c.TLSCert != ""
 	switch {
 	case c.Insecure:
 	case !IsLoopback(c.GossipAddr) && c.GossipKeyFile == "":
 		return Errorf("gossip-addr", "%s is not a loopback address: set gossip-key-file, or set insecure", c.GossipAddr)
 	case !IsLoopback(c.RemoteAddr) && c.TLSCA == "":
 		return Errorf("remote-addr", "%s is not a loopback address: set tls-cert, tls-key and tls-ca, or set insecure", c.RemoteAddr)
-	}
-	if !c.Insecure && !safe && !IsLoopback(c.APIAddr) {
+	case !IsLoopback(c.APIAddr) && (c.APITokenFile == "" || c.TLSCert == ""):
 		return Errorf("api-addr", "%s is not a loopback address: set api-token-file, tls-cert and tls-key, or set insecure", c.APIAddr)
 	}
 	return nil

@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -217,6 +218,15 @@ func DefaultDataDir(lookup func(string) (string, bool)) (string, error) {
 	return filepath.Join(home, ".local", "share", "godwit"), nil
 }
 
+// MachineFolder returns the data folder that only this machine uses, below one that several machines see. Its name has the
+// host name and a hash of the machine's id, because clones of one image often have either in common.
+func MachineFolder(shared string) string {
+	host, _ := os.Hostname()
+	id, _ := os.ReadFile("/etc/machine-id") // the system may have no such file
+	sum := sha256.Sum256(id)
+	return filepath.Join(shared, "machines", fmt.Sprintf("%s-%x", nodeName(host), sum[:4]))
+}
+
 // Validate returns the configuration with its defaults filled in, or a *[Error] that names the
 // invalid setting. It reads no files, but checks the permissions of secret files and programs.
 func (c Config) Validate() (Config, error) {
@@ -257,10 +267,7 @@ func (c *Config) fillNames() error {
 	}
 	c.Version = cmp.Or(c.Version, "unknown")
 	if c.Name == "" {
-		host, err := os.Hostname()
-		if err != nil {
-			host = ""
-		}
+		host, _ := os.Hostname() // without one, the node gets fallbackName
 		c.Name = nodeName(host)
 	}
 	if c.Name != nodeName(c.Name) {

@@ -45,8 +45,7 @@ func parseConfig(content []byte) (Config, error) {
 		return cfg, Errorf("", "%s", err)
 	case root == nil:
 		return cfg, nil
-	}
-	if root.Kind != yaml.MappingNode {
+	case root.Kind != yaml.MappingNode:
 		return cfg, Errorf("", "file must contain a YAML mapping")
 	}
 	if err := readStruct("", root, reflect.ValueOf(&cfg).Elem()); err != nil {

@@ -87,7 +87,7 @@ func (l *Link) read(key, name string) (*link.Link, error) {
 	out := &link.Link{
 		Name:     name,
 		Location: time.Local,
-		Class:    link.Class(l.Class),
+		Class:    cmp.Or(link.Class(l.Class), link.Free),
 		Rates:    link.Rates{Down: link.Unlimited, Up: link.Unlimited},
 	}
 	if request.CheckID(name) != nil {
@@ -109,11 +109,7 @@ func (l *Link) read(key, name string) (*link.Link, error) {
 			return nil, Errorf(key+".timezone", "unknown time zone %q; use a name such as Europe/Berlin or UTC", l.Timezone)
 		}
 	}
-	switch out.Class {
-	case "":
-		out.Class = link.Free
-	case link.Free, link.Metered, link.Expensive:
-	default:
+	if !slices.Contains([]link.Class{link.Free, link.Metered, link.Expensive}, out.Class) {
 		return nil, Errorf(key+".class", "must be free, metered or expensive")
 	}
 	if l.Price != "" {
@@ -133,11 +129,10 @@ func (l *Link) read(key, name string) (*link.Link, error) {
 }
 
 func (b *Budget) read(key string) (link.Budget, error) {
-	out := link.Budget{Bytes: int64(b.Bytes), Period: link.Period(b.Every), FirstDay: max(b.From, 1)}
 	if *b == (Budget{}) {
 		return link.Budget{}, nil
 	}
-	out.Period = cmp.Or(out.Period, link.Month)
+	out := link.Budget{Bytes: int64(b.Bytes), Period: cmp.Or(link.Period(b.Every), link.Month), FirstDay: max(b.From, 1)}
 	percent, err := strconv.Atoi(strings.TrimSuffix(b.Reserve, "%"))
 	switch {
 	case b.Bytes <= 0:

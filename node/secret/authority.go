@@ -111,7 +111,10 @@ type subject struct {
 
 // sign returns a certificate and its key in PEM form, and its expiry.
 func (a *authority) sign(subject subject, now time.Time) (certPEM, keyPEM []byte, until time.Time, err error) {
-	until = earlier(now.Add(leafDays*day), a.cert.NotAfter)
+	until = a.cert.NotAfter
+	if usual := now.Add(leafDays * day); usual.Before(until) {
+		until = usual
+	}
 	if !until.After(now) {
 		return nil, nil, until, fmt.Errorf("%w: certificate expired on %s", ErrAuthority, a.cert.NotAfter.Format(time.DateOnly))
 	}
@@ -144,13 +147,6 @@ func (a *authority) sign(subject subject, now time.Time) (certPEM, keyPEM []byte
 	}
 	keyPEM, err = encodeKey(key)
 	return encodeCert(der), keyPEM, until, err
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
 }
 
 func encodeCert(der []byte) []byte {

@@ -29,9 +29,6 @@ const (
 	authorityKey = "ca.key"
 )
 
-// sharedKeySize is the length of a key that nodes share, in bytes.
-const sharedKeySize = 32
-
 // Permissions of the files and folders: a node refuses a key that others can read.
 const (
 	publicMode  fs.FileMode = 0o644
@@ -149,7 +146,7 @@ func readWithTime(path string) (string, time.Time) {
 
 // sharedKey returns a new key in the form that nodes read.
 func sharedKey() []byte {
-	key := make([]byte, sharedKeySize)
+	key := make([]byte, KeySize)
 	// Never fails (crypto/rand documents that it ends the program instead).
 	_, _ = rand.Read(key)
 	return []byte(hex.EncodeToString(key) + "\n")

@@ -2,7 +2,6 @@ package secret
 
 import (
 	"cmp"
-	"crypto/rand"
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
@@ -116,15 +115,13 @@ func decodeKey(text string) []byte {
 // makeKey writes a new key durably, because losing the key in a power loss would lose all sealed
 // secrets. The file is created atomically.
 func makeKey(path string) error {
-	key := make([]byte, KeySize)
-	_, _ = rand.Read(key)
 	temp, err := os.CreateTemp(filepath.Dir(path), "."+KeyFile+"-*")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.Remove(temp.Name()) }()
 	// CreateTemp makes files of mode 0600 with O_EXCL.
-	_, err = temp.WriteString(hex.EncodeToString(key) + "\n")
+	_, err = temp.Write(sharedKey())
 	err = errors.Join(err, temp.Sync(), temp.Close())
 	if err != nil {
 		return err

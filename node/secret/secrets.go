@@ -271,7 +271,6 @@ func (s *Sealer) Reseal(name string, sealed []byte) ([]byte, error) {
 	return ring.keys[0].seal(name, plain), nil
 }
 
-// additionalData returns the additional data of the AEAD cipher.
 func additionalData(header []byte, name string) []byte {
 	return append(append(make([]byte, 0, len(header)+len(name)), header...), name...)
 }
