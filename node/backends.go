@@ -1,8 +1,13 @@
 package node
 
 import (
+	"context"
+	"os/user"
+	"path/filepath"
+
 	"godwit/internal/network"
 	"godwit/node/api/auth"
+	"godwit/node/config"
 	"godwit/node/internal/attach"
 	"godwit/storage/backend"
 	"godwit/storage/backend/account"
@@ -35,7 +40,7 @@ func RegisterStore(scheme place.Scheme, provider account.Provider) {
 // newResolver returns a resolver with all backends, using the settings of the node, of a namespace
 // or of one command.
 func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3backend.Backend, own accounts, files *file.Backend) *backend.Resolver {
-	config := routes.Config()
+	reach := routes.Config()
 	r := &backend.Resolver{
 		Rules:     urlRules(rules),
 		Hidden:    rules.Hidden,
@@ -46,26 +51,53 @@ func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hu
 		Namespace: rules.Namespace(),
 	}
 	r.Register(files.Bind, "file")
-	r.Register(s3backend.Driver(n.s3Config(rules.Namespace(), config, objects)), "s3")
+	r.Register(s3backend.Driver(n.s3Config(rules.Namespace(), reach, objects)), "s3")
 	webClient := web.New(routes)
-	ftpClient := ftp.New(config)
+	ftpClient := ftp.New(reach)
 	webClient.FTP = ftpClient
-	webClient.Cookies = config.Cookies
+	webClient.Cookies = reach.Cookies
 	ftpClient.Gateway = webClient.OpenByGateway
 	r.RegisterClient(webClient, "http", "https")
 	r.RegisterClient(webdav.New(routes), "webdav", "webdavs")
 	r.RegisterClient(hf.New(routes, hub), "hf")
 	r.RegisterClient(ftpClient, "ftp", "ftps")
 	r.RegisterClient(sftp.New(sftp.Config{
-		Endpoint:   config,
+		Endpoint:   reach,
 		User:       ssh.User,
 		KnownHosts: ssh.KnownHosts,
 		Keys:       ssh.Keys,
 		Agent:      ssh.Agent,
 		Personal:   n.role.foreground,
 	}), "sftp")
-	n.registerProviders(r, rules.Namespace(), config, own)
+	n.registerProviders(r, rules.Namespace(), reach, own)
 	return r
+}
+
+// backendsOf implements [api.Places] with the settings of the namespace, or of the calling command.
+func (n *Node) backendsOf(ctx context.Context) *backend.Resolver {
+	if n.callers != nil {
+		return n.callers.OfRequest(ctx)
+	}
+	return n.scopes.in(ctx).backends
+}
+
+// UserSSH returns the settings that ssh uses by default in an environment. Its configuration file is not read.
+func UserSSH(lookup func(string) (string, bool)) SSH {
+	settings := SSH{KnownHosts: []string{config.SystemKnownHosts}}
+	settings.Agent, _ = lookup("SSH_AUTH_SOCK")
+	if settings.User, _ = lookup("USER"); settings.User == "" {
+		if current, err := user.Current(); err == nil {
+			settings.User = current.Username
+		}
+	}
+	if home := config.HomeFolder(lookup); home != "" {
+		folder := filepath.Join(home, ".ssh")
+		settings.KnownHosts = []string{filepath.Join(folder, "known_hosts"), config.SystemKnownHosts}
+		for _, name := range []string{"id_ed25519", "id_ecdsa", "id_rsa"} {
+			settings.Keys = append(settings.Keys, filepath.Join(folder, name))
+		}
+	}
+	return settings
 }
 
 // serviceSSH returns the settings of a service for SFTP, which include no identity.

@@ -19,8 +19,6 @@ import (
 	"godwit/node/api"
 	"godwit/node/config"
 	"godwit/node/internal/attach"
-	"godwit/node/statestore"
-	"godwit/storage"
 	"godwit/transfer/errcode"
 )
 
@@ -243,15 +241,6 @@ func host(ctx context.Context, cfg config.Config, r role, settings attach.Settin
 		<-a.closed
 		return nil, context.Cause(ctx)
 	}
-}
-
-// openRecords opens the state store.
-func (n *Node) openRecords() (storage.RecordStore, error) {
-	records, err := n.state.OpenRecords()
-	if err != nil {
-		return nil, err
-	}
-	return statestore.WithClient(records), nil
 }
 
 // clearSpool removes the partial sources that a killed process has left in the spool. Only the

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/node/config"
 	"godwit/node/secret"
@@ -85,17 +84,11 @@ func keyHello(sealer *secret.Sealer) (*clusterpb.Hello, error) {
 // checkKeys returns an error unless all other members can work with a node that has the keys of sealer.
 // m may be nil.
 func (m *member) checkKeys(ctx context.Context, sealer *secret.Sealer) error {
-	if m == nil || m.gossip == nil {
-		return nil
-	}
 	hello, err := keyHello(sealer)
 	if err != nil {
 		return err
 	}
-	for _, other := range m.gossip.Topology().Members {
-		if other.Name == m.node.cfg.Name || other.State == actors.MemberDead {
-			continue
-		}
+	for _, other := range m.others() {
 		res, err := m.askMember(ctx, other, hello)
 		if err != nil {
 			return fmt.Errorf("query secrets keys of node %s: %w", other.Name, err)

@@ -109,7 +109,6 @@ func tryLock(path string) (io.Closer, error) {
 	return fileLock{f}, nil
 }
 
-// fileLock is a locked file.
 type fileLock struct{ file *os.File }
 
 // Close unlocks the file first, because a child process that is being started shares the open file, and would

@@ -125,26 +125,22 @@ func withPort(configured string, listener net.Listener) string {
 
 // handle responds to requests of other nodes.
 func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
-	if kind == kindHello {
+	switch kind {
+	case kindHello:
 		if refusal := m.refuseOutdated(ctx, from, body); refusal != nil {
 			return proto.Marshal(refusal)
 		}
 		return m.node.onHello(ctx, body)
-	}
-	if kind == reach.KindEcho {
+	case reach.KindEcho:
 		return m.paths.ServeEcho(from), nil
-	}
-	if kind == reach.KindAlert {
+	case reach.KindAlert:
 		m.paths.ServeAlert(m.running, from, body)
 		return nil, nil
-	}
-	if kind == kindConnect {
+	case kindConnect:
 		return nil, m.onConnect(ctx, body)
-	}
-	if kind == kindUsed {
+	case kindUsed:
 		return m.onUsed()
-	}
-	if kind == kindTeams {
+	case kindTeams:
 		_ = m.node.teams.Reload(ctx) // the node reads the record again when it needs it
 		return nil, nil
 	}
@@ -430,10 +426,9 @@ func (m *member) missed() bool {
 	if err != nil {
 		return false
 	}
-	for _, other := range m.gossip.Topology().Members {
+	for _, other := range m.others() {
 		theirs, err := ulid.Parse(other.Incarnation)
-		if err == nil && other.Name != m.node.cfg.Name && other.State != cluster.StateDead &&
-			theirs.Timestamp().Add(established).Before(ours.Timestamp()) {
+		if err == nil && theirs.Timestamp().Add(established).Before(ours.Timestamp()) {
 			return true
 		}
 	}
@@ -461,17 +456,12 @@ func (m *member) publishTopology() {
 	if m.topology != nil {
 		t.Version = m.topology.Version + 1
 	}
-	counts := map[cluster.State]int{
-		cluster.StateAlive:    0,
-		cluster.StateDraining: 0,
-		cluster.StateSuspect:  0,
-		cluster.StateDead:     0,
-	}
+	counts := map[cluster.State]int{}
 	for _, one := range t.Members {
 		counts[one.State]++
 	}
-	for state, n := range counts {
-		m.node.metrics.Members(state, n)
+	for _, state := range []cluster.State{cluster.StateAlive, cluster.StateDraining, cluster.StateSuspect, cluster.StateDead} {
+		m.node.metrics.Members(state, counts[state])
 	}
 	m.reportImpairments(&t)
 	m.topology = &t

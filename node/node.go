@@ -210,8 +210,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 
 func (n *Node) openSecrets() (err error) {
 	if n.sealer, err = secret.LoadSealer(n.cfg.SecretsKeyFile, n.cfg.DataDir); err != nil {
-		err = &config.Error{Key: "secrets-key-file", Message: "cannot load keys", Err: err}
-		return err
+		return &config.Error{Key: "secrets-key-file", Message: "cannot load keys", Err: err}
 	}
 	return n.openCredentials()
 }
@@ -438,10 +437,11 @@ func (n *Node) runSystem(ctx context.Context) error {
 // startSystem opens and verifies the state store, starts the actor system and joins the
 // cluster.
 func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
-	records, err := n.openRecords()
+	records, err := n.state.OpenRecords()
 	if err != nil {
 		return nil, statestore.OpenError(err)
 	}
+	records = statestore.WithClient(records)
 	n.records = records
 	n.roots.Records = records
 	n.formats = record.NewFormats(records, n.tell)

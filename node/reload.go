@@ -61,10 +61,7 @@ func (n *Node) reloadOn(ctx context.Context, hangup <-chan os.Signal) error {
 func (n *Node) files() []os.FileInfo {
 	var out []os.FileInfo
 	for _, path := range []string{n.cfg.APITokenFile, n.cfg.TLSCert, n.cfg.TLSKey, n.cfg.File, n.keyFile()} {
-		info, err := os.Stat(path)
-		if err != nil {
-			info = nil
-		}
+		info, _ := os.Stat(path)
 		out = append(out, info)
 	}
 	return out

@@ -23,7 +23,6 @@ const (
 	pingAfter         = 30 * time.Second
 )
 
-// openAPI makes the server of the API.
 func (n *Node) openAPI() error {
 	cfg := api.Config{
 		Engine:        n.engine,

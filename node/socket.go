@@ -37,8 +37,7 @@ func socketPath(dataDir string) (string, error) {
 // privateFolder creates a folder that only the current user can use. An existing folder must
 // already be private to the user, because anyone can create names in a temporary folder.
 func privateFolder(path string) error {
-	err := os.Mkdir(path, 0o700)
-	if err == nil || !errors.Is(err, fs.ErrExist) {
+	if err := os.Mkdir(path, 0o700); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return checkPrivate(path)

@@ -64,16 +64,10 @@ func (n *Node) openAudit() (err error) {
 // announceTeams makes all other members reread the record of teams, and returns an error if any
 // member has not confirmed. m may be nil.
 func (m *member) announceTeams(ctx context.Context) error {
-	if m == nil || m.gossip == nil {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
 	var results []<-chan error
-	for _, other := range m.gossip.Topology().Members {
-		if other.Name == m.node.cfg.Name || other.State == "DEAD" {
-			continue
-		}
+	for _, other := range m.others() {
 		results = append(results, panics.Start(ctx, func() error {
 			_, err := m.Call(ctx, actors.Member{Name: other.Name, Incarnation: other.Incarnation, RemoteAddr: other.RemoteAddr}, kindTeams, nil)
 			if err != nil {

@@ -111,15 +111,11 @@ func (f Folder) checkSpace() error {
 	if err := f.create(); err != nil {
 		return err
 	}
-	probe, err := os.CreateTemp(f.path(), "draft-")
+	probe, err := f.unnamedFile(make([]byte, spareRoom))
 	if err != nil {
 		return err
 	}
-	err = os.Remove(probe.Name())
-	if err == nil {
-		_, err = probe.Write(make([]byte, spareRoom))
-	}
-	return errors.Join(err, probe.Close())
+	return probe.Close()
 }
 
 // Attach starts the worker unless it runs, and connects to the node of the data folder. That node never runs in this

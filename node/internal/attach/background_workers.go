@@ -25,14 +25,6 @@ func (r *Registry) Guests() int {
 	return max(len(r.attached)-1, 0)
 }
 
-// backgroundWorkerOf returns the worker to which a command hands its work, or nil. It must be called with mu held.
-func (r *Registry) backgroundWorkerOf(s *Settings) *caller {
-	if s.HandsOverTo == "" {
-		return nil
-	}
-	return r.backgroundWorkers[s.HandsOverTo]
-}
-
 // abandonedBy forgets a command that has ended, and returns the work on which no other command works. It must
 // be called with mu held.
 //

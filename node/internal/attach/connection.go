@@ -243,14 +243,13 @@ func Introduce(conn io.ReadWriter, settings Settings, secrets Secrets) (id strin
 
 func (s Secrets) replyTo(ctx context.Context, q query) reply {
 	r := reply{Number: q.Number}
+	var err error
 	switch {
 	case q.Server != nil:
-		var err error
 		if r.Credentials, err = s.Credentials(ctx, *q.Server); err != nil && !errors.As(err, &r.Err) {
 			r.Err = &aws.CredentialsError{Message: err.Error()}
 		}
 	case q.Scheme != "":
-		var err error
 		if r.Token, err = s.Token(ctx, q.Scheme); err != nil && !errors.As(err, &r.TokenErr) {
 			r.TokenErr = &account.TokenError{Message: err.Error()}
 		}

@@ -72,7 +72,7 @@ func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach
 	c := &caller{id: rand.Text(), settings: settings, backends: backends}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if settings.HandsOverTo != "" && r.backgroundWorkerOf(&settings) == nil {
+	if settings.HandsOverTo != "" && r.backgroundWorkers[settings.HandsOverTo] == nil {
 		backends.Close()
 		return "", nil, errNoBackgroundWorker
 	}
@@ -114,7 +114,7 @@ func (r *Registry) withCaller(ctx context.Context, id string) context.Context {
 	defer r.mu.Unlock()
 	c := r.attached[id]
 	if c != nil {
-		c = cmp.Or(r.backgroundWorkerOf(&c.settings), c)
+		c = cmp.Or(r.backgroundWorkers[c.settings.HandsOverTo], c)
 	}
 	return context.WithValue(ctx, callerKey{}, c)
 }

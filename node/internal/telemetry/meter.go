@@ -212,16 +212,14 @@ func (m *Meter) Handler() http.Handler {
 }
 
 // Received implements [actors.Meter].
-func (m *Meter) Received(ns, host string, n int64) {
-	m.bytes.WithLabelValues("DOWNLOAD").Add(float64(n))
-	m.namespaces.bytes.WithLabelValues(ns, "DOWNLOAD").Add(float64(n))
-	m.hosts.moved(host, n)
-}
+func (m *Meter) Received(ns, host string, n int64) { m.moved("DOWNLOAD", ns, host, n) }
 
 // Sent implements [actors.Meter].
-func (m *Meter) Sent(ns, host string, n int64) {
-	m.bytes.WithLabelValues("UPLOAD").Add(float64(n))
-	m.namespaces.bytes.WithLabelValues(ns, "UPLOAD").Add(float64(n))
+func (m *Meter) Sent(ns, host string, n int64) { m.moved("UPLOAD", ns, host, n) }
+
+func (m *Meter) moved(direction, ns, host string, n int64) {
+	m.bytes.WithLabelValues(direction).Add(float64(n))
+	m.namespaces.bytes.WithLabelValues(ns, direction).Add(float64(n))
 	m.hosts.moved(host, n)
 }
 
