@@ -142,14 +142,6 @@ type role struct {
 // ofCommand reports whether the node is embedded in a CLI command.
 func (r role) ofCommand() bool { return r.foreground && !r.library }
 
-// newMeter returns the meter for a role. CLI commands do not export metrics.
-func (r role) newMeter(version string) *telemetry.Meter {
-	if r.ofCommand() {
-		return telemetry.NewUnexportedMeter()
-	}
-	return telemetry.NewMeter(version)
-}
-
 // New validates the configuration, opens the stores, loads the keys and starts listening.
 // The caller must call Run, which releases these resources when it returns.
 func New(cfg config.Config) (*Node, error) {
@@ -181,7 +173,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 		readiness:  newReadiness(),
 		closing:    make(chan struct{}),
 		announce:   make(chan struct{}, 1),
-		metrics:    r.newMeter(cfg.Version),
+		metrics:    telemetry.NewMeter(cfg.Version),
 		links:      actors.NewLinks(),
 		namespaces: namespace.Fixed{},
 	}

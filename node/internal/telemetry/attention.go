@@ -21,7 +21,7 @@ type attentionGauge struct {
 func (m *Meter) WatchAttention(count func(context.Context) (map[record.Kind]int, error)) {
 	help := "Number of jobs on this node that need attention, excluding those held by a user, by kind."
 	desc := prometheus.NewDesc("godwit_needs_attention", help, []string{"kind"}, nil)
-	m.register(&attentionGauge{desc: desc, count: count, syncs: m.syncs})
+	m.registry.MustRegister(&attentionGauge{desc: desc, count: count, syncs: m.syncs})
 }
 
 // Describe implements [prometheus.Collector].

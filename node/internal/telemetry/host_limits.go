@@ -26,7 +26,7 @@ func (m *Meter) WatchHosts(list func(context.Context) ([]hostlimit.Status, error
 	desc := func(name, help string, labels ...string) *prometheus.Desc {
 		return prometheus.NewDesc(name, help, labels, nil)
 	}
-	m.register(&hostLimits{
+	m.registry.MustRegister(&hostLimits{
 		list:        list,
 		connections: desc("godwit_host_connections", "Current and maximum number of connections from this node to a host.", "host", "state"),
 		rate:        desc("godwit_host_request_rate", "Current and maximum requests per second from this node to a host.", "host", "state"),

@@ -67,17 +67,7 @@ var _ actors.Meter = (*Meter)(nil)
 
 // NewMeter returns a meter whose counters all begin at 0.
 func NewMeter(version string) *Meter {
-	m := newMeter(prometheus.NewRegistry(), version)
-	m.register(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	m.begin()
-	return m
-}
-
-// NewUnexportedMeter returns a meter without a handler, which is much faster to create.
-func NewUnexportedMeter() *Meter { return newMeter(nil, "") }
-
-func newMeter(registry *prometheus.Registry, version string) *Meter {
-	m := &Meter{registry: registry}
+	m := &Meter{registry: prometheus.NewRegistry()}
 	m.transfers = m.gauge("godwit_transfers", "Number of transfers by state and direction.", "state", "direction")
 	m.ended = m.counter("godwit_transfers_ended_total", "Number of finished transfers by state and direction.", "state", "direction")
 	m.failures = m.counter("godwit_transfer_failures_total", "Number of permanently failed transfers by error code.", "code")
@@ -88,7 +78,7 @@ func newMeter(registry *prometheus.Registry, version string) *Meter {
 	m.syncs = newSyncMetrics(m)
 	m.namespaces = newNamespaceMetrics(m)
 	m.unreadable = &unreadableRecords{reasons: map[record.Address]record.Reason{}}
-	m.register(m.unreadable)
+	m.registry.MustRegister(m.unreadable)
 	m.refetched = m.counter("godwit_refetched_bytes_total", "Bytes that had to be fetched again, by reason.", "reason")
 	m.takeovers = m.counter("godwit_takeovers_total", "Number of transfers taken over from another node, by reason.", "reason")
 	m.takeover = m.histogram("godwit_takeover_seconds", "Time to resume a transfer after a takeover.",
@@ -111,39 +101,35 @@ func newMeter(registry *prometheus.Registry, version string) *Meter {
 	m.triggers = m.counter("godwit_group_triggers_total", "Completion groups that triggered their task, by result.", "result")
 	m.deliveries = m.counter("godwit_task_deliveries_total", "Number of background task delivery attempts by result.", "result")
 	m.gauge("godwit_build_info", "Build information in labels; the value is always 1.", "version", "go_version").WithLabelValues(version, runtime.Version()).Set(1)
+	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	m.begin()
 	return m
-}
-
-func (m *Meter) register(metrics ...prometheus.Collector) {
-	if m.registry != nil {
-		m.registry.MustRegister(metrics...)
-	}
 }
 
 func (m *Meter) gauge(name, help string, labels ...string) *prometheus.GaugeVec {
 	v := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
-	m.register(v)
+	m.registry.MustRegister(v)
 	return v
 }
 
 func (m *Meter) counter(name, help string, labels ...string) *prometheus.CounterVec {
 	v := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
-	m.register(v)
+	m.registry.MustRegister(v)
 	return v
 }
 
 func (m *Meter) histogram(name, help string, buckets []float64, labels ...string) *prometheus.HistogramVec {
 	v := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: buckets}, labels)
-	m.register(v)
+	m.registry.MustRegister(v)
 	return v
 }
 
 // Use adds metrics for the limits of a node, and for the usage of its buffers and folders.
 func (m *Meter) Use(slots int, buffers *backend.BufferPool, folders []string) {
-	m.register(newDiskSpace(folders))
+	m.registry.MustRegister(newDiskSpace(folders))
 	m.gauge("godwit_slots", "Maximum number of concurrent transfers.").WithLabelValues().Set(float64(slots))
 	m.gauge("godwit_memory_budget_bytes", "Memory limit for transfer buffers.").WithLabelValues().Set(float64(buffers.Budget()))
-	m.register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "godwit_memory_in_use_bytes",
 		Help: "Memory used by transfer buffers.",
 	}, func() float64 { return float64(buffers.InUse()) }))
@@ -203,11 +189,8 @@ func (m *Meter) begin() {
 	}
 }
 
-// Handler returns a handler that serves all metrics, or nil if the meter is unexported.
+// Handler returns a handler that serves all metrics.
 func (m *Meter) Handler() http.Handler {
-	if m.registry == nil {
-		return nil
-	}
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
 }
 

@@ -41,17 +41,3 @@ func TestMetricsAreTheDocumentedOnes(t *testing.T) {
 		t.Errorf("got        %v\ndocumented %v", got, want)
 	}
 }
-
-func TestUnexportedMeterRegistersNothing(t *testing.T) {
-	var m *Meter
-	unexported := testing.AllocsPerRun(1, func() { m = NewUnexportedMeter() })
-	exported := testing.AllocsPerRun(1, func() { NewMeter("v") })
-	if unexported > exported/2 {
-		t.Errorf("unexported meter needs %.0f allocations, want at most half of %.0f", unexported, exported)
-	}
-	m.Called("GetTransfer", "not_found", 0)
-	m.Warning("history-large", true)
-	if m.Handler() != nil {
-		t.Error("unexported meter has a handler")
-	}
-}

@@ -47,7 +47,7 @@ func newSyncMetrics(m *Meter) *syncMetrics {
 		s.runs.WithLabelValues(string(status))
 	}
 	s.removed.WithLabelValues()
-	m.register(s)
+	m.registry.MustRegister(s)
 	return s
 }
 
