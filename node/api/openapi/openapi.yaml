@@ -1853,7 +1853,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/WatchTransfers:
     post:
-      description: Streams the current state of each transfer, and a new state after each change. Ends when all named transfers are terminal. A slow reader receives fewer states, but never stale states.
+      description: Streams the current state of each transfer, and a new state after each change. Ends when all named transfers are terminal. A slow reader receives fewer states, but never stale states. A watch of 64 or more transfers may not see those that run for less than a second as RUNNING.
       operationId: WatchTransfers
       requestBody:
         content:

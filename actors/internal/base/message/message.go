@@ -50,7 +50,7 @@ func Ask[R any](ctx context.Context, to Asker, request any) (R, error) {
 	return res, err
 }
 
-// Create records a new transfer. With Replace, an existing one gets the new spec.
+// Create records a new transfer. With Replace, an existing one gets the new spec. The sender must not modify it afterwards.
 type Create struct {
 	// View holds the initial state. Once the record is written, the shard completes and publishes it without a copy.
 	record.View

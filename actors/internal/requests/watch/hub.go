@@ -100,7 +100,7 @@ func (h *Hub) Publish(id string, s *record.View) {
 }
 
 // Postpone reports whether a change of a local transfer may be published late, which is the case if all its watches
-// deliver changes in batches. A watch that starts later reads the current state.
+// deliver changes in batches. It also forgets that the transfer was queued, so that a later watch reads its current state.
 func (h *Hub) Postpone(id string) bool {
 	h.queued.remove(id)
 	return h.own.onlyBatched(id) && h.all.onlyBatched(id)

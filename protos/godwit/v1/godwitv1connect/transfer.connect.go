@@ -133,7 +133,8 @@ type TransferServiceClient interface {
 	// result.
 	DeleteTransfer(context.Context, *connect.Request[v1.DeleteTransferRequest]) (*connect.Response[v1.DeleteTransferResponse], error)
 	// Streams the current state of each transfer, and a new state after each change. Ends when all
-	// named transfers are terminal. A slow reader receives fewer states, but never stale states.
+	// named transfers are terminal. A slow reader receives fewer states, but never stale states. A
+	// watch of 64 or more transfers may not see those that run for less than a second as RUNNING.
 	WatchTransfers(context.Context, *connect.Request[v1.WatchTransfersRequest]) (*connect.ServerStreamForClient[v1.WatchTransfersResponse], error)
 	// Receives the content for a later upload, and keeps it until the transfer that names it is
 	// deleted.
@@ -459,7 +460,8 @@ type TransferServiceHandler interface {
 	// result.
 	DeleteTransfer(context.Context, *connect.Request[v1.DeleteTransferRequest]) (*connect.Response[v1.DeleteTransferResponse], error)
 	// Streams the current state of each transfer, and a new state after each change. Ends when all
-	// named transfers are terminal. A slow reader receives fewer states, but never stale states.
+	// named transfers are terminal. A slow reader receives fewer states, but never stale states. A
+	// watch of 64 or more transfers may not see those that run for less than a second as RUNNING.
 	WatchTransfers(context.Context, *connect.Request[v1.WatchTransfersRequest], *connect.ServerStream[v1.WatchTransfersResponse]) error
 	// Receives the content for a later upload, and keeps it until the transfer that names it is
 	// deleted.
