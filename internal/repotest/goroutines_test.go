@@ -12,21 +12,21 @@ import (
 
 // unsupervised are the functions that may start a goroutine without package panics, with the reason.
 var unsupervised = map[string]string{
-	"actors/internal/base/owner/scope_pool.go scheduleThen": "it runs mailboxes, which recover, and work that its callers have guarded",
-	"storage/state/recordlog/queue.go submit":               "after a panic the index of all records may be wrong; only a restart rebuilds it",
-	"storage/state/recordlog/compact.go compactIfDue":       "the same",
-	"storage/state/probe/probe.go probeRecords":             "it checks the state store before any transfer runs",
-	"storage/state/probe/records.go cleanup":                "it checks the state store before any transfer runs",
-	"storage/state/probe/records.go race":                   "it checks the state store before any transfer runs",
-	"node/background/handover/node.go Do":                   "it only cancels a request, in the program that has made it",
-	"node/background/relay/relay.go Serve":                  "a relay runs no work, and its program replaces a relay that has ended",
-	"node/background/relay/relay.go serveSocket":            "the same",
-	"node/background/relay/proxy.go newProxy":               "the same",
-	"node/embedded.go host":                                 "it is the main goroutine of the node",
-	"node/embedded.go join":                                 "it only waits for the end of a connection",
-	"node/member.go join":                                   "a node that cannot announce itself must end",
-	"node/member.go hold":                                   "the same",
-	"node/internal/peers/server.go Serve":                   "it only accepts connections; requests recover",
+	"actors/internal/base/owner/scope_pool.go start":  "it runs mailboxes, which recover, and work that its callers have guarded",
+	"storage/state/recordlog/queue.go submit":         "after a panic the index of all records may be wrong; only a restart rebuilds it",
+	"storage/state/recordlog/compact.go compactIfDue": "the same",
+	"storage/state/probe/probe.go probeRecords":       "it checks the state store before any transfer runs",
+	"storage/state/probe/records.go cleanup":          "it checks the state store before any transfer runs",
+	"storage/state/probe/records.go race":             "it checks the state store before any transfer runs",
+	"node/background/handover/node.go Do":             "it only cancels a request, in the program that has made it",
+	"node/background/relay/relay.go Serve":            "a relay runs no work, and its program replaces a relay that has ended",
+	"node/background/relay/relay.go serveSocket":      "the same",
+	"node/background/relay/proxy.go newProxy":         "the same",
+	"node/embedded.go host":                           "it is the main goroutine of the node",
+	"node/embedded.go join":                           "it only waits for the end of a connection",
+	"node/member.go join":                             "a node that cannot announce itself must end",
+	"node/member.go hold":                             "the same",
+	"node/internal/peers/server.go Serve":             "it only accepts connections; requests recover",
 }
 
 // TestGoroutinesAreSupervised: in the trees that work for transfers, tasks and warm sets, a panic must
