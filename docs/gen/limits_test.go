@@ -39,7 +39,7 @@ var limits = map[string]string{
 	"paths per sync":                                     "syncs/plan.MaxPaths",
 	"listed paths and checksums per command":             "syncs/plan.maxListItems",
 	"total size of listed paths and checksums":           "syncs/plan.maxListBytes",
-	"total size of patterns per command":                 "syncs/plan.maxListed",
+	"total size of patterns per command":                 "syncs/plan.maxInlineListSize",
 	"pages per folder listing on a web or WebDAV server": "storage/backend/web.maxPages",
 
 	"transfer groups per namespace":         "actors/internal/requests/groups.maxGroups",
@@ -74,12 +74,12 @@ var limits = map[string]string{
 	"stored output per task attempt":                                  "transfer/task.maxOutput",
 	"files in a sync's history":                                       "syncs.MaxPastEntries",
 	"changed files listed per run":                                    "syncs.MaxRunChanges",
-	"time a feed remembers a removed source file":                     "syncs/plan.feedMemory",
+	"time a feed remembers a removed source file":                     "syncs/plan.missingFileRetention",
 	"webhook event size":                                              "actors/taskactor.maxEvent",
 	"files per move event":                                            "syncs/plan.maxEventFiles",
 	"URLs per warm set (`--max-items`)":                               "transfer/warm.defaultItems",
 	"concurrent large transfers (`--slots`)":                          "node/config.DefaultSlots",
-	"concurrent small transfers":                                      "actors/internal/scheduling/admission.maxLight",
+	"concurrent small transfers":                                      "actors/internal/scheduling/admission.maxSlotless",
 	"connections per server, across all nodes (`--host-connections`)": "transfer/hostlimit.ServerConnections",
 	"connections per bucket, per node (`--host-connections`)":         "transfer/hostlimit.BucketConnections",
 }

@@ -18,6 +18,7 @@ import (
 var notPlaces = map[string]string{
 	"client/config.go baseURL":                                      "the address of a godwit server",
 	"cmd/godwit/internal/remotes/remote_rclone.go section":          "the type of a section in rclone.conf",
+	"client/header_limit.go rejectsHeader":                          "a word on a proxy's error page",
 	"internal/network/proxy.go proxyPort":                           "a proxy",
 	"internal/network/proxy.go parseProxy":                          "a proxy",
 	"internal/network/egress.go CheckWebhook":                       "a webhook",

@@ -29,7 +29,8 @@ func TestOffboardingRecipe(t *testing.T) {
 		"godwit remote create box https://example.com/ --api-token-file ann.token",
 		"godwit sync create nightly files/ml/in/ files/ml/out/ --cron '0 3 * * *' --api-token-file ann.token",
 	} {
-		if output := w.run(command); w.exitCode != 0 {
+		output := w.run(command)
+		if w.exitCode != 0 {
 			t.Fatalf("%s: exit code %d: %s", command, w.exitCode, output)
 		}
 	}

@@ -106,7 +106,7 @@ func TestErrorsSayWhatIsWrong(t *testing.T) {
 		ok + "A: \x00\r\n\r\n":                           "NUL byte",
 		ok + "Content-Length 5\r\n\r\n":                  "no colon",
 		ok + "Content-Length\v: 5\r\n\r\n":               "control character",
-		ok + "Content-Length: 5, 6\r\n\r\n":              "Content-Length, 5 and 6",
+		ok + "Content-Length: 5, 6\r\n\r\n":              "Content-Length values 5 and 6",
 		ok + "Content-Length: -5\r\n\r\n":                "not a decimal number",
 		ok + "Transfer-Encoding: gzip, chunked\r\n\r\n":  "Transfer-Encoding gzip",
 		ok + "Transfer-Encoding: chunky\r\n\r\n":         "unknown Transfer-Encoding",

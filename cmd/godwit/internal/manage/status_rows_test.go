@@ -36,7 +36,7 @@ func TestStatusOfPatientWorkThatWaits(t *testing.T) {
 	state := &syncs.State{Spec: plan.Spec{Name: "s", Template: spec}, Outage: syncs.Outage{Since: since, Err: cause}}
 	run := &syncs.Run{Number: 1, Status: syncs.StatusRunning}
 	state.ShowPause(run)
-	want = "waiting, 0/0 files, 0 B/0 B, the run is retried until 2026-05-05T11:00:00Z: " + cause.Text()
+	want = "waiting, 0/0 files, 0 B/0 B, retrying until 2026-05-05T11:00:00Z: " + cause.Text()
 	row := syncStatus(&cli.App{}, translate.ToSync(state, run), now)
 	if got := row.GetDescription(); got != want {
 		t.Errorf("the sync is %q, want %q", got, want)
