@@ -51,7 +51,8 @@ func TestExpiryEndsOnlyCallsThatCanReconnect(t *testing.T) {
 				t.Fatalf("%s %s: ended = %t after the token expired", tc.method, tc.route, got)
 			}
 			w := httptest.NewRecorder()
-			if handler.ServeHTTP(w, r); w.Code != http.StatusUnauthorized {
+			handler.ServeHTTP(w, r)
+			if w.Code != http.StatusUnauthorized {
 				t.Errorf("%s %s: a new call got status %d", tc.method, tc.route, w.Code)
 			}
 			if err := g.Teams.RevokeToken(t.Context(), auth.Scope{Namespace: "default", Cluster: true}, "ci"); err != nil {

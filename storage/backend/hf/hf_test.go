@@ -196,7 +196,7 @@ func TestRefusals(t *testing.T) {
 		{model + "s/empty", hftest.Token, hftest.Faults{}, errcode.HubNotFound, "not found in the hub's models"},
 		{model + "@v2/empty", "", hftest.Faults{}, errcode.HubNotFound, `"v2"`},
 		{model + "/missing", "", hftest.Faults{}, errcode.SourceMissing, `"missing"`},
-		{model + "/sub", "", hftest.Faults{}, errcode.Status, "with -r"},
+		{model + "/sub", "", hftest.Faults{}, errcode.Status, "use -r"},
 		{model + "/empty", "", limited, errcode.StatusRetry, "rate limit"},
 	} {
 		_, client := start(t, c.token, c.faults)
