@@ -102,25 +102,18 @@ func (s *service) ListCompletionGroups(ctx context.Context, req *connect.Request
 }
 
 func (s *service) AddTransfers(ctx context.Context, req *connect.Request[pb.AddTransfersRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	members, e := added(ctx, req.Msg.GetTransfers())
-	if e != nil {
-		return nil, e
-	}
-	return completions.call(ctx, req.Msg.GetId(), func(ctx context.Context, id string) (actors.Completion, error) {
-		return s.sets.AddToCompletion(ctx, id, members)
-	})
-}
-
-// added checks and qualifies the ids of members.
-func added(ctx context.Context, ids []string) ([]string, *errcode.Error) {
+	ids := req.Msg.GetTransfers()
 	if len(ids) == 0 || len(ids) > maxAdded {
 		return nil, errcode.FieldErrorf(errcode.Members, "transfers", "number of transfers must be between 1 and 10000")
 	}
 	members, e := transferIDs(ctx, ids)
 	if e != nil {
 		e.Field = "transfers"
+		return nil, e
 	}
-	return members, e
+	return completions.call(ctx, req.Msg.GetId(), func(ctx context.Context, id string) (actors.Completion, error) {
+		return s.sets.AddToCompletion(ctx, id, members)
+	})
 }
 
 func (s *service) EnableCompletionGroup(ctx context.Context, req *connect.Request[pb.EnableCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {

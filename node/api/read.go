@@ -33,12 +33,7 @@ func (s *service) ReadTransfer(ctx context.Context, req *connect.Request[pb.Read
 		return err
 	}
 	defer body.Close()
-	return sendAll(body, stream)
-}
-
-// sendAll copies body to the stream. It sends each read immediately, so that a follower sees bytes
-// as they are written.
-func sendAll(body io.Reader, stream *connect.ServerStream[pb.ReadTransferResponse]) error {
+	// Each read is sent immediately, so that a follower sees bytes as they are written.
 	buf := make([]byte, readChunk)
 	for {
 		n, err := body.Read(buf)

@@ -1,0 +1,105 @@
+package rest
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// Syncs provides the streams of syncs.
+type Syncs interface {
+	// FollowRun sends the messages of WatchSync.
+	FollowRun(ctx context.Context, req *pb.WatchSyncRequest, send func(*pb.Sync) error) error
+	// Report sends the messages of ListSyncEntries.
+	Report(ctx context.Context, req *pb.ListSyncEntriesRequest, send func(*pb.ListSyncEntriesResponse) error) error
+}
+
+func errNoSyncs() *errcode.Error {
+	return errcode.Errorf(errcode.Path, "syncs are not available on this node")
+}
+
+// syncRun returns the source for the run of a sync that was requested last.
+func (g get) syncRun(name string) (source, *errcode.Error) {
+	if g.Syncs == nil {
+		return nil, errNoSyncs()
+	}
+	return func(ctx context.Context, send func(string, proto.Message) error) error {
+		return g.Syncs.FollowRun(ctx, &pb.WatchSyncRequest{Name: name}, func(m *pb.Sync) error { return send("", m) })
+	}, nil
+}
+
+// syncReport returns the source for the report of a run: one message for each entry.
+func (g get) syncReport(body []byte) (source, *errcode.Error) {
+	if g.Syncs == nil {
+		return nil, errNoSyncs()
+	}
+	req := &pb.ListSyncEntriesRequest{}
+	e := translate.ReadJSON(body, req)
+	return func(ctx context.Context, send func(string, proto.Message) error) error {
+		return g.Syncs.Report(ctx, req, func(page *pb.ListSyncEntriesResponse) error {
+			for _, entry := range page.GetEntries() {
+				if err := send("", entry); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	}, e
+}
+
+// Completions provides completion groups.
+type Completions interface {
+	GetCompletionGroup(context.Context, *connect.Request[pb.GetCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error)
+}
+
+// completion returns the source for a completion group, which ends with the group.
+func (g get) completion(id string) source {
+	return func(ctx context.Context, send func(string, proto.Message) error) error {
+		ticker := time.NewTicker(pollInterval)
+		defer ticker.Stop()
+		var last *pb.CompletionGroup
+		for {
+			res, err := g.Completions.GetCompletionGroup(ctx, connect.NewRequest(&pb.GetCompletionGroupRequest{Id: id}))
+			if err != nil {
+				return err
+			}
+			if !proto.Equal(last, res.Msg) {
+				last = res.Msg
+				err = send("", last)
+			}
+			if err != nil || hasEnded(last) {
+				return err
+			}
+			select {
+			case <-ticker.C:
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		}
+	}
+}
+
+func hasEnded(g *pb.CompletionGroup) bool {
+	return g.GetStatus() == pb.CompletionGroup_DONE || g.GetStatus() == pb.CompletionGroup_FAILED
+}
+
+// entries returns the source for a listing: one message for each entry.
+func (g get) entries(r *http.Request, body []byte) (source, *errcode.Error) {
+	// Unlike other routes, this route makes the node contact a server, so no foreign page may call
+	// it.
+	if http.NewCrossOriginProtection().Check(rpcRequest(r, g.route.procedure, body)) != nil {
+		return nil, errcode.Errorf(errcode.Origin, "cross-origin requests are not allowed")
+	}
+	req := &pb.ListEntriesRequest{}
+	e := translate.ReadJSON(body, req)
+	return func(ctx context.Context, send func(string, proto.Message) error) error {
+		return g.Entries(ctx, req, func(entry *pb.Entry) error { return send("", entry) })
+	}, e
+}
