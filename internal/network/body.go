@@ -112,13 +112,10 @@ func (b *body) tooSlow() error {
 func (b *body) end() error {
 	var one [1]byte
 	n, err := b.watch(one[:])
-	switch {
-	case n > 0:
-		return b.explain(errcode.Errorf(errcode.Protocol, "server sent more data than declared"))
-	case err == nil:
-		return nil // a read of nothing: ask again
+	if n > 0 {
+		err = errcode.Errorf(errcode.Protocol, "server sent more data than declared")
 	}
-	return b.explain(err)
+	return b.explain(err) // nil after a read of nothing: ask again
 }
 
 // explain converts any error but a clean end to an *errcode.Error.

@@ -20,8 +20,8 @@ import (
 
 // OpenError classifies an error from opening u.
 func OpenError(err error, u *url.URL) *errcode.Error {
-	var e *errcode.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if !ok {
 		e = failure{err: err, host: u.Host}.classify()
 	}
 	e.Attribute("open")
@@ -130,18 +130,15 @@ func TLSError(err error, peer string) *errcode.Error {
 // It never suggests turning verification off.
 func certificateError(err error, peer string) *errcode.Error {
 	var invalid x509.CertificateInvalidError
-	var host x509.HostnameError
-	var authority x509.UnknownAuthorityError
-	var roots x509.SystemRootsError
 	message := ""
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		message = peer + "'s certificate has expired or is not yet valid; check the system clock, or ask the operator to renew the certificate"
-	case errors.As(err, &host):
+	case errors.As(err, new(x509.HostnameError)):
 		message = peer + "'s certificate is for another host; use a host name listed in the certificate, or ask the operator to correct it"
-	case errors.As(err, &authority):
+	case errors.As(err, new(x509.UnknownAuthorityError)):
 		message = peer + "'s certificate is signed by an unknown CA"
-	case errors.As(err, &roots):
+	case errors.As(err, new(x509.SystemRootsError)):
 		message = "no CA certificates found on this machine"
 	case errors.As(err, &invalid), errors.As(err, new(*tls.CertificateVerificationError)):
 		message = peer + "'s certificate is invalid"

@@ -120,28 +120,17 @@ func (c *Config) ResponseTimeout(n place.Network, brief bool) time.Duration {
 
 // withDefaults returns c with every field set.
 func (c Config) withDefaults() Config {
-	set := func(d *time.Duration, v time.Duration) {
-		if *d <= 0 {
-			*d = v
-		}
-	}
-	set(&c.ConnectTimeout, defaultConnectTimeout)
-	set(&c.TLSTimeout, defaultTLSTimeout)
-	set(&c.HeaderTimeout, defaultHeaderTimeout)
-	set(&c.StallTimeout, defaultStallTimeout)
-	set(&c.IdleTimeout, defaultIdleTimeout)
-	set(&c.RateWindow, defaultRateWindow)
+	c.ConnectTimeout = cmp.Or(max(c.ConnectTimeout, 0), defaultConnectTimeout)
+	c.TLSTimeout = cmp.Or(max(c.TLSTimeout, 0), defaultTLSTimeout)
+	c.HeaderTimeout = cmp.Or(max(c.HeaderTimeout, 0), defaultHeaderTimeout)
+	c.StallTimeout = cmp.Or(max(c.StallTimeout, 0), defaultStallTimeout)
+	c.IdleTimeout = cmp.Or(max(c.IdleTimeout, 0), defaultIdleTimeout)
+	c.RateWindow = cmp.Or(max(c.RateWindow, 0), defaultRateWindow)
 	c.MinRate = cmp.Or(c.MinRate, defaultMinRate)
-	if c.MaxHeaderBytes <= 0 {
-		c.MaxHeaderBytes = defaultHeaderBytes
-	}
+	c.MaxHeaderBytes = cmp.Or(max(c.MaxHeaderBytes, 0), defaultHeaderBytes)
 	c.MaxRedirects = cmp.Or(c.MaxRedirects, defaultRedirects)
-	if c.MaxIdlePerHost <= 0 {
-		c.MaxIdlePerHost = defaultIdlePerHost
-	}
-	if c.ReadBuffer <= 0 {
-		c.ReadBuffer = defaultReadBuffer
-	}
+	c.MaxIdlePerHost = cmp.Or(max(c.MaxIdlePerHost, 0), defaultIdlePerHost)
+	c.ReadBuffer = cmp.Or(max(c.ReadBuffer, 0), defaultReadBuffer)
 	c.UserAgent = cmp.Or(c.UserAgent, "godwit")
 	if c.proxyLogins == nil {
 		c.proxyLogins = new(Logins)

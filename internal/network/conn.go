@@ -78,11 +78,9 @@ func (c *endConn) write(p []byte) (n int, err error) {
 
 // waitForEnd waits until the reader of the connection has seen its end.
 func (c *endConn) waitForEnd() {
-	t := time.NewTimer(drainTimeout)
-	defer t.Stop()
 	select {
 	case <-c.over:
-	case <-t.C:
+	case <-time.After(drainTimeout):
 	}
 }
 

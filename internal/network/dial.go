@@ -54,8 +54,7 @@ func (d *dialer) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 		return nil, dns
 	case err != nil:
 		return nil, &net.DNSError{Err: "lookup failed", Name: host, IsTemporary: true}
-	}
-	if len(addrs) == 0 {
+	case len(addrs) == 0:
 		return nil, &net.DNSError{Err: "no addresses", Name: host, IsNotFound: true}
 	}
 	return addrs, nil

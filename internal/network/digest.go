@@ -72,13 +72,13 @@ func (l *digestLogin) Credentials(cache *digestCache, r digestRequest) string {
 	if l.repeats == 0 {
 		l.nonce = cache.get(r)
 	}
-	if l.nonce == nil && r.NoBasic {
+	switch {
+	case l.nonce != nil:
+		return l.nonce.respond(r, rand.Text())
+	case r.NoBasic:
 		return ""
 	}
-	if l.nonce == nil {
-		return "Basic " + base64.StdEncoding.EncodeToString([]byte(r.User+":"+r.Password))
-	}
-	return l.nonce.respond(r, rand.Text())
+	return "Basic " + base64.StdEncoding.EncodeToString([]byte(r.User+":"+r.Password))
 }
 
 // Refused processes the WWW-Authenticate or Proxy-Authenticate values of a refusal, and reports

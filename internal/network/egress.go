@@ -94,16 +94,14 @@ func (p Policy) CheckAddr(a netip.AddrPort) error {
 		return egressError(a.String(), a.String()+" is an address of this service; choose another server")
 	}
 	class := classifyAddress(addr)
-	if p.allowed(addr, class == classMetadata) {
+	switch {
+	case p.allowed(addr, class == classMetadata):
 		return nil
-	}
-	if p.named {
+	case p.named:
 		return p.needsHTTPS(a.String())
-	}
-	if class != classPublic {
+	case class != classPublic:
 		return egressError(a.String(), a.Addr().String()+" is "+string(class)+" address"+p.notAllowed())
-	}
-	if p.deniesPort(a.Port()) {
+	case p.deniesPort(a.Port()):
 		return p.portDenied(a.String())
 	}
 	return nil

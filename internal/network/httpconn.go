@@ -56,7 +56,8 @@ func (d *httpDialer) openCounted(ctx context.Context, address string, connect fu
 	}
 	place := d.turns.join(ctx, address)
 	conn, err := connect()
-	if err != nil || isHTTP2(conn) {
+	secured, isTLS := conn.(*tls.Conn)
+	if err != nil || (isTLS && secured.ConnectionState().NegotiatedProtocol == "h2") {
 		place.leave()
 		counted.Closed()
 		return conn, err
@@ -70,11 +71,6 @@ func (d *httpDialer) openCounted(ctx context.Context, address string, connect fu
 	place.connected(c)
 	counted.Opened(Socket(conn))
 	return c, nil
-}
-
-func isHTTP2(conn net.Conn) bool {
-	secured, ok := conn.(*tls.Conn)
-	return ok && secured.ConnectionState().NegotiatedProtocol == "h2"
 }
 
 func (d *httpDialer) reach(ctx context.Context, network, address string) (net.Conn, error) {

@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"strconv"
 
 	"godwit/internal/panics"
 	"godwit/transfer/place"
@@ -62,8 +61,7 @@ func (to Target) url() *url.URL { return &url.URL{Scheme: to.Scheme, Host: to.Ad
 type forwardedKey struct{}
 
 func withForwarded(r *http.Request) *http.Request {
-	port := cmp.Or(r.URL.Port(), strconv.Itoa(place.SchemeNamed(r.URL.Scheme).Port))
-	to := Target{Scheme: "http", Address: net.JoinHostPort(r.URL.Hostname(), port)}
+	to := Target{Scheme: "http", Address: net.JoinHostPort(r.URL.Hostname(), portOf(r.URL))}
 	return r.WithContext(context.WithValue(r.Context(), forwardedKey{}, to))
 }
 

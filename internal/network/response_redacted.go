@@ -14,14 +14,12 @@ import (
 // maxReportedValue is how much of a header value is shown, in bytes.
 const maxReportedValue = 1 << 10
 
-// reportedHeaders returns the headers that cannot hold a secret, in display order. Cookies,
+// reportedHeaders lists the headers that cannot hold a secret, in display order. Cookies,
 // challenges, Location and unknown headers are omitted.
-func reportedHeaders() []string {
-	return []string{
-		"Accept-Ranges", "Age", "Cache-Control", "Content-Digest", "Content-Disposition", "Content-Language",
-		"Content-Length", "Content-Md5", "Content-Range", "Content-Type", "Date", "Etag", "Expires",
-		"Last-Modified", "Repr-Digest", "Retry-After", "Server",
-	}
+var reportedHeaders = []string{
+	"Accept-Ranges", "Age", "Cache-Control", "Content-Digest", "Content-Disposition", "Content-Language",
+	"Content-Length", "Content-Md5", "Content-Range", "Content-Type", "Date", "Etag", "Expires",
+	"Last-Modified", "Repr-Digest", "Retry-After", "Server",
 }
 
 // ChecksumPrefix is the prefix of the object store's checksum headers.
@@ -30,10 +28,9 @@ const ChecksumPrefix = "X-Amz-Checksum-"
 // RedactedResponse returns the part of a response that is safe to display.
 func RedactedResponse(u *url.URL, status int, h http.Header) content.Response {
 	r := content.Response{ActualURL: place.RedactURL(u.String()), StatusCode: status}
-	shown := reportedHeaders()
 	names := make([]string, 0, 16)
 	for name := range h {
-		if slices.Contains(shown, name) || strings.HasPrefix(name, ChecksumPrefix) {
+		if slices.Contains(reportedHeaders, name) || strings.HasPrefix(name, ChecksumPrefix) {
 			names = append(names, name)
 		}
 	}

@@ -197,7 +197,6 @@ func (c *Routes) closeIdle() {
 	}
 }
 
-// route creates a route.
 func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	d := httpDialer{dialer: &dialer{config: c}, route: r, turns: turns}
 	var e *errcode.Error

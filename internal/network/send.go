@@ -64,7 +64,9 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		auth.Repeat = auth.server.Refused(values)
 		if auth.server.request.NoBasic && !offers(parseChallenges(values), "digest") {
 			_ = response.Body.Close()
-			return nil, errNoDigest()
+			e := StatusError(http.StatusUnauthorized, nil, time.Time{})
+			e.Message += " and does not offer Digest, so the password was not sent; omit --digest to send it as Basic"
+			return nil, e
 		}
 	case http.StatusProxyAuthRequired:
 		auth.Repeat = auth.proxy.Refused(response.Header.Values("Proxy-Authenticate"))
@@ -74,10 +76,4 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 		}
 	}
 	return response, nil
-}
-
-func errNoDigest() error {
-	e := StatusError(http.StatusUnauthorized, nil, time.Time{})
-	e.Message += " and does not offer Digest, so the password was not sent; omit --digest to send it as Basic"
-	return e
 }

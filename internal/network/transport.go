@@ -154,8 +154,8 @@ func (t *Transport) Watch(ctx context.Context, host string, length int64, s Stre
 
 // Describe converts a failure to open a resource at a host to an *errcode.Error.
 func Describe(ctx context.Context, err error, host string) *errcode.Error {
-	var e *errcode.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if !ok {
 		e = failure{err: err, cause: context.Cause(ctx), host: host}.classify()
 	}
 	return OpenError(e, &url.URL{Host: host})

@@ -96,18 +96,13 @@ func noTunnel(e *errcode.Error) error {
 // errChallenged means that CONNECT must be repeated with the response to a challenge.
 var errChallenged = errors.New("proxy sent an authentication challenge")
 
-// tunnel connects to host:port through the proxy.
+// tunnel connects to host:port through the proxy. It asks again after a challenge.
 func (p *proxyDialer) tunnel(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	attempt, e := p.beginLogin(ctx)
 	if e != nil {
 		return nil, e
 	}
 	defer func() { attempt.endAtProxy(conn != nil, err) }()
-	return p.negotiate(ctx, network, address)
-}
-
-// negotiate asks the proxy for a tunnel, and asks again after a challenge.
-func (p *proxyDialer) negotiate(ctx context.Context, network, address string) (net.Conn, error) {
 	var login digestLogin
 	for {
 		conn, err := p.open(ctx, network, "")

@@ -87,7 +87,7 @@ func (t *turns) check(q *queue) {
 		switch {
 		case p.idle:
 			idle = append(idle, p)
-		case !p.idle && !p.served.Load():
+		case !p.served.Load():
 			blocked = blocked || time.Since(p.since) >= timeout
 			p.scheduleCheck()
 		}

@@ -236,15 +236,10 @@ func words(value string) (all []string) {
 func (c *Config) Names(name string) bool { return names(c.lines, name) }
 
 func names(lines []line, name string) bool {
-	for _, l := range lines {
+	return slices.ContainsFunc(lines, func(l line) bool {
 		if l.keyword == "host" && matchesAny(words(l.value), name) && !matchesAny(words(l.value), "\x00") {
 			return true
 		}
-		for _, file := range l.included {
-			if names(file, name) {
-				return true
-			}
-		}
-	}
-	return false
+		return slices.ContainsFunc(l.included, func(file []line) bool { return names(file, name) })
+	})
 }

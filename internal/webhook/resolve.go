@@ -45,11 +45,10 @@ func (w *Client) Resolve(ctx context.Context, question Delivery) (Resolution, er
 	if e != nil {
 		return Resolution{}, e
 	}
-	var lost *errcode.Error
-	switch {
-	case errors.As(a.cut, &lost):
+	if lost, ok := errors.AsType[*errcode.Error](a.cut); ok {
 		return Resolution{}, undelivered(lost, u)
-	case a.cut != nil:
+	}
+	if a.cut != nil {
 		return Resolution{}, badResolution(u, a.Status, "response is too long")
 	}
 	found, e := parseResolution(a.Body)
@@ -94,7 +93,6 @@ func parseResolution(body []byte) (Resolution, *errcode.Error) {
 			return Resolution{}, err
 		}
 		r.URL = &canonical
-		r.Found = true
 	}
 	if in.Headers != nil {
 		headers := make([]place.Header, len(*in.Headers))
@@ -106,7 +104,7 @@ func parseResolution(body []byte) (Resolution, *errcode.Error) {
 			return Resolution{}, err
 		}
 		r.Headers = &normal
-		r.Found = true
 	}
+	r.Found = r.URL != nil || r.Headers != nil
 	return r, nil
 }

@@ -30,7 +30,6 @@ func (e *Error) Error() string { return "invalid HTTP response: " + e.Reason }
 
 func invalid(format string, args ...any) error { return &Error{fmt.Sprintf(format, args...)} }
 
-// part is a part of a response.
 type part int
 
 const (
