@@ -107,10 +107,8 @@ func (w *worker) work() {
 		return
 	}
 	if w.tail > 0 {
-		more, err, storeErr := w.fetchTail()
-		end.err = err
-		end.storeErr = storeErr
-		if !more {
+		var more bool
+		if more, end.err, end.storeErr = w.fetchTail(); !more {
 			return
 		}
 	}

@@ -3,6 +3,7 @@ package spool
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,22 +46,45 @@ func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Er
 	if err := request.CheckPresigned(spec); err != nil {
 		return err
 	}
-	return checkContent(spec)
+	if err := spec.CheckSize(createOp, spec.ContentSize()); err != nil {
+		return err
+	}
+	return record.CheckSize(spec)
 }
 
-// sameSources reports whether two uploads have the same sources.
+// CheckStored refuses a new transfer whose source does not exist. It accepts an existing transfer,
+// which might no longer need its source.
+func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
+	if !spec.Source.Scheme().IsStore() || spec.Stream {
+		return nil
+	}
+	err := s.checkSpooled(spec)
+	if err == nil {
+		_, err = s.pinSource(ctx, spec)
+	}
+	if err != nil && (errors.Is(err, backend.ErrBusy) || spec.RetryPolicy().Accepts(err)) {
+		err = nil // the transfer retries
+	}
+	if err == nil {
+		err = checkAge(spec, time.Now())
+	}
+	if err == nil {
+		return nil
+	}
+	if _, missing := s.Find(ctx, spec.ID); missing == nil {
+		return nil
+	}
+	return err
+}
+
 func sameSources(a, b *request.Spec) bool {
 	x := a.Outgoing.Form
 	y := b.Outgoing.Form
-	if a.Direction != b.Direction || a.Source.Place != b.Source.Place || len(x.Parts) != len(y.Parts) {
+	if a.Direction != b.Direction || a.Source.Place != b.Source.Place {
 		return false
 	}
-	for i := range x.Parts {
-		if x.Parts[i].Source != y.Parts[i].Source {
-			return false
-		}
-	}
-	return y.Boundary == "" || x.Boundary == y.Boundary
+	sameParts := slices.EqualFunc(x.Parts, y.Parts, func(p, q request.FormPart) bool { return p.Source == q.Source })
+	return sameParts && (y.Boundary == "" || x.Boundary == y.Boundary)
 }
 
 // TakePins gives an upload the recorded versions of an existing transfer. It reports false, and does
@@ -128,7 +152,7 @@ func (s *Spool) pinSource(ctx context.Context, spec *request.Spec) (request.Pin,
 // pin returns the version of a source in a store, which may be nil.
 func pin(ctx context.Context, store backend.PartWriter, source, field string) (request.Pin, *errcode.Error) {
 	if store == nil {
-		e := noStoreFor(source)
+		e := errcode.Errorf(errcode.URLScheme, "this node has no storage backend for %s:// sources", place.SchemeOf(source).Name)
 		e.Op = createOp
 		e.Field = field
 		return request.Pin{}, e
@@ -150,15 +174,6 @@ func pin(ctx context.Context, store backend.PartWriter, source, field string) (r
 		e.Code = errcode.SourceMissing
 	}
 	return request.Pin{}, &e
-}
-
-// checkContent compares the size of the content with the declared size, and with the capacity of a
-// record.
-func checkContent(spec *request.Spec) *errcode.Error {
-	if e := spec.CheckSize(createOp, spec.ContentSize()); e != nil {
-		return e
-	}
-	return record.CheckSize(spec)
 }
 
 // checkSpooled refuses a spooled source outside the spool folder, because a spooled source is
@@ -201,9 +216,4 @@ func (s *Spool) Owns(spec *request.Spec) bool {
 	name, below := strings.CutPrefix(spec.Source.URL(), s.Folder)
 	return spec.Outgoing.Spooled && s.Folder != "" && below &&
 		name != "" && !strings.Contains(name, "/") && namespace.Of(name) == namespace.Of(spec.ID)
-}
-
-// noStoreFor returns the error for a source without a store.
-func noStoreFor(source string) *errcode.Error {
-	return errcode.Errorf(errcode.URLScheme, "this node has no storage backend for %s:// sources", place.SchemeOf(source).Name)
 }
