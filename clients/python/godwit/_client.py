@@ -108,7 +108,7 @@ class Client:
         transfer["id"] = id or uuid.uuid4()
         created = self._create({"transfer": transfer, "start": start, "replace": replace}, retry_failed)
         if created.get("sourceNotAsked"):
-            _log.warning("godwit: %s is already complete; the server was not asked for a newer version", describe(created))
+            _log.warning("godwit: %s is already complete; the source was not asked for changes", describe(created))
         return created
 
     def upload(

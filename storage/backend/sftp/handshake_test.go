@@ -18,8 +18,8 @@ func TestHandshakeNamesTheCause(t *testing.T) {
 		sent, says string
 		code       errcode.Code
 	}{
-		{"Welcome\r\n" + string(framed(packetVersion, 3, nil)), `prints "Welcome",`, errcode.Protocol},
-		{"no\n", `prints "no",`, errcode.Protocol},
+		{"Welcome\r\n" + string(framed(packetVersion, 3, nil)), `printed "Welcome" `, errcode.Protocol},
+		{"no\n", `printed "no" `, errcode.Protocol},
 		{string(framed(packetVersion, 4, nil)), "version 4", errcode.Protocol},
 		{string(framed(packetData, 3, nil)), "invalid SFTP response", errcode.Protocol},
 		{"", "connection lost", errcode.Reset},
