@@ -63,7 +63,7 @@ func (b *builder) parseMetalink(text []byte) error {
 	for i, f := range slices.Concat(doc.Files, doc.Files3) {
 		urls := f.bestURLs()
 		if len(urls) == 0 {
-			return fmt.Errorf("Metalink has no HTTP or FTP URL for %q", f.Name)
+			return fmt.Errorf("no HTTP or FTP URL for %q in the Metalink file", f.Name)
 		}
 		e := Entry{
 			Line:    i + 1,
@@ -78,7 +78,7 @@ func (b *builder) parseMetalink(text []byte) error {
 		b.Entries = append(b.Entries, e)
 	}
 	if len(b.Entries) == 0 {
-		return errors.New("Metalink lists no files")
+		return errors.New("no files in the Metalink document")
 	}
 	return nil
 }

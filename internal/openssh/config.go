@@ -155,7 +155,7 @@ func withoutComment(text string) string {
 // include reads the files that an Include line names. As for ssh, a missing file is no error.
 func (c *Config) include(patterns string, system bool) (files [][]line, err error) {
 	if c.env == nil {
-		return nil, errors.New("Include is not allowed here")
+		return nil, errors.New("cannot use Include here")
 	}
 	folder := filepath.Join(c.env.Home, ".ssh")
 	if system {

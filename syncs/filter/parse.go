@@ -107,7 +107,7 @@ func checkPatternText(text string) error {
 		return errors.New("is not valid UTF-8")
 	case strings.HasPrefix(text, "!"):
 		return errors.New(`uses negation or a list reset, which is not supported: patterns are unordered and excludes take precedence; ` +
-			`exclude fewer files, or use \! for a literal !`)
+			`exclude fewer files, or use \! for a literal exclamation mark`)
 	case isFilterRule(text):
 		return fmt.Errorf("is a filter rule, which is not supported: patterns are unordered and excludes take precedence; "+
 			"pass plain patterns to --include and --exclude, or use [%s]%.40s for a literal name", text[:1], text[1:])

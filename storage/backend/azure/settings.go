@@ -40,7 +40,7 @@ func complete(s account.Settings) (account.Settings, error) {
 	case err != nil:
 		return s, err
 	case s.RequesterPays:
-		return s, errors.New("Azure does not support requester pays; omit --request-payer")
+		return s, errors.New("requester pays is not supported on Azure; omit --request-payer")
 	case differ(s.User, given.user), differ(s.Endpoint, given.endpoint):
 		return s, errors.New("storage account or endpoint in the secret does not match the other settings")
 	}

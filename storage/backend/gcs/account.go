@@ -62,7 +62,7 @@ func complete(s account.Settings) (account.Settings, error) {
 	s.Endpoint = strings.TrimRight(cmp.Or(s.Endpoint, defaultEndpoint), "/")
 	s.Endpoint = strings.TrimSuffix(s.Endpoint, apiPath) // rclone's endpoints include it
 	if u, e := network.ParseURL(s.Endpoint); e != nil || u.User != nil || strings.ContainsAny(s.Endpoint, "?#") {
-		return s, errors.New("Google Cloud Storage endpoint must be a URL such as " + defaultEndpoint)
+		return s, errors.New("invalid Google Cloud Storage endpoint: expected a URL such as " + defaultEndpoint)
 	}
 	if s.Secret == "" {
 		return s, nil

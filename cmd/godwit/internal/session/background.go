@@ -212,7 +212,8 @@ func (s *Session) commit(ctx context.Context, failed error) error {
 	b.note("Continuing in the background. To check progress: " + b.statusCommand())
 	b.folder.WarnOfLogout(ctx, b.app.Warn)
 	if names := b.work.Needs.Variables; len(names) > 0 {
-		b.note("godwit does not store " + strings.Join(names, ", ") + ". To resume after a reboot, run godwit with the same environment.")
+		b.note("godwit does not store " + strings.Join(names, ", ") +
+			". After a reboot, the job waits until you run 'godwit background --detach' with these variables set.")
 	}
 	if _, overSSH := b.app.Lookup("SSH_CONNECTION"); overSSH && len(b.work.Needs.AgentKeys) > 0 {
 		b.note("A forwarded ssh agent is unavailable after you log out. Jobs that need it will wait until your next login.")
