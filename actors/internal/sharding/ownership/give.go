@@ -15,8 +15,8 @@ type handover struct {
 // give makes the Manager finish the work on the given shards and then write their new owners to the
 // table. A shard whose recipient is not the owner that the hash proposes is marked as lent. If the
 // Manager cannot begin before the deadline, it does nothing.
-func (k *Manager) give(recipients map[int]Owner, deadline time.Time) {
-	k.update(func(n *updates) { n.handovers = append(n.handovers, handover{recipients, deadline}) })
+func (mgr *Manager) give(recipients map[int]Owner, deadline time.Time) {
+	mgr.update(func(n *updates) { n.handovers = append(n.handovers, handover{recipients, deadline}) })
 }
 
 // addHandovers adds the shards that this node gives away to a view, and reports whether there are any.
@@ -24,36 +24,36 @@ func (k *Manager) give(recipients map[int]Owner, deadline time.Time) {
 // A handover that has begun is never withdrawn. A write of the table that has timed out may still take
 // effect, and a node that had resumed its work would then run the shard together with the recipient. If the
 // recipient has left meanwhile, the shard becomes free.
-func (k *Manager) addHandovers(v *view, t *placement.Topology) bool {
-	k.updates.mu.Lock()
-	handovers := k.updates.handovers
-	k.updates.handovers = nil
-	k.updates.mu.Unlock()
-	if k.giving == nil {
-		k.giving = map[int]Owner{}
+func (mgr *Manager) addHandovers(v *view, t *placement.Topology) bool {
+	mgr.updates.mu.Lock()
+	handovers := mgr.updates.handovers
+	mgr.updates.handovers = nil
+	mgr.updates.mu.Unlock()
+	if mgr.giving == nil {
+		mgr.giving = map[int]Owner{}
 	}
 	for _, g := range handovers {
 		for n, to := range g.recipients {
-			if to.Node != k.cfg.Self.Node && time.Now().Before(g.deadline) {
-				k.giving[n] = to
+			if to.Node != mgr.cfg.Self.Node && time.Now().Before(g.deadline) {
+				mgr.giving[n] = to
 			}
 		}
 	}
 	v.Recipients = map[int]Owner{}
-	for n, to := range k.giving {
+	for n, to := range mgr.giving {
 		switch {
-		case k.table[n].Owner != k.cfg.Self:
-			delete(k.giving, n)
+		case mgr.table[n].Owner != mgr.cfg.Self:
+			delete(mgr.giving, n)
 		case serves(t, to):
 			v.Recipients[n] = to
 		}
 	}
 	yields := v.Yields
 	v.Yields = func(n int) bool {
-		_, given := k.giving[n]
+		_, given := mgr.giving[n]
 		return given || yields(n)
 	}
-	return len(k.giving) > 0
+	return len(mgr.giving) > 0
 }
 
 // Give makes the current manager, if there is one, finish the work on the given shards and hand them to their

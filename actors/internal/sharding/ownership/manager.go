@@ -104,191 +104,191 @@ func NewManager(cfg Config) *Manager {
 }
 
 // SetTopology sets the cluster membership. No shards are acquired until it is called.
-func (k *Manager) SetTopology(t placement.Topology) {
-	k.update(func(n *updates) {
+func (mgr *Manager) SetTopology(t placement.Topology) {
+	mgr.update(func(n *updates) {
 		n.topology = &t
 		n.topologyChanged = true
 	})
 }
 
 // tableChanged makes the Manager reread the table.
-func (k *Manager) tableChanged() {
-	k.unreadSince.CompareAndSwap(nil, new(time.Now()))
-	k.update(func(n *updates) { n.tableChanged = true })
+func (mgr *Manager) tableChanged() {
+	mgr.unreadSince.CompareAndSwap(nil, new(time.Now()))
+	mgr.update(func(n *updates) { n.tableChanged = true })
 }
 
 // Finished notifies the Manager that shards have stopped in response to the request with the given sequence number.
-func (k *Manager) Finished(number uint64, shards ...int) {
-	k.update(func(n *updates) {
+func (mgr *Manager) Finished(number uint64, shards ...int) {
+	mgr.update(func(n *updates) {
 		for _, shard := range shards {
 			n.finished = append(n.finished, stoppedShard{shard, number})
 		}
 	})
 }
 
-func (k *Manager) update(change func(*updates)) {
-	k.updates.mu.Lock()
-	change(&k.updates)
-	k.updates.mu.Unlock()
+func (mgr *Manager) update(change func(*updates)) {
+	mgr.updates.mu.Lock()
+	change(&mgr.updates)
+	mgr.updates.mu.Unlock()
 	select {
-	case k.wake <- struct{}{}:
+	case mgr.wake <- struct{}{}:
 	default:
 	}
 }
 
 // Run acquires and releases shards until ctx is done.
-func (k *Manager) Run(ctx context.Context) {
+func (mgr *Manager) Run(ctx context.Context) {
 	ctx = storage.WithPriority(ctx, storage.PriorityLease)
-	k.startedAt = time.Now()
+	mgr.startedAt = time.Now()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	// Clear the partition flag on exit. The next Manager reports only changes, so it would never clear the flag itself.
-	defer k.setCutOff(false)
+	defer mgr.setCutOff(false)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-k.wake:
+		case <-mgr.wake:
 		case <-timer.C:
-			k.updates.mu.Lock()
-			k.updates.tableChanged = true
-			k.updates.mu.Unlock()
+			mgr.updates.mu.Lock()
+			mgr.updates.tableChanged = true
+			mgr.updates.mu.Unlock()
 		}
-		timer.Reset(k.reconcile(ctx))
+		timer.Reset(mgr.reconcile(ctx))
 	}
 }
 
 // reconcile brings the running shards in line with the ownership table, and returns the delay until the next call.
-func (k *Manager) reconcile(ctx context.Context) time.Duration {
-	topology, changed := k.takeUpdates()
+func (mgr *Manager) reconcile(ctx context.Context) time.Duration {
+	topology, changed := mgr.takeUpdates()
 	if topology == nil {
 		return readInterval
 	}
-	before := k.version
-	if changed || k.table == nil {
-		if err := k.readTable(ctx); err != nil {
-			return k.retryAfter(ctx, "read", err)
+	before := mgr.version
+	if changed || mgr.table == nil {
+		if err := mgr.readTable(ctx); err != nil {
+			return mgr.retryAfter(ctx, "read", err)
 		}
 	}
-	if k.idle && k.complete && k.version == before {
-		if time.Since(k.lastBusy) < alertTime || k.expectsShards() {
+	if mgr.idle && mgr.complete && mgr.version == before {
+		if time.Since(mgr.lastBusy) < alertTime || mgr.expectsShards() {
 			return readInterval
 		}
 		return idleReadInterval
 	}
-	k.idle = false
-	k.lastBusy = time.Now()
-	view, recheck := k.view(ctx, topology)
-	recheck = k.addHandovers(view, topology) || recheck
-	k.applyTable(view)
-	plan, wanted := k.shards.plan(k.table, view)
+	mgr.idle = false
+	mgr.lastBusy = time.Now()
+	view, recheck := mgr.view(ctx, topology)
+	recheck = mgr.addHandovers(view, topology) || recheck
+	mgr.applyTable(view)
+	plan, wanted := mgr.shards.plan(mgr.table, view)
 	if wanted {
-		before := k.table
-		if err := k.writeTable(ctx, plan); err != nil {
-			return k.retryAfter(ctx, "write", err)
+		before := mgr.table
+		if err := mgr.writeTable(ctx, plan); err != nil {
+			return mgr.retryAfter(ctx, "write", err)
 		}
-		k.applyTable(view)
-		k.hint(ctx, topology, before, view)
+		mgr.applyTable(view)
+		mgr.hint(ctx, topology, before, view)
 		// The write may have released a shard that now belongs on this node again, so check whether another write is needed.
-		_, wanted = k.shards.plan(k.table, view)
+		_, wanted = mgr.shards.plan(mgr.table, view)
 	}
-	if !k.complete && (!k.expectsShards() || time.Since(k.startedAt) >= maxStartWait) {
-		k.complete = true
-		k.cfg.Order(Orders{Complete: true})
+	if !mgr.complete && (!mgr.expectsShards() || time.Since(mgr.startedAt) >= maxStartWait) {
+		mgr.complete = true
+		mgr.cfg.Order(Orders{Complete: true})
 	}
-	if recheck || !k.complete {
+	if recheck || !mgr.complete {
 		return leaseCheckInterval
 	}
-	k.idle = !wanted
+	mgr.idle = !wanted
 	return readInterval
 }
 
 // expectsShards reports whether any shard is being handed off to this node.
-func (k *Manager) expectsShards() bool {
-	return slices.ContainsFunc(k.table, func(row Row) bool { return row.Next == k.cfg.Self })
+func (mgr *Manager) expectsShards() bool {
+	return slices.ContainsFunc(mgr.table, func(row Row) bool { return row.Next == mgr.cfg.Self })
 }
 
-func (k *Manager) takeUpdates() (topology *placement.Topology, changed bool) {
-	k.updates.mu.Lock()
-	defer k.updates.mu.Unlock()
-	for _, f := range k.updates.finished {
-		k.shards.finished(f.shard, f.number)
+func (mgr *Manager) takeUpdates() (topology *placement.Topology, changed bool) {
+	mgr.updates.mu.Lock()
+	defer mgr.updates.mu.Unlock()
+	for _, f := range mgr.updates.finished {
+		mgr.shards.finished(f.shard, f.number)
 	}
-	topology = k.updates.topology
-	changed = k.updates.tableChanged
-	k.idle = k.idle && !k.updates.topologyChanged && len(k.updates.finished)+len(k.updates.handovers) == 0
-	k.updates.finished = nil
-	k.updates.tableChanged = false
-	k.updates.topologyChanged = false
+	topology = mgr.updates.topology
+	changed = mgr.updates.tableChanged
+	mgr.idle = mgr.idle && !mgr.updates.topologyChanged && len(mgr.updates.finished)+len(mgr.updates.handovers) == 0
+	mgr.updates.finished = nil
+	mgr.updates.tableChanged = false
+	mgr.updates.topologyChanged = false
 	return topology, changed
 }
 
 // retryAfter returns how long to wait after a store error before reading the table again.
-func (k *Manager) retryAfter(ctx context.Context, op string, err error) time.Duration {
-	k.updates.mu.Lock()
-	k.updates.tableChanged = true
-	k.updates.mu.Unlock()
+func (mgr *Manager) retryAfter(ctx context.Context, op string, err error) time.Duration {
+	mgr.updates.mu.Lock()
+	mgr.updates.tableChanged = true
+	mgr.updates.mu.Unlock()
 	switch storage.KindOf(err) {
 	case storage.ErrMismatch, storage.ErrExists, storage.ErrConflict, storage.ErrUnknown:
-		k.conflicts++
-		if k.conflicts%maxConflicts != 0 {
+		mgr.conflicts++
+		if mgr.conflicts%maxConflicts != 0 {
 			// A conflict means that another node made progress, so retry immediately.
 			return 0
 		}
 		return conflictBackoff
 	}
 	if ctx.Err() == nil {
-		k.cfg.Logger.WarnContext(ctx, "failed to access shard ownership table", slog.String("op", op), slog.Any("error", err))
+		mgr.cfg.Logger.WarnContext(ctx, "failed to access shard ownership table", slog.String("op", op), slog.Any("error", err))
 	}
 	return errorBackoff
 }
 
-func (k *Manager) readTable(ctx context.Context) error {
+func (mgr *Manager) readTable(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	rec, err := k.cfg.Records.Get(ctx, Key)
+	rec, err := mgr.cfg.Records.Get(ctx, Key)
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
 		// The store is new or was written by an older version, so all shards are free.
-		k.table = make(Table, k.cfg.Shards)
-		k.record = nil
-		k.version = ""
+		mgr.table = make(Table, mgr.cfg.Shards)
+		mgr.record = nil
+		mgr.version = ""
 	case err != nil:
 		return err
-	case rec.Version != k.version || k.table == nil:
-		t, record, err := decode(rec.Body, k.cfg.Shards)
+	case rec.Version != mgr.version || mgr.table == nil:
+		t, record, err := decode(rec.Body, mgr.cfg.Shards)
 		if err != nil {
 			return err
 		}
-		k.table = t
-		k.record = record
-		k.version = rec.Version
-		k.cfg.Changed(t)
+		mgr.table = t
+		mgr.record = record
+		mgr.version = rec.Version
+		mgr.cfg.Changed(t)
 	}
-	k.read = time.Now()
-	k.unreadSince.Store(nil)
+	mgr.read = time.Now()
+	mgr.unreadSince.Store(nil)
 	return nil
 }
 
 // writeTable saves the new ownership table. If the outcome of the write is unknown, the next read reveals it.
-func (k *Manager) writeTable(ctx context.Context, plan Table) error {
-	body, record, err := encode(plan, k.record)
+func (mgr *Manager) writeTable(ctx context.Context, plan Table) error {
+	body, record, err := encode(plan, mgr.record)
 	if err != nil {
 		return err
 	}
-	version, err := write(ctx, k.cfg.Records, Key, body, k.version)
+	version, err := write(ctx, mgr.cfg.Records, Key, body, mgr.version)
 	if err != nil {
 		return err
 	}
-	k.table = plan
-	k.record = record
-	k.version = version
-	k.cfg.Changed(plan)
+	mgr.table = plan
+	mgr.record = record
+	mgr.version = version
+	mgr.cfg.Changed(plan)
 	return nil
 }
 
-func (k *Manager) applyTable(v *view) {
-	if o := k.shards.apply(k.table, v); len(o.Begin)+len(o.Finish)+len(o.Stop) > 0 {
-		k.cfg.Order(o)
+func (mgr *Manager) applyTable(v *view) {
+	if o := mgr.shards.apply(mgr.table, v); len(o.Begin)+len(o.Finish)+len(o.Stop) > 0 {
+		mgr.cfg.Order(o)
 	}
 }

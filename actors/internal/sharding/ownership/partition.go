@@ -42,7 +42,7 @@ type smallerSide struct {
 
 // probe calls the owners to which this node has no connection, without waiting for them, and
 // compares the sides by the earlier responses.
-func (k *Manager) probe(ctx context.Context, t *placement.Topology, unconnected []Owner) smallerSide {
+func (mgr *Manager) probe(ctx context.Context, t *placement.Topology, unconnected []Owner) smallerSide {
 	reached := 0
 	for _, m := range t.Members {
 		if m.Reachable() {
@@ -52,12 +52,12 @@ func (k *Manager) probe(ctx context.Context, t *placement.Topology, unconnected 
 	others := smallerSide{silent: map[Owner]bool{}, cutOff: map[Owner]bool{}}
 	contacts := map[Owner]*contact{}
 	for _, o := range unconnected {
-		c := k.contacts[o]
+		c := mgr.contacts[o]
 		if c == nil {
 			c = &contact{began: time.Now()}
 		}
 		contacts[o] = c
-		k.call(ctx, t, o, c)
+		mgr.call(ctx, t, o, c)
 		heard := c.began
 		if answered := c.answered.Load(); answered != nil {
 			heard = *answered
@@ -71,36 +71,36 @@ func (k *Manager) probe(ctx context.Context, t *placement.Topology, unconnected 
 			others.cutOff[o] = true
 		}
 	}
-	k.contacts = contacts
+	mgr.contacts = contacts
 	// If three nodes are all cut off from each other, each sees a larger other side. If each then gave up its
 	// shards, no node would work. A node therefore counts as cut off only once others have requested all its
 	// shards. TestNodesThatAreAllCutOffStayReady in package node covers this.
-	keeps := slices.ContainsFunc(k.table, func(row Row) bool { return row.Owner == k.cfg.Self && row.Next == Nobody })
-	k.setCutOff(reached < len(others.cutOff) && !keeps)
+	keeps := slices.ContainsFunc(mgr.table, func(row Row) bool { return row.Owner == mgr.cfg.Self && row.Next == Nobody })
+	mgr.setCutOff(reached < len(others.cutOff) && !keeps)
 	if reached <= len(others.silent) {
 		return smallerSide{}
 	}
 	for o, c := range contacts {
 		if others.cutOff[o] && !c.logged {
-			k.cfg.Logger.WarnContext(ctx, "not assigning shards to node", slog.String("node", o.Node), slog.String("reason", "node is unreachable; check its network"))
+			mgr.cfg.Logger.WarnContext(ctx, "not assigning shards to node", slog.String("node", o.Node), slog.String("reason", "node is unreachable; check its network"))
 		}
 		c.logged = others.cutOff[o]
 	}
 	return others
 }
 
-func (k *Manager) setCutOff(cutOff bool) {
-	if k.cutOff != cutOff {
-		k.cutOff = cutOff
-		k.cfg.CutOff(cutOff)
+func (mgr *Manager) setCutOff(cutOff bool) {
+	if mgr.cutOff != cutOff {
+		mgr.cutOff = cutOff
+		mgr.cfg.CutOff(cutOff)
 	}
 }
 
 // call starts the next call to an owner if that is due.
-func (k *Manager) call(ctx context.Context, t *placement.Topology, o Owner, c *contact) {
+func (mgr *Manager) call(ctx context.Context, t *placement.Topology, o Owner, c *contact) {
 	to := member(t, o)
 	if to == nil {
-		to = k.cfg.Nodes.Member(o)
+		to = mgr.cfg.Nodes.Member(o)
 	}
 	if to == nil || time.Since(c.called) < probeInterval {
 		return
@@ -109,7 +109,7 @@ func (k *Manager) call(ctx context.Context, t *placement.Topology, o Owner, c *c
 	panics.Go(ctx, func() {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		if k.cfg.Hint(ctx, *to) == nil {
+		if mgr.cfg.Hint(ctx, *to) == nil {
 			c.answered.Store(new(time.Now()))
 		}
 	})

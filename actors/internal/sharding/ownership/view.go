@@ -13,10 +13,10 @@ import (
 // view returns the current input for heldShards.plan. It examines the leases of owners that are not alive
 // according to gossip. If there are such owners, recheck is true, and the view must be refreshed soon even if
 // nothing changes.
-func (k *Manager) view(ctx context.Context, t *placement.Topology) (v *view, recheck bool) {
-	ended := map[Owner]bool{Nobody: false, k.cfg.Self: false}
+func (mgr *Manager) view(ctx context.Context, t *placement.Topology) (v *view, recheck bool) {
+	ended := map[Owner]bool{Nobody: false, mgr.cfg.Self: false}
 	var suspects []Owner
-	for _, row := range k.table {
+	for _, row := range mgr.table {
 		for _, o := range []Owner{row.Owner, row.Next} {
 			if _, known := ended[o]; known {
 				continue
@@ -28,17 +28,17 @@ func (k *Manager) view(ctx context.Context, t *placement.Topology) (v *view, rec
 		}
 	}
 	var unconnected []Owner
-	for i, hasEnded := range k.resolve(ctx, t, suspects) {
+	for i, hasEnded := range mgr.resolve(ctx, t, suspects) {
 		o := suspects[i]
 		ended[o] = hasEnded
 		if m := member(t, o); !hasEnded && (m == nil || !m.Reachable()) {
 			unconnected = append(unconnected, o)
 		}
 	}
-	others := k.probe(ctx, t, unconnected)
+	others := mgr.probe(ctx, t, unconnected)
 	t = withCutOff(t, others.cutOff)
 
-	self := t.Member(k.cfg.Self.Node)
+	self := t.Member(mgr.cfg.Self.Node)
 	retains := self != nil && t.Retains(self)
 	leaving := self == nil || self.Draining || (self.Cordoned && !retains) || self.State == placement.Draining
 	sidelined := map[string]bool{}
@@ -52,9 +52,9 @@ func (k *Manager) view(ctx context.Context, t *placement.Topology) (v *view, rec
 		ineligible[Owner{m.Name, m.Incarnation}] = m.Serves() && !slices.Contains(eligible, m)
 	}
 	return &view{
-		Proposed:   k.proposal(t),
+		Proposed:   mgr.proposal(t),
 		Ended:      func(o Owner) bool { return ended[o] },
-		Successors: successors(k.table, func(o Owner) bool { return isAlive(t, o) }),
+		Successors: successors(mgr.table, func(o Owner) bool { return isAlive(t, o) }),
 		// A cordoned node keeps working if no other node can work. It then acquires free shards, but requests
 		// none. An owner that has lost the state store is not asked for its shards. Otherwise, after an
 		// outage for all nodes, the first node to recover would request all shards of the others.
@@ -62,7 +62,7 @@ func (k *Manager) view(ctx context.Context, t *placement.Topology) (v *view, rec
 			return !retains && (others.cutOff[o] || (serves(t, o) && member(t, o).Impairment != placement.NoStore))
 		},
 		Barred: func(o Owner) bool { return others.silent[o] || sidelined[o.Node] || ineligible[o] },
-		Yields: func(int) bool { return leaving || k.cutOff },
+		Yields: func(int) bool { return leaving || mgr.cutOff },
 	}, len(suspects) > 0
 }
 
@@ -88,13 +88,13 @@ func isAlive(t *placement.Topology, o Owner) bool {
 }
 
 // resolve reports for each suspected owner whether it has ended.
-func (k *Manager) resolve(ctx context.Context, t *placement.Topology, suspects []Owner) []bool {
+func (mgr *Manager) resolve(ctx context.Context, t *placement.Topology, suspects []Owner) []bool {
 	ended := make([]bool, len(suspects))
 	var all sync.WaitGroup
 	for i, o := range suspects {
 		m := member(t, o)
-		e := evidence{Known: k.read, Refused: m != nil && m.Gone}
-		all.Go(panics.Guard(ctx, func() { ended[i] = k.cfg.Nodes.Resolve(ctx, o, e) }))
+		e := evidence{Known: mgr.read, Refused: m != nil && m.Gone}
+		all.Go(panics.Guard(ctx, func() { ended[i] = mgr.cfg.Nodes.Resolve(ctx, o, e) }))
 	}
 	all.Wait()
 	return ended
@@ -102,20 +102,20 @@ func (k *Manager) resolve(ctx context.Context, t *placement.Topology, suspects [
 
 // hint notifies the members that a change of the table affects: the owners of shards that this node
 // requests, and the new owners of shards that it has released or assigned.
-func (k *Manager) hint(ctx context.Context, t *placement.Topology, before Table, v *view) {
+func (mgr *Manager) hint(ctx context.Context, t *placement.Topology, before Table, v *view) {
 	concerned := map[string]bool{}
-	for n, row := range k.table {
+	for n, row := range mgr.table {
 		switch {
 		case row == before[n]:
-		case row.Next == k.cfg.Self, row.Owner != before[n].Owner && row.Owner != Nobody:
+		case row.Next == mgr.cfg.Self, row.Owner != before[n].Owner && row.Owner != Nobody:
 			concerned[row.Owner.Node] = true
-		case before[n].Owner == k.cfg.Self:
+		case before[n].Owner == mgr.cfg.Self:
 			concerned[v.Proposed[n]] = true
 		}
 	}
-	for _, m := range t.Others(k.cfg.Self.Node) {
+	for _, m := range t.Others(mgr.cfg.Self.Node) {
 		if concerned[m.Name] {
-			panics.Go(ctx, func() { k.sendHint(ctx, m) })
+			panics.Go(ctx, func() { mgr.sendHint(ctx, m) })
 		}
 	}
 }
@@ -124,10 +124,10 @@ func (k *Manager) hint(ctx context.Context, t *placement.Topology, before Table,
 // only after idleReadInterval.
 const hintAttempts = 4
 
-func (k *Manager) sendHint(ctx context.Context, to placement.Member) {
+func (mgr *Manager) sendHint(ctx context.Context, to placement.Member) {
 	for range hintAttempts {
 		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
-		err := k.cfg.Hint(attempt, to)
+		err := mgr.cfg.Hint(attempt, to)
 		cancel()
 		if err == nil || retry.Sleep(ctx, leaseCheckInterval) != nil {
 			return
@@ -137,10 +137,10 @@ func (k *Manager) sendHint(ctx context.Context, to placement.Member) {
 
 // proposal returns the owners that the hash proposes. They are computed once for a topology, because that
 // takes a hash for each pair of a shard and a member, and each conflicting write needs a new view.
-func (k *Manager) proposal(t *placement.Topology) []string {
-	if k.proposedFor != t {
-		k.proposed = placement.Table(t.Members, k.cfg.Shards)
-		k.proposedFor = t
+func (mgr *Manager) proposal(t *placement.Topology) []string {
+	if mgr.proposedFor != t {
+		mgr.proposed = placement.Table(t.Members, mgr.cfg.Shards)
+		mgr.proposedFor = t
 	}
-	return k.proposed
+	return mgr.proposed
 }
