@@ -41,7 +41,7 @@ func (l *laptop) withCards(script string) string {
 	l.t.Helper()
 	l.writeText("script", `
 		plug() { umount -l usb 2>/dev/null || true; mount -o loop $1 usb; mkdir -p usb/from usb/to; }
-		await_other_disk() { until godwit status | grep -q 'another disk'; do sleep 0.1; done; }
+		await_other_disk() { until godwit status | grep -q 'a different disk'; do sleep 0.1; done; }
 		await_end() { until test -s $1; do sleep 0.1; done; }
 		`+script)
 	defer l.crash()
@@ -111,7 +111,7 @@ func TestRepeatedCommandTakesAnotherDisk(t *testing.T) {
 		godwit background --detach
 		await_other_disk
 		godwit $command 2>said
-		grep -q 'is canceled' said || { cat said; false; }
+		grep -Eq 'was canceled: |canceled unfinished previous run' said || { cat said; false; }
 		cmp second $result
 		await_end ended
 		test $(cat ended) = CANCELED`)
@@ -164,7 +164,7 @@ func TestSnapshotOnAnotherDiskWarnsOfOldFiles(t *testing.T) {
 		backup a 1
 		backup b 2
 		backup a 3
-		grep -q 'keeps 1 file' said`)
+		grep -q 'kept 1 file' said`)
 }
 
 func TestNamedTransferIsNotJoinedOnAnotherDisk(t *testing.T) {

@@ -375,7 +375,7 @@ func TestHostThatIsOutOfReach(t *testing.T) {
 	waitsFor("kill -CONT")
 	// The lock of an NFS server is held in the same way by a process on another machine.
 	l.run(`echo '{"Machine":"elsewhere","PID":7,"Socket":"/nowhere"}' >$GODWIT_DATA_DIR/node.lock`)
-	waitsFor("process 7 on the machine elsewhere")
+	waitsFor("process 7 on machine elsewhere")
 }
 
 func TestResumeStaysBesideAnotherCommand(t *testing.T) {

@@ -120,7 +120,11 @@ func TestLastDumpOfAnOutageArrives(t *testing.T) {
 					l.until("the sync waits", func() bool { return strings.Contains(l.run("godwit status"), "Needs attention") })
 				}
 				later := strings.Replace(command, "#", "2", 1)
-				l.says(l.run(later+" --detach"), "canceled")
+				canceled := "canceled unfinished transfer"
+				if strings.HasPrefix(name, "sync") {
+					canceled = "Canceled the replaced sync's unfinished run"
+				}
+				l.says(l.run(later+" --detach"), canceled)
 				s.away.Store(false)
 				l.run("godwit transfer resume out/dump --detach || true") // this only shortens the wait for a host that was away
 				l.wantDump(s, "2")
@@ -149,7 +153,7 @@ func TestLaterSyncIsAcceptedDuringACleanup(t *testing.T) {
 	l.until("the later sync is accepted", func() bool {
 		output := l.run("godwit sync --delete served/2/ s3://bucket/out/ --detach || true")
 		if !strings.Contains(output, "is running") {
-			l.says(output, "was canceled")
+			l.says(output, "Canceled the replaced sync's unfinished run")
 			return true
 		}
 		return false

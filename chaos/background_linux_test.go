@@ -132,7 +132,7 @@ func TestRepeatedCommandAttaches(t *testing.T) {
 		repeated := l.start("exec godwit " + c.command)
 		l.check(repeated.AwaitStderr(afterBuild(t, waitTimeout), c.attached))
 		l.check(repeated.Signal(syscall.SIGINT))
-		l.says(wait(t, repeated).stderr, "Continuing in the background")
+		l.says(wait(t, repeated).stderr, "continues in the background")
 		l.says(l.run("godwit -o json "+c.list), `"RUNNING"`)
 	}
 	if n := l.file("a").requests.Load(); n != 1 {
@@ -282,7 +282,7 @@ func TestDetachWhereNothingCouldContinue(t *testing.T) {
 	l.says(l.exits(2, "unshare --map-root-user --pid --fork godwit get --detach $URL/a"), "PID 1")
 	l.says(l.exits(1, `mkdir full; unshare --map-root-user --mount sh -ec '
 		mount -t tmpfs -o size=16k none full
-		godwit get --detach --data-dir full $URL/a'`), "no space left", "Free up space")
+		godwit get --detach --data-dir full $URL/a'`), "no space left", "Free up disk space")
 	if n := l.file("a").requests.Load(); n != 0 {
 		t.Errorf("the refused commands have sent %d requests", n)
 	}

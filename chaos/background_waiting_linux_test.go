@@ -34,7 +34,7 @@ func (l *laptop) behindPortal() (login func()) {
 
 func (l *laptop) toldOfWaiting() int {
 	shown, _ := os.ReadFile(l.path("shown"))
-	return strings.Count(string(shown), "waiting")
+	return strings.Count(string(shown), "will retry automatically")
 }
 
 func TestCommandsDoNotWaitForAPatientSync(t *testing.T) {
@@ -69,7 +69,8 @@ func TestCommandsDoNotWaitForPatientTransfers(t *testing.T) {
 	for _, script := range []string{"godwit transfer watch c", one, "godwit transfer resume c", "godwit transfer cat c", "godwit completion wait g"} {
 		l.says(l.exits(1, script), "511", "retrying automatically")
 	}
-	for _, script := range []string{"godwit transfer watch", list, list + " --limit-rate 9M"} {
+	l.says(l.exits(7, "godwit transfer watch"), "511", "will retry automatically")
+	for _, script := range []string{list, list + " --limit-rate 9M"} {
 		l.says(l.exits(7, script), "511", "retrying automatically")
 	}
 	l.exits(10, "godwit completion wait g --timeout 2s")

@@ -158,7 +158,7 @@ func (l *laptop) until(what string, met func() bool) {
 	}
 }
 
-// background workers returns the background processes of this laptop's data folder.
+// keepers returns the background processes of this laptop's data folder.
 func (l *laptop) keepers() (pids []int) {
 	processes, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, path := range processes {
