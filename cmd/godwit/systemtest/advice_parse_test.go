@@ -20,7 +20,7 @@ import (
 var commandInAdvice = regexp.MustCompile(`(?m)'godwit ([^'\n]*)'|(?::|then) godwit (.*?)(?:[,;] |\)|\.?$)`)
 
 // notToBeAdded matches a flag that the user is told to leave out, and the common start of several flags.
-var notToBeAdded = regexp.MustCompile(`(omit|do not use) --[a-z-]+|--[a-z-]+…`)
+var notToBeAdded = regexp.MustCompile(`(omit|do not use) --[a-z-]+|--[a-z-]+\*`)
 
 // topCommands returns the names of the commands directly below the root.
 var topCommands = sync.OnceValue(func() (names []string) {

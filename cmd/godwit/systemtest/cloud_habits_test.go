@@ -55,7 +55,7 @@ func TestPastedSASURL(t *testing.T) {
 		{1, command, []string{"cp", "-r", folder, out}},
 		{2, command, []string{"cp", "-r", out, folder}},
 		{2, command, []string{"rm", "-r", "--yes", folder}},
-		{1, `write "azure:in/*"`, []string{"cp", fake.Endpoint + "/bucket/in/*" + query, out}},
+		{1, `use "azure:in/*" instead of the URL`, []string{"cp", fake.Endpoint + "/bucket/in/*" + query, out}},
 		{2, "backslashes in names to slashes", []string{"cp", file, fake.Endpoint + "/bucket/in%5Cf" + query}},
 		{1, "has no blob name", []string{"cp", file, fake.Endpoint + "/" + query}},
 		{2, "remote create", []string{"mv", file, folder}},

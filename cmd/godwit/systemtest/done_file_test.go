@@ -19,7 +19,7 @@ func TestDoneFiles(t *testing.T) {
 			name:     "only pairs move",
 			before:   "a/x=1 a/x.done= a/y=2 a/z.done=",
 			commands: move + "{name}.done",
-			says:     "leaves 2 files",
+			says:     "deferred 2 files",
 			after:    "b/x=1 b/x.done= a/y=2 a/z.done=",
 		},
 		{
@@ -59,7 +59,7 @@ func TestDoneFiles(t *testing.T) {
 			before:   "a/x=1 a/x.ok=new b/x.ok=old a/y=2 a/y.ok=same b/y.ok=same",
 			commands: move + "{name}.ok",
 			code:     7,
-			says:     `another "x.ok"`,
+			says:     `a different marker file "x.ok"`,
 			after:    "a/x=1 a/x.ok=new b/x.ok=old b/y=2 b/y.ok=same",
 		},
 		{

@@ -308,7 +308,7 @@ func TestMove(t *testing.T) {
 			name:     "wildcard that matches a folder",
 			before:   "a/x=1 a/s/y=2",
 			commands: "mv a/* b/",
-			says:     "s/ is skipped",
+			says:     "skipping folder s/",
 			after:    "a/s/y=2 b/x=1",
 		},
 		{

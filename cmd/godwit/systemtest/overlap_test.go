@@ -105,7 +105,7 @@ func TestFolderInsideAnother(t *testing.T) {
 				before:   "a/old/x=1 out/old/x=22",
 				commands: "sync a out --backup-dir out/old",
 				code:     7,
-				says:     "contains backups of deleted files",
+				says:     "old/: destination path contains the source, the backups",
 			},
 			{name: "two mirrors", before: mirrors, commands: "sync site www --delete; sync manual www/docs --delete; sync site www --delete", after: mirrored},
 			{

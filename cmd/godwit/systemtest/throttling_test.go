@@ -78,15 +78,15 @@ func TestLongWaitIsShown(t *testing.T) {
 		return
 	}
 	w := newThrottledWorld(t)
-	for op, command := range map[string]string{
-		"List":         "ls s3://bucket/d/",
-		"DeleteObject": "rm s3://bucket/d/a",
-		"HeadObject":   "cp d/a s3://bucket/new",
+	for _, c := range []struct{ op, command, wait string }{
+		{"List", "ls s3://bucket/d/", "next try in 2s"},
+		{"DeleteObject", "rm s3://bucket/d/a", "next try in 2s"},
+		{"HeadObject", "cp d/a s3://bucket/new", "retrying in 2s"},
 	} {
-		w.throttle(op, 1, 1, "2")
-		out := w.godwit(t, 0, strings.Fields(command)...)
-		if want := "[store.unavailable], retrying in 2s"; !strings.Contains(out, want) {
-			t.Errorf("%s: got %q, want %q", command, out, want)
+		w.throttle(c.op, 1, 1, "2")
+		out := w.godwit(t, 0, strings.Fields(c.command)...)
+		if want := "[store.unavailable], " + c.wait; !strings.Contains(out, want) {
+			t.Errorf("%s: got %q, want %q", c.command, out, want)
 		}
 	}
 }
