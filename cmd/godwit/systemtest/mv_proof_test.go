@@ -210,7 +210,7 @@ func TestLastingDamageKeepsTheSource_Long(t *testing.T) {
 		r := newDamagedRoute(t, w, "to FTP", soundText, &d)
 		args := moveArgs(t, name, r.from, r.to)
 		out := w.exits(t, code, args...)
-		if r.source() != soundText || r.copy() != "" || !strings.Contains(out, "does not match the data sent") {
+		if r.source() != soundText || r.copy() != "" || !strings.Contains(out, "copy was corrupted in transit") {
 			t.Errorf("%s: the source has %q, and the copy %q\n%s", name, r.source(), r.copy(), out)
 		}
 		d.left.Store(0)
