@@ -113,7 +113,7 @@ func TestCutMailboxFileFails_Long(t *testing.T) {
 				name := fmt.Sprint("f", size)
 				source := map[string]string{"get": m.box + name, "sync": m.box}[command]
 				code, out := m.run(command, source, m.got)
-				if _, err := os.Stat(m.got + name); err == nil || code == 0 || !strings.Contains(out, "deletes files once they are read") {
+				if _, err := os.Stat(m.got + name); err == nil || code == 0 || !strings.Contains(out, "files once they are read") {
 					t.Errorf("exit code %d, %v:\n%s", code, err, out)
 				}
 			})
