@@ -42,7 +42,7 @@ func TestSomeFailuresNeedAWholeRun(t *testing.T) {
 		"not process all": {Run{Status: StatusCanceled}, "", "a"},
 		"folders failed":  {Run{Status: StatusIncomplete, FolderErrorCount: 1}, "", "a"},
 		"a deletion":      {Run{Status: StatusIncomplete}, plan.DeleteAll, "a"},
-		"a full listing":  {Run{Status: StatusIncomplete}, "", "\xff"},
+		"invalid path":    {Run{Status: StatusIncomplete}, "", "\xff"},
 	} {
 		s := State{Spec: plan.Spec{Delete: c.delete}, Runs: []Run{c.run}}
 		_, err := s.FailedPaths(func(*Run) iter.Seq2[[]plan.Entry, error] {

@@ -44,7 +44,7 @@ func TestBackgroundLogTellsOfAGroup(t *testing.T) {
 	m.Close()
 	w.awaitQuiet()
 	log := readFile(w.dir + "/state/background/log")
-	for _, want := range []string{"it has arrived", "the command for group album exited with code 1"} {
+	for _, want := range []string{"it has arrived", "command for group album exited with code 1"} {
 		if !strings.Contains(log, want) {
 			t.Errorf("the log lacks %q", want)
 		}

@@ -39,7 +39,7 @@ func TestDoubtsNeedAttention(t *testing.T) {
 
 	p := visit(t, s, "")
 	p.sectionLists("Needs attention", "report.csv", "links")
-	p.rowShows("report.csv", "the file may be incomplete")
+	p.rowShows("report.csv", "file may be incomplete")
 	p.rowShows("links", "skipped")
 	p.goTo("#/activity?section=attention")
 	p.sectionLists("Needs attention", "report.csv", "links")

@@ -94,7 +94,7 @@ func TestWhatHappensAfterATransfer(t *testing.T) {
 	_, err = s.Create(t.Context(), member, true)
 	check(t, err)
 	p := visit(t, s, "#/transfers/"+id)
-	for _, text := range []string{"This file arrives", "The group " + group + " ends", "0 of 1 succeeded", "until it is enabled", "/hook\nif all transfers"} {
+	for _, text := range []string{"This file arrives", "The group " + group + " finishes", "0 of 1 succeeded", "until it is enabled", "/hook\nif all transfers"} {
 		p.shows(".steps", text)
 	}
 	p.until(`document.querySelector('.ranges .c-run') && document.querySelector('.ranges .c-track')`)

@@ -169,7 +169,7 @@ func TestNewShowsEachErrorAtItsField(t *testing.T) {
 	p.fill("urls", nowhere+"file?signature=1")
 	p.press("Sync")
 	p.press("Dry run")
-	p.blames("urls", "only be fetched once")
+	p.blames("urls", "cannot be synced")
 }
 
 func TestNewDownloadsInOrderAndReportsTheEnd(t *testing.T) {
