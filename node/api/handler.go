@@ -154,6 +154,10 @@ func New(cfg Config) http.Handler {
 	return apigate.ResetIfCut(apigate.LingerIfUnread(audited))
 }
 
+// minCompressed is the size in bytes from which a message is compressed for a client that accepts it. Each
+// message of a stream is compressed separately, which costs more than it saves for a short one.
+const minCompressed = 1 << 10
+
 // routes returns the handler for authenticated requests, and the names of its services. Every route
 // passes the guard.
 func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []string) {
@@ -161,6 +165,7 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 		connect.WithCodec(translate.JSONCodec("json")),
 		connect.WithCodec(translate.JSONCodec("json; charset=utf-8")),
 		connect.WithReadMaxBytes(apigate.MaxRequest),
+		connect.WithCompressMinBytes(minCompressed),
 		connect.WithInterceptors(interceptor{svc, cfg.Called}, apigate.Interceptor{}),
 		connect.WithRecover(svc.recovered),
 	)
