@@ -151,23 +151,27 @@ func EncodeError(e *errcode.Error) *recordpb.Error {
 
 // decodeState is the inverse of encodeState, except for Traits.
 func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State {
-	s := &transfer.State{
-		Response: content.Response{
-			ActualURL:  b.GetResponse().GetActualUrl(),
-			StatusCode: int(b.GetResponse().GetStatusCode()),
-			Headers:    decodeHeaders(b.GetResponse().GetHeaders()),
-		},
-		CRC64:    b.GetCrc64(),
-		HasCRC64: b.Crc64 != nil,
-		Garbage:  decodeUploads(b.Garbage),
+	s := &transfer.State{}
+	decodeStateInto(s, b, secret)
+	return s
+}
+
+// decodeStateInto is like decodeState, but fills in an empty state, which saves a copy of 3 KiB.
+func decodeStateInto(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Secret) {
+	s.Response = content.Response{
+		ActualURL:  b.GetResponse().GetActualUrl(),
+		StatusCode: int(b.GetResponse().GetStatusCode()),
+		Headers:    decodeHeaders(b.GetResponse().GetHeaders()),
 	}
+	s.CRC64 = b.GetCrc64()
+	s.HasCRC64 = b.Crc64 != nil
+	s.Garbage = decodeUploads(b.Garbage)
 	stateFields.Decode(s, b)
 	decodeSpecInto(&s.Spec, b.GetSpec(), secret)
 	s.Spec.ID = b.Id
 	decodeGeneration(&s.Gen, b.GetGeneration())
 	s.Gen.Metadata = decodeMetadata(secret.GetMetadata())
 	decodeSending(s, b, secret)
-	return s
 }
 
 func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) (s request.Spec) {

@@ -385,7 +385,8 @@ func (r *Transfer) State() *transfer.State { return decodeState(r.Body, r.Secret
 
 // View returns the recorded transfer as a snapshot.
 func (r *Transfer) View() *View {
-	view := &View{State: *r.State()}
+	view := &View{}
+	decodeStateInto(&view.State, r.Body, r.Secret)
 	r.Identify(view)
 	return view
 }

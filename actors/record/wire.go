@@ -272,7 +272,6 @@ func DecodeView(w *clusterpb.Snapshot, sealer Sealer) *View {
 		secret.Webhook = &recordpb.TaskSpec{Url: url}
 	}
 	out := &View{
-		State:    *decodeState(w.GetTransfer(), secret),
 		Node:     w.GetNode(),
 		Epoch:    w.GetEpoch(),
 		Sequence: w.GetSequence(),
@@ -280,6 +279,7 @@ func DecodeView(w *clusterpb.Snapshot, sealer Sealer) *View {
 		InFlight: w.GetInFlight(),
 		OnWire:   w.GetOnWire(),
 	}
+	decodeStateInto(&out.State, w.GetTransfer(), secret)
 	for i, r := range w.GetRanges() {
 		out.State.Gen.Ledger.Add(parts.Part{Number: i + 1, Offset: r.GetOffset(), Size: r.GetLength()})
 	}
