@@ -82,7 +82,7 @@ func sizeOf(n int64) *int64 {
 	if n < 0 {
 		return nil
 	}
-	return &n
+	return new(n) // &n would allocate for an unknown size too
 }
 
 func fromSize(n *int64) int64 {
