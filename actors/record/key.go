@@ -50,7 +50,7 @@ func (a Address) Key() string {
 	if a.Kind == KindWarm || a.Kind == KindRemote {
 		return a.String()
 	}
-	return FolderOf(a.ID) + a.String()
+	return ShardFolder(ShardOf(a.ID)) + string(a.Kind) + "/" + a.ID
 }
 
 func (a Address) String() string { return string(a.Kind) + "/" + a.ID }
