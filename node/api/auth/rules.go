@@ -181,7 +181,7 @@ func (r Rules) checkNear(at, field string) *errcode.Error {
 	if at == "" {
 		return nil
 	}
-	denied := &errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
+	denied := errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
 	path, isFile := place.FilePath(at)
 	shown := path
 	if !isFile {
@@ -206,7 +206,7 @@ func (r Rules) checkNear(at, field string) *errcode.Error {
 	default:
 		return nil
 	}
-	return denied
+	return new(denied)
 }
 
 // outside returns the message for a path that is in no root.
@@ -223,21 +223,20 @@ func (r Rules) outside(path string) string {
 // isPrivate reports whether a path without links is a private path or is below one. A root inside a
 // private folder is an exception that the operator has made.
 func (r Rules) isPrivate(path string) bool {
-	private := r.isOneOf(r.Private)
-	root := r.isOneOf(r.Roots)
+	private := r.filesAt(r.Private)
+	roots := r.filesAt(r.Roots)
 	for at := path; ; at = filepath.Dir(at) {
 		switch info := r.lookups.stat(at); {
-		case info != nil && private(info):
+		case info != nil && isOneOf(private, info):
 			return true
-		case info != nil && root(info), at == filepath.Dir(at):
+		case info != nil && isOneOf(roots, info), at == filepath.Dir(at):
 			return false
 		}
 	}
 }
 
-// isOneOf returns a function that reports whether a file is at one of the paths. It compares files,
-// not names, so that symbolic links, mounts and case-insensitive file systems make no difference.
-func (r Rules) isOneOf(paths []string) func(os.FileInfo) bool {
+// filesAt describes the files that exist at the paths.
+func (r Rules) filesAt(paths []string) []os.FileInfo {
 	files := make([]os.FileInfo, 0, len(paths))
 	for _, path := range paths {
 		if path == "" {
@@ -247,9 +246,13 @@ func (r Rules) isOneOf(paths []string) func(os.FileInfo) bool {
 			files = append(files, info)
 		}
 	}
-	return func(info os.FileInfo) bool {
-		return slices.ContainsFunc(files, func(file os.FileInfo) bool { return os.SameFile(file, info) })
-	}
+	return files
+}
+
+// isOneOf reports whether info describes one of the files. It compares files, not names, so that
+// symbolic links, mounts and case-insensitive file systems make no difference.
+func isOneOf(files []os.FileInfo, info os.FileInfo) bool {
+	return slices.ContainsFunc(files, func(file os.FileInfo) bool { return os.SameFile(file, info) })
 }
 
 // checkWebhook refuses a receiver to which the node would never deliver.
