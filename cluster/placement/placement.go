@@ -62,11 +62,11 @@ func rank(m *Member) int {
 // is eligible. The result does not depend on the order of members.
 func Table(members []Member, shards int) []string {
 	owners := make([]string, shards)
-	candidates := candidatesOf(members, "")
+	candidates := Eligible(members)
 	var key []byte
 	for shard := range owners {
 		key = shardKey(key[:0], shard)
-		owners[shard] = best(candidates, key)
+		owners[shard] = best(candidates, "", key)
 	}
 	return owners
 }
@@ -74,7 +74,7 @@ func Table(members []Member, shards int) []string {
 // OwnerOfKey returns the name of the member that should own key (for example, a host name), or ""
 // if no member is eligible. Keys are placed independently of shards.
 func OwnerOfKey(members []Member, key string) string {
-	return best(candidatesOf(members, keyDomain), []byte(key))
+	return best(Eligible(members), keyDomain, []byte(key))
 }
 
 // keyDomain is prepended to keys before hashing so that they never collide with encoded shard numbers, which start with zero
@@ -86,42 +86,27 @@ func shardKey(to []byte, shard int) []byte {
 	return binary.BigEndian.AppendUint64(to, uint64(shard))
 }
 
-// candidate is a node that takes part in rendezvous hashing.
-type candidate struct {
-	name   string
-	weight float64
-	// prefix is prepended to each key before hashing. It consists of the node name, a zero byte and the domain separator.
-	prefix []byte
-}
-
-func candidatesOf(members []Member, domain string) []candidate {
-	eligible := Eligible(members)
-	candidates := make([]candidate, len(eligible))
-	for i, c := range eligible {
-		candidates[i] = candidate{
-			name:   c.Name,
-			weight: float64(max(c.Weight, 1)),
-			prefix: []byte(c.Name + "\x00" + domain),
-		}
-	}
-	return candidates
-}
+func weightOf(m *Member) float64 { return float64(max(m.Weight, 1)) }
 
 // best selects the owner of key using weighted rendezvous hashing, which minimizes the number of keys that move when a node joins
-// or leaves. Ties are broken by name.
-func best(candidates []candidate, key []byte) string {
+// or leaves. Ties are broken by name. The hash covers the node name, a zero byte, the domain separator and the key.
+func best(candidates []Member, domain string, key []byte) string {
 	owner := ""
 	highest := math.Inf(-1)
 	// Skip the expensive logarithm if all weights are equal, since it does not affect the order.
-	weighted := slices.ContainsFunc(candidates, func(c candidate) bool { return c.weight != candidates[0].weight })
+	weighted := slices.ContainsFunc(candidates, func(c Member) bool { return weightOf(&c) != weightOf(&candidates[0]) })
 	var buffer [128]byte
-	for _, c := range candidates {
-		drawn := uniform(xxhash.Sum64(append(append(buffer[:0], c.prefix...), key...)))
+	for i := range candidates {
+		c := &candidates[i]
+		hashed := append(buffer[:0], c.Name...)
+		hashed = append(hashed, 0)
+		hashed = append(hashed, domain...)
+		drawn := uniform(xxhash.Sum64(append(hashed, key...)))
 		if weighted {
-			drawn = c.weight / -math.Log(drawn)
+			drawn = weightOf(c) / -math.Log(drawn)
 		}
-		if drawn > highest || (drawn == highest && c.name < owner) {
-			owner = c.name
+		if drawn > highest || (drawn == highest && c.Name < owner) {
+			owner = c.Name
 			highest = drawn
 		}
 	}
