@@ -51,6 +51,8 @@ type keyring struct {
 	removed []*key
 	// history has what was derived from keys that the store has had.
 	history []Derived
+	// results is the result of [Sealer.ResultKeys], which each new transfer needs.
+	results [][]byte
 }
 
 type key struct {
@@ -81,7 +83,7 @@ func NewSealer(keys ...[]byte) (*Sealer, error) {
 		ring.keys = union(ring.keys, []*key{k})
 	}
 	s := &Sealer{}
-	s.ring.Store(ring)
+	s.set(ring)
 	return s, nil
 }
 
@@ -130,7 +132,16 @@ func (s *Sealer) change(edit func(*keyring)) {
 	defer s.changing.Unlock()
 	ring := *s.ring.Load()
 	edit(&ring)
-	s.ring.Store(&ring)
+	s.set(&ring)
+}
+
+// set completes a new keyring and makes it the current one.
+func (s *Sealer) set(ring *keyring) {
+	ring.results = nil
+	for _, d := range ring.derived() {
+		ring.results = append(ring.results, d.Results)
+	}
+	s.ring.Store(ring)
 }
 
 // Add makes s open with the keys of other too. It keeps sealing with the same key.
@@ -154,13 +165,14 @@ func (s *Sealer) Remember(history []Derived) {
 
 // History returns what is derived from the keys of s, in their order, and then from all former keys.
 // It recognizes the results and the webhook secrets of earlier times.
-func (s *Sealer) History() []Derived {
-	ring := s.ring.Load()
+func (s *Sealer) History() []Derived { return s.ring.Load().derived() }
+
+func (r *keyring) derived() []Derived {
 	var all []Derived
-	for _, k := range slices.Concat(ring.keys, ring.removed) {
+	for _, k := range slices.Concat(r.keys, r.removed) {
 		all = append(all, k.Derived)
 	}
-	for _, d := range ring.history {
+	for _, d := range r.history {
 		if !slices.ContainsFunc(all, func(other Derived) bool { return bytes.Equal(other.API, d.API) }) {
 			all = append(all, d)
 		}
@@ -168,13 +180,8 @@ func (s *Sealer) History() []Derived {
 	return all
 }
 
-// ResultKeys returns the keys for the hashes in results, from [Sealer.History].
-func (s *Sealer) ResultKeys() (keys [][]byte) {
-	for _, d := range s.History() {
-		keys = append(keys, d.Results)
-	}
-	return keys
-}
+// ResultKeys returns the keys for the hashes in results, from [Sealer.History]. The caller must not change them.
+func (s *Sealer) ResultKeys() [][]byte { return s.ring.Load().results }
 
 // WebhookKeys returns the keys from which webhook secrets are generated, from [Sealer.History].
 func (s *Sealer) WebhookKeys() (keys [][]byte) {
