@@ -11,6 +11,7 @@ import (
 
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/internal/speedtest"
+	"godwit/storage/storagetest"
 	"godwit/syncs"
 	"godwit/syncs/pages"
 	"godwit/syncs/plan"
@@ -100,6 +101,27 @@ func TestHistoryKeepsOnlyTheChangesOfALargeFolder(t *testing.T) {
 		if past := f.state().PastReport(2); past.Table.Counts().Entries() != 2 || past.Omitted != 0 {
 			f.Errorf("the history has %+v", past)
 		}
+	})
+}
+
+func TestChangesAreListedWhileARunCleansUp(t *testing.T) {
+	inBubble(t, func(f *fixture) {
+		proceed := make(chan struct{})
+		defer close(proceed)
+		f.hook = func(c storagetest.Call) (fault storagetest.Fault) {
+			if c.Op == storagetest.OpList && strings.HasPrefix(c.Name, pages.Root) {
+				fault.Until = proceed
+			}
+			return fault
+		}
+		f.start()
+		f.write(f.from, "a", 2, 1)
+		f.mustSync(f.startSync())
+		entitytest.Settle(5 * time.Second)
+		if run := f.state().Last(); run.Status != syncs.StatusRunning || f.published() != 2 {
+			f.Fatalf("the run is %+v, want it to be running with both files copied", run)
+		}
+		f.wantEntries(f.syncs.Changes(f.Context(), "s", 1, "", nil), "new a000, new a001")
 	})
 }
 

@@ -79,7 +79,7 @@ func (s *Requests) changes(ctx context.Context, state *syncs.Sync, number int64,
 		return nil, errcode.Errorf(errcode.State, "sync %s has no report for run %d; see 'godwit sync history %[1]s'", namespace.Plain(state.Spec.Name), number)
 	case run.DryRun:
 		run = &syncs.Run{}
-	case !run.Status.Ended():
+	case !run.Status.Ended() && !state.Work.Announce: // during the wrap-up, an ended run is still shown as running
 		run = &syncs.Run{Number: run.Number, Status: run.Status, Table: state.Work.Done}
 	}
 	return s.pagesOf(&state.State).Changes(ctx, run, after, only), nil
