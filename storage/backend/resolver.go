@@ -21,8 +21,8 @@ type Driver func(at Location, guard Guard) (Backend, error)
 type Resolver struct {
 	// Rules returns an error for a URL that users may not name. If Rules is nil, all are allowed.
 	Rules func(url string) *errcode.Error
-	// Reaches, if not nil, returns an error if this process would not find at some places what the requester does.
-	Reaches func(...place.Place) error
+	// Reaches, if not nil, returns an error if this process would not find at a place what the requester does.
+	Reaches func(place.Place) error
 	// Hidden returns a function that reports whether a path below a folder belongs to the node
 	// itself, such as the node's state. Hidden may be nil, and may return nil.
 	Hidden func(folderURL string) func(path string) bool

@@ -50,7 +50,7 @@ func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do
 		}
 		return do()
 	}
-	if err := c.backends.Reaches(spec.Places()...); err != nil {
+	if err := c.reaches(spec.Places()...); err != nil {
 		return err
 	}
 	spec.Settings = c.settings.fingerprint(spec)
@@ -93,8 +93,8 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 	there, err := e.Get(ctx, id)
 	switch {
 	case err != nil: // the command reports it
-	case runs && !isActive(there) && c.backends.Reaches(there.State.Spec.Places()...) != nil:
-		return nil, c.backends.Reaches(there.State.Spec.Places()...)
+	case runs && !isActive(there) && c.reaches(there.State.Spec.Places()...) != nil:
+		return nil, c.reaches(there.State.Spec.Places()...)
 	case !c.credentialsMismatch(&there.State.Spec):
 		_, start := ev.(transfer.Start) // it leaves a paused transfer as it is
 		wakes := !isActive(there) && (!start || there.State.Phase == transfer.PhaseIdle)

@@ -45,6 +45,12 @@ type caller struct {
 	id       string
 	settings Settings
 	backends *backend.Resolver
+	node     View // of this process, when the command attached
+}
+
+// reaches returns an error if this process would not find at some places what the command does.
+func (c *caller) reaches(places ...place.Place) error {
+	return c.settings.View.check(c.node, places...)
 }
 
 // NewRegistry returns an empty Registry. The argument nobody is the fallback resolver, for work
@@ -66,10 +72,9 @@ func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach
 	if err != nil {
 		return "", nil, err
 	}
-	own := OwnView()
-	backends.Reaches = func(places ...place.Place) error { return settings.View.check(own, places...) }
 	settings.local = settings.localHash()
-	c := &caller{id: rand.Text(), settings: settings, backends: backends}
+	c := &caller{id: rand.Text(), settings: settings, backends: backends, node: OwnView()}
+	backends.Reaches = func(p place.Place) error { return c.reaches(p) }
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if settings.HandsOverTo != "" && r.backgroundWorkers[settings.HandsOverTo] == nil {

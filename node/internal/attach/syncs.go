@@ -27,7 +27,7 @@ func (s callerSyncs) assign(ctx context.Context, name string, first bool, places
 	if c == nil {
 		return errcode.Errorf(errcode.State, "%s", otherVersion)
 	}
-	if err := c.backends.Reaches(places...); err != nil {
+	if err := c.reaches(places...); err != nil {
 		return err
 	}
 	s.registry.assign(c, record.SyncWorkID(name), first)
