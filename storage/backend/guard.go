@@ -15,7 +15,8 @@ type Guard struct {
 	// lease may be nil.
 	lease   Lease
 	remotes Remotes
-	account place.Account
+	// account is nil unless it names a remote.
+	account *place.Account
 	// personal is true if the remotes were configured by the requesting user.
 	personal bool
 	gateAccess
@@ -73,11 +74,11 @@ func (g Guard) permit(ctx context.Context, use Access, url string) (context.Cont
 			return storage.CheckPrecondition(outer)
 		})
 	}
-	if g.account.Remote == "" {
+	if g.account == nil {
 		return g.gated(ctx, use, url, nil), nil, nil
 	}
 	r, e := Allowed(ctx, g.remotes, g.account.Remote, func(r *remote.Remote) *errcode.Error {
-		return r.Allow(g.account, url, use&Stage != 0)
+		return r.Allow(*g.account, url, use&Stage != 0)
 	})
 	if e == nil {
 		return g.gated(ctx, use, url, r), r, nil

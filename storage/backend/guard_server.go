@@ -101,7 +101,7 @@ func (g Guard) Open(ctx context.Context, req Request, open OpenFunc) (*Response,
 	if req.Method == "" || req.Method == http.MethodGet || req.Method == http.MethodHead {
 		use = Read
 	}
-	if g.account.Remote != "" {
+	if g.account != nil {
 		req.Home = req.URL
 	}
 	at := req.Location()

@@ -94,10 +94,14 @@ func (r *Resolver) Resolve(at Location) (Backend, error) {
 	if driver == nil {
 		return nil, errcode.Errorf(errcode.URLScheme, "no store is configured for %s:// URLs on this node", scheme)
 	}
-	if at.Account.Remote != "" && r.Remotes == nil {
-		return nil, remote.NotFound(at.Account.Remote)
+	guard := Guard{lease: r.lease, remotes: r.Remotes, personal: r.Personal, gateAccess: r.gateAccess(at)}
+	if at.Account.Remote != "" {
+		if r.Remotes == nil {
+			return nil, remote.NotFound(at.Account.Remote)
+		}
+		guard.account = new(at.Account)
 	}
-	return driver(at, Guard{lease: r.lease, remotes: r.Remotes, account: at.Account, personal: r.Personal, gateAccess: r.gateAccess(at)})
+	return driver(at, guard)
 }
 
 // SiteLines returns the part of the site of new work that names the servers of providers.

@@ -39,7 +39,7 @@ type Client struct {
 	// uploads speaks the upload protocols.
 	uploads *httpupload.Client
 	routes  *network.Routes
-	config  network.Config
+	config  *network.Config
 	// rangeLength is boundedRange, except in tests.
 	rangeLength int64
 	held        *heldURLs
@@ -47,7 +47,7 @@ type Client struct {
 
 // New returns a Client that reaches servers by these routes.
 func New(routes *network.Routes) *Client {
-	return &Client{uploads: httpupload.New(routes), routes: routes, config: routes.Config(), rangeLength: boundedRange, held: new(heldURLs)}
+	return &Client{uploads: httpupload.New(routes), routes: routes, config: new(routes.Config()), rangeLength: boundedRange, held: new(heldURLs)}
 }
 
 // Close closes the idle connections.
@@ -348,7 +348,7 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 	if h.linked.Digits != "" && r.Validator.Encoding == "" {
 		r.Checksum = h.linked
 	}
-	config := c.config
+	config := *c.config
 	if !r.Ranges || !r.Validator.Strong() {
 		// Be more tolerant of a slow response, because the download could not be resumed if the
 		// response were aborted.
