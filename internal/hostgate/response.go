@@ -25,7 +25,8 @@ func (p *Pass) Respond(ctx context.Context, resp *http.Response, retryAfter time
 		return
 	}
 	stop := context.AfterFunc(ctx, panics.Guard(ctx, p.Leave))
-	resp.Body = responseBody{ReadCloser: p.Watch(resp.Body), pass: p, stop: stop}
+	p.markUnread()
+	resp.Body = responseBody{watchedBody{ReadCloser: resp.Body, pass: p}, stop}
 }
 
 func outcomeOf(host hostlimit.Key, status int, retryAfter time.Duration) hostlimit.Outcome {
@@ -66,13 +67,12 @@ func (b watchedBody) Read(p []byte) (int, error) {
 }
 
 type responseBody struct {
-	io.ReadCloser
-	pass *Pass
+	watchedBody
 	stop func() bool
 }
 
 func (b responseBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
+	n, err := b.watchedBody.Read(p)
 	if err != nil {
 		b.pass.Leave()
 	}

@@ -23,7 +23,8 @@ import (
 // interrupts a blocked read by canceling the context.
 type Exchange struct {
 	Context context.Context
-	Cancel  context.CancelCauseFunc
+	cancel  context.CancelCauseFunc
+	trace   httptrace.ClientTrace
 	// host is the target of the request; proxy is "" for a direct connection.
 	host, proxy string
 	// Response is nil until there is one.
@@ -55,12 +56,8 @@ type Exchange struct {
 // NewExchange begins a request to a host, through a proxy if that is not "".
 func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 	x := &Exchange{host: host, proxy: proxy}
-	ctx, cancel := context.WithCancelCause(ctx)
-	x.Cancel = func(cause error) {
-		cancel(cause)
-		x.pass.Load().Leave()
-	}
-	x.Context = httptrace.WithClientTrace(context.WithValue(ctx, exchangeKey{}, x), &httptrace.ClientTrace{
+	ctx, x.cancel = context.WithCancelCause(ctx)
+	x.trace = httptrace.ClientTrace{
 		TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
 			if err != nil {
 				x.handshakeFailed.Store(true)
@@ -81,8 +78,15 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 			}
 			return nil
 		},
-	})
+	}
+	x.Context = httptrace.WithClientTrace(context.WithValue(ctx, exchangeKey{}, x), &x.trace)
 	return x
+}
+
+// Cancel ends the exchange. The cause may be nil.
+func (x *Exchange) Cancel(cause error) {
+	x.cancel(cause)
+	x.pass.Load().Leave()
 }
 
 type exchangeKey struct{}

@@ -235,7 +235,8 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 		return nil, err
 	}
 	x := network.NewExchange(ctx, h.url.Host, through.Proxy)
-	x.TooSlow = func() { c.held.add(req.URL) }
+	requested := req.URL // capturing req would move it to the heap
+	x.TooSlow = func() { c.held.add(requested) }
 	r, err := http.NewRequestWithContext(x.Context, h.method, h.url.String()+h.typeCode, http.NoBody)
 	if err != nil {
 		x.Cancel(nil)
