@@ -29,6 +29,9 @@ type priorityKey struct{}
 
 // WithPriority returns a context whose requests to the state store have priority p.
 func WithPriority(ctx context.Context, p Priority) context.Context {
+	if PriorityOf(ctx) == p {
+		return ctx
+	}
 	return context.WithValue(ctx, priorityKey{}, p)
 }
 

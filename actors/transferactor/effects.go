@@ -104,9 +104,9 @@ func (t *transferActor) runWork(ctx actor.Context, work func(context.Context) tr
 	workContext := t.workContext()
 	search := t.resultSearch()
 	kept := t.keptCheck()
-	done := run.Begin()
+	run.Begin()
 	t.Go(ctx, func(context.Context) any {
-		defer done()
+		defer run.Done()
 		ev := work(workContext)
 		ev = search.review(workContext, ev)
 		ev = kept.review(workContext, ev)
@@ -409,9 +409,9 @@ func (t *transferActor) fetch(ctx actor.Context) {
 		cfg.ID = t.ID
 		cfg.Serving = func() { report(&readable{}) }
 	}
-	done := run.Begin()
+	run.Begin()
 	t.Go(ctx, func(context.Context) any {
-		defer done()
+		defer run.Done()
 		fetch.Fetch(run, cfg)
 		return nil
 	})

@@ -101,12 +101,12 @@ func (t *transferActor) withSender(ctx actor.Context, server backend.StreamWrite
 	if sum, known := t.state.ExpectedCRC64(); known {
 		sender.Expect(sum)
 	}
-	done := run.Begin()
+	run.Begin()
 	workContext := t.workContext()
 	kept := t.keptCheck()
 	pinned := t.state.Spec
 	t.Go(ctx, func(context.Context) any {
-		defer done()
+		defer run.Done()
 		ev := kept.review(workContext, work(sender, workContext))
 		if lost, ok := ev.(transfer.BodyLost); ok && lost.Err.Code == errcode.SourceChanged && !sender.MayHaveDelivered() {
 			lost.Repinned = repinned(workContext, t.cfg.Spool, &pinned)

@@ -80,8 +80,8 @@ func (r *rig) report(ev transfer.Event) {
 
 // fetch runs one fetcher to its end; a panic is kept.
 func (r *rig) fetch() {
-	done := r.run.Begin()
-	defer done()
+	r.run.Begin()
+	defer r.run.Done()
 	defer func() { r.panics = recover() }()
 	r.cfg.Store = r.store
 	Fetch(r.run, r.cfg)

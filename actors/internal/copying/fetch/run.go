@@ -84,15 +84,15 @@ func NewRun(parent context.Context) *Run {
 // Context returns the context of the run.
 func (r *Run) Context() context.Context { return r.ctx }
 
-// Begin adds work that Wait waits for, until done is called.
-func (r *Run) Begin() (done func()) {
+// Begin adds work that Wait waits for, until Done is called.
+func (r *Run) Begin() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.working++
-	return r.end
 }
 
-func (r *Run) end() {
+// Done ends the work of one call of Begin.
+func (r *Run) Done() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.working--

@@ -13,22 +13,22 @@ func TestRunWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := NewRun(context.Background())
 		r.Wait() // nothing has been begun
-		first := r.Begin()
+		r.Begin()
 		waited := make(chan struct{})
 		go func() {
 			r.Wait()
 			close(waited)
 		}()
 		synctest.Wait()
-		second := r.Begin()
-		first()
+		r.Begin()
+		r.Done()
 		synctest.Wait()
 		select {
 		case <-waited:
 			t.Fatal("it did not wait for what was begun meanwhile")
 		default:
 		}
-		second()
+		r.Done()
 		<-waited
 		r.Stop()
 	})
@@ -41,7 +41,8 @@ func TestRunBearsWorkAndWaiting(t *testing.T) {
 	for range 8 {
 		all.Go(func() {
 			for range 2000 {
-				r.Begin()()
+				r.Begin()
+				r.Done()
 			}
 		})
 		all.Go(func() {
