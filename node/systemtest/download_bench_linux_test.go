@@ -40,7 +40,8 @@ func BenchmarkSmallDownload(b *testing.B) {
 			b.Error(err)
 		}
 	})
-	client := godwitv1connect.NewTransferServiceClient(attachment.HTTPClient(), node.AttachedURL)
+	uncompressed := connect.WithAcceptCompression("gzip", nil, nil) // as in the command
+	client := godwitv1connect.NewTransferServiceClient(attachment.HTTPClient(), node.AttachedURL, uncompressed)
 	folder := b.TempDir()
 	downloads := make([]*pb.Transfer, b.N)
 	for i := range downloads {
