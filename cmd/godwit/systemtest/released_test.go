@@ -80,6 +80,9 @@ func TestReleasedState(t *testing.T) {
 		if r.has("format14") {
 			r.finishFormat14()
 		}
+		if r.has("fields") {
+			r.finishFields()
+		}
 		r.server.mu.Lock()
 		defer r.server.mu.Unlock()
 		if form := string(r.server.uploads["form"]); !strings.Contains(form, releasedText) {
@@ -208,6 +211,7 @@ func TestWriteReleasedState(t *testing.T) {
 	r.writeFormat11()
 	r.writeFormat13()
 	r.writeFormat14()
+	r.writeFields()
 	address, stop := r.startNode("--data-dir", "inbox")
 	r.createInbox(address)
 	r.fillInbox(address)
