@@ -17,7 +17,7 @@ func newTransferRm(a *cli.App) *cobra.Command {
 		Use:   "rm [ID...]",
 		Short: "Remove transfer records, keeping completed files",
 		Long: `Remove transfer records, along with any partial data kept for retrying failed transfers.
-Downloaded and uploaded files are not deleted. Unfinished transfers are canceled first.`,
+Downloaded and uploaded files are not deleted. To remove an unfinished transfer, cancel it first.`,
 		Example: `  godwit transfer rm ID
   godwit transfer rm --status completed,canceled`,
 		RunE: func(cmd *cobra.Command, ids []string) error {
