@@ -39,6 +39,8 @@ import (
 type parent struct {
 	mu sync.Mutex
 	reports
+	// groupDelay is how long a request takes to reach a group.
+	groupDelay time.Duration
 }
 
 // reports has the messages of a shard.
@@ -101,7 +103,12 @@ func (a *parent) Shard(int) []*index.Entry {
 func (*parent) PutEntity(index.Summary)     {}
 func (*parent) RemoveEntity(record.Address) {}
 
-func (a *parent) Request(_ context.Context, r message.ForTransfer) (*message.Result, error) {
+func (a *parent) Request(ctx context.Context, r message.ForTransfer) (*message.Result, error) {
+	select {
+	case <-time.After(a.groupDelay):
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.groups = append(a.groups, r.(*message.EntityRequest).At.ID)
@@ -145,6 +152,7 @@ func inShard(t *testing.T, test func(w *fixture)) {
 				Links:       admission.NewLinks(),
 				Stores:      ends.Stores{Backends: actorstest.Backends(nil, nil)},
 				Postpone:    func(string) bool { return false },
+				Cordoned:    func() bool { return false },
 				Publish:     func(string, *record.View) {},
 			},
 			Entities:    w.entities,
@@ -254,6 +262,35 @@ func TestCreate(t *testing.T) {
 			t.Errorf("recorded: %v, %v", rec, err)
 		}
 	})
+}
+
+// TestCreateWaitsForGroup checks that a transfer group learns of a new member before its creator can add the next one,
+// and that an unreachable group only delays the response briefly.
+func TestCreateWaitsForGroup(t *testing.T) {
+	for _, tt := range []struct {
+		name        string
+		spec        request.Spec
+		delay, want time.Duration
+	}{
+		{"no group", request.Spec{}, time.Hour, 0},
+		{"local group", request.Spec{Group: "q"}, 0, 0},
+		{"distant group", request.Spec{Group: "q"}, 40 * time.Millisecond, 40 * time.Millisecond},
+		{"unreachable group", request.Spec{Group: "q"}, time.Hour, maxReportWait},
+		{"also a completion group", request.Spec{Group: "q", CompletionGroup: "c"}, 40 * time.Millisecond, 80 * time.Millisecond},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			inShard(t, func(w *fixture) {
+				w.groupDelay = tt.delay
+				tt.spec.ID = "a"
+				state := actorstest.Transfer(tt.spec, transfer.PhaseQueued)
+				start := time.Now()
+				res := w.ask(&message.Create{ID: "a", View: record.View{State: state}})
+				if took := time.Since(start); res.Err != nil || !res.Created || took != tt.want {
+					w.Errorf("Create = %+v after %v, want Created after %v", res, took, tt.want)
+				}
+			})
+		})
+	}
 }
 
 // TestGet reads transfers, including one that another node has accepted for this shard.

@@ -85,7 +85,6 @@ func (s *shard) onJoined(ctx actor.Context, msg *joined) {
 			s.reportToCompletion(msg.completion, msg.id, t.entry.Phase())
 		}
 		s.accept(ctx, t)
-		s.proceed(ctx, t)
 	case msg.err.Code.Class() == errcode.Refused:
 		s.rejectMember(ctx, t, msg.err)
 	default:
@@ -108,16 +107,18 @@ func (s *shard) joinIfNeeded(ctx actor.Context, t *transferRow) {
 	}
 }
 
-// accept responds to the creator of a transfer, and handles held requests.
+// accept delivers the stashed requests of a new member, queues it, and responds to its creator.
 func (s *shard) accept(ctx actor.Context, t *transferRow) {
 	t.adding = false
-	if t.creator != nil {
-		ctx.Send(t.creator.to, t.creator.answer)
-		if t.entry.WantsSlot {
-			s.cacheRecord(t, &transferactor.Created{Record: t.creator.rec, View: t.creator.answer.View})
-		}
+	c := t.creator
+	if c != nil && t.entry.WantsSlot {
+		s.cacheRecord(t, &transferactor.Created{Record: c.rec, View: c.answer.View})
 	}
 	s.deliverStashed(ctx, t)
+	s.proceed(ctx, t)
+	if c != nil {
+		s.respondWhenQueued(ctx, t, c.to, c.answer)
+	}
 }
 
 // createdTwice holds a second request to create a transfer until its group has responded. It

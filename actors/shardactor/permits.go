@@ -120,11 +120,17 @@ func (s *shard) leaveGroup(ctx actor.Context, t *transferRow, before index.Entry
 	t.report = nil
 }
 
+// groupReport is a report that was sent to a transfer group.
+type groupReport struct {
+	cancel context.CancelFunc
+	done   <-chan struct{} // closed when the group has responded, or the report has failed or been canceled
+}
+
 // reportMember reports the state of a transfer to a group, and cancels the previous report, which
 // could arrive later.
-func (s *shard) reportMember(ctx actor.Context, t *transferRow, e *index.Entry) context.CancelFunc {
+func (s *shard) reportMember(ctx actor.Context, t *transferRow, e *index.Entry) *groupReport {
 	if t.report != nil {
-		t.report()
+		t.report.cancel()
 	}
 	s.reports++
 	member := e.Member()
@@ -137,5 +143,5 @@ func (s *shard) reportMember(ctx actor.Context, t *transferRow, e *index.Entry) 
 		defer cancel()
 		_ = entity.Ask(c, s.cfg.Groups.Cluster, to, message.OpMember, call, nil) // the group also counts its members regularly
 	})
-	return cancel
+	return &groupReport{cancel: cancel, done: c.Done()}
 }

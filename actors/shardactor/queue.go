@@ -1,9 +1,13 @@
 package shardactor
 
 import (
+	"time"
+
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/scheduling/admission"
+	"godwit/internal/panics"
 	"godwit/transfer/request"
 )
 
@@ -32,6 +36,27 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 	case e.NeedsCleanup:
 		s.activate(ctx, t, nil)
 	}
+}
+
+// maxReportWait limits how long an unreachable transfer group can delay the creation of a member.
+const maxReportWait = time.Second
+
+// respondWhenQueued responds to the creator of a transfer once its transfer group, if any, has received the report from proceed.
+// If the response came earlier, the creator's next transfer could reach an empty queue first and start out of order.
+func (s *shard) respondWhenQueued(ctx actor.Context, t *transferRow, creator *actor.PID, answer *message.Result) {
+	if t.report == nil {
+		ctx.Send(creator, answer)
+		return
+	}
+	root := ctx.ActorSystem().Root
+	reported := t.report.done
+	panics.Go(s.scope, func() {
+		select {
+		case <-reported:
+		case <-time.After(maxReportWait):
+		}
+		root.Send(creator, answer)
+	})
 }
 
 // whyQueued returns why a queued transfer may not request a slot yet, "" if it may.

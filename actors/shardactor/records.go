@@ -91,12 +91,12 @@ func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 	case msg.err == nil:
 		s.cfg.Index.Put(t.entry)
 		s.cfg.Publish(msg.id, msg.answer.View)
-		ctx.Send(waiting[0].Sender, msg.answer)
-		waiting = waiting[1:]
 		if t.entry.WantsSlot {
 			s.cacheRecord(t, &transferactor.Created{Record: msg.rec, View: msg.answer.View})
 			s.proceed(ctx, t)
 		}
+		s.respondWhenQueued(ctx, t, waiting[0].Sender, msg.answer)
+		waiting = waiting[1:]
 	case errors.Is(msg.err, record.ErrFenced):
 		// The transfer exists: read its record, and pass the requests on to it.
 		s.notCreated(t)

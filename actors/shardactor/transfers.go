@@ -1,7 +1,6 @@
 package shardactor
 
 import (
-	"context"
 	"sync/atomic"
 	"time"
 
@@ -26,7 +25,7 @@ type transferRow struct {
 	interrupted *recentRecord             // set until activation if the transfer was running on its previous node
 	creator     *creator                  // the request that is waiting for the completion group to accept the transfer
 	crashed     *time.Time                // when the actor last crashed, or nil
-	report      context.CancelFunc        // cancels the last report to the transfer group when a newer one is sent
+	report      *groupReport              // the last report to the transfer group, or nil
 	followed    atomic.Pointer[time.Time] // when a client last watched the transfer; shared with the actor
 	expiry      *record.Expiry            // when the finished transfer is deleted; see due
 
