@@ -77,6 +77,8 @@ type memberReport struct {
 	// granted means that the member was granted a turn and has not reported it yet. confirmed means
 	// that the member's owner has responded.
 	granted, confirmed bool
+	// finished means that a count found that the member has finished or left the group.
+	finished bool
 }
 
 // countedReply is a reply that waits until the members are counted.
@@ -211,9 +213,14 @@ func (g *groupActor) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 	if last.source == m.GetSource() && last.sequence >= m.GetSequence() {
 		return nil
 	}
+	g.countLater(ctx, g.recountDelay())
+	if last.finished && m.GetTurn() {
+		return nil // a stale report, which would take the turn away from the next member
+	}
 	now := g.newReport(m.GetId())
 	now.source = m.GetSource()
 	now.sequence = m.GetSequence()
+	now.finished = false
 	now.granted = last.granted && !m.GetTurn()
 	g.put(message.DecodeMember(m), now)
 	if _, member := g.members.Get(m.GetId()); member && now.granted && last.source != m.GetSource() {
@@ -221,7 +228,6 @@ func (g *groupActor) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 		g.sendPermits(ctx, []string{m.GetId()}, true)
 	}
 	g.updatePermitsSoon(ctx)
-	g.countLater(ctx, g.recountDelay())
 	return nil
 }
 

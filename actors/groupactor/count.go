@@ -77,12 +77,17 @@ func (g *groupActor) onCounted(ctx actor.Context, msg *counted) {
 		// If a member has confirmed its turn but no longer has it, the turn was lost with the
 		// member's previous owner.
 		h.granted = h.granted && !h.confirmed && !m.HasPermit
+		h.finished = !g.isMember(m)
 		g.put(*m, h)
 	}
 	for id, h := range gone {
-		if h.step <= msg.step {
+		if h.step > msg.step {
+			continue
+		}
+		delete(g.reports, id)
+		if _, wasMember := g.members.Get(id); wasMember { // its reports may still be in transit
 			g.members.Remove(id)
-			delete(g.reports, id)
+			g.reports[id] = memberReport{finished: true}
 		}
 	}
 	g.updatePermits(ctx)

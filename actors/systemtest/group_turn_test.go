@@ -140,3 +140,25 @@ func TestGroupPauseMessages(t *testing.T) {
 		}
 	})
 }
+
+// TestGroupIgnoresLateReports delays the members' reports, so that a recount finds that a member has finished before the group
+// learns that it has started. The late report must not interrupt the next member.
+func TestGroupIgnoresLateReports(t *testing.T) {
+	t.Parallel()
+	InCluster(t, 2, 3, func(c *Cluster) {
+		c.Slow()
+		c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
+		ids := c.queueUp(12, OfGroup("q"))
+		c.arrives.Set(func(_, kind string) {
+			if kind == "entity" {
+				Pass(3 * time.Second)
+			}
+		})
+		Settle(time.Minute)
+		for _, view := range c.GetAll(ids) {
+			if s := view.State; s.Phase != transfer.PhaseCompleted || s.Updated.Sub(s.Started) > 2100*time.Millisecond {
+				t.Errorf("%s is %s after running for %v, want COMPLETED after 2s", s.Spec.ID, s.Phase, s.Updated.Sub(s.Started))
+			}
+		}
+	})
+}
