@@ -49,7 +49,7 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 	t.Parallel()
 	InBubble(t, 4, func(b *Bubble) {
 		b.Config = func(c *actors.Config) {
-			c.Logger = slog.New(slowMessages{b.log, []string{"*job.Changed", "*job.Purged"}})
+			c.Logger = slog.New(slowMessages{b.log, []string{"*transferactor.Changed", "*transferactor.Purged"}})
 		}
 		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: time.Minute} }
 		sys := b.Node()
