@@ -31,7 +31,7 @@ func (t Tokens) Contain(token string) bool {
 	return own && err == nil && (token == t.current || number > t.after)
 }
 
-// onResultFound completes a download whose publication the state store has forgotten.
+// onResultFound completes a download whose record does not show that it was published.
 func (m *machine) onResultFound(ev ResultFound) {
 	if !m.active() {
 		return

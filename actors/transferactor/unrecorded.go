@@ -11,7 +11,8 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// If the state store has gone back in time, the destination has more of a download than its record says.
+// The destination can have more of a download than its record says, if the state store has gone back in time or a
+// server has executed the last write of a crashed node late.
 
 // resultSearch looks for a result that a download has published although its record does not say so.
 type resultSearch struct {

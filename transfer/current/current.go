@@ -153,7 +153,7 @@ func Compare(source *Source, destination Destination, remembered *Remembered, po
 	case !destination.Hidden && destination.Size >= 0 && destination.Size != remembered.Size:
 		return Different
 	}
-	if v := compareSource(source, remembered, policy); v != Unchanged {
+	if v := compareSource(source, destination, remembered, policy); v != Unchanged {
 		return v
 	}
 	if v := compareContent(destination, remembered, policy); v != Unproven || policy.Strictness != Lenient {
@@ -168,11 +168,11 @@ func compareSkipped(source *Source, remembered *Remembered, policy Policy) Statu
 	if policy.Strictness == Lenient {
 		return Unchanged
 	}
-	return compareSource(source, remembered, Policy{Strictness: ByVersion})
+	return compareSource(source, Destination{}, remembered, Policy{Strictness: ByVersion})
 }
 
 // compareSource reports whether the source still has the content that was copied.
-func compareSource(source *Source, remembered *Remembered, policy Policy) Status {
+func compareSource(source *Source, destination Destination, remembered *Remembered, policy Policy) Status {
 	copied := remembered.Validator.Version(remembered.Size)
 	switch {
 	// The copied version had no entity tag and no reliable date. No answer of the source could prove it
@@ -202,11 +202,18 @@ func compareSource(source *Source, remembered *Remembered, policy Policy) Status
 	// The next memory card of a device without a clock has a file of the same name, size and date. Unless the file is
 	// read, the copy of the first would count as current. TestCompare shows this, in the case "card without dates".
 	case status == Unchanged && crc != nil && source.isUndated(remembered.Finished):
-	case status == Unchanged, policy.Strictness == ByVersion, crc == nil, !worthReading(&remembered.Source, source):
+	case status == Unchanged, policy.Strictness == ByVersion, !worthReading(&remembered.Source, source):
+		return status
+	// The record may have no CRC, as when a download finds its result after a crash. An unmodified destination then
+	// supplies it. TestCompare shows this, in the cases "found result".
+	case crc == nil && (status == Different || !untouched(destination, remembered)):
 		return status
 	}
 	if source.Checksums == nil {
 		return NeedsSourceChecksum
+	}
+	if crc == nil {
+		return compareChecksums(source.Checksums, destination.Checksums)
 	}
 	return compareChecksums(crc, source.Checksums)
 }
@@ -223,7 +230,7 @@ func (s *Source) hasOnlySizeAndTime() bool {
 }
 
 // worthReading reports whether reading the source may still show that it is unchanged: it has the name, the
-// size and the date of what was copied.
+// size and the date of what was copied, as far as they are known.
 func worthReading(copied, source *Source) bool {
 	modified := source.Validator.Modified()
 	// An SFTP or FTP server reports no date, so the file may be a new one with the name and size of the last.
@@ -234,7 +241,9 @@ func worthReading(copied, source *Source) bool {
 		return false
 	}
 	sameSize := source.Size < 0 || source.Size == copied.Size
-	return sameSize && !differ(copied.Requested, source.Requested) && modified.Equal(copied.Validator.Modified())
+	// If the copied version is unknown, any date may be its own. On a file server, reading could again consume a new file.
+	sameDate := modified.Equal(copied.Validator.Modified()) || (copied.Validator.Empty() && !source.hasOnlySizeAndTime())
+	return sameSize && sameDate && !differ(copied.Requested, source.Requested)
 }
 
 // crc64 returns a list with the CRC-64 of the content, or nil if it is not known.

@@ -58,6 +58,13 @@ func (f *facts) undated(url string, changed time.Time) {
 	f.source.Changed = changed
 }
 
+// found makes the result one that was found after a crash, which has neither a version nor a CRC.
+func (f *facts) found() {
+	f.remembered.Validator = content.Validator{}
+	f.remembered.Checksums = nil
+	f.policy.Strictness = ByContent
+}
+
 func (f *facts) forget() {
 	f.remembered = nil
 	f.policy.Adopt = true
@@ -199,6 +206,38 @@ func TestCompare(t *testing.T) {
 			f.labels("", "")
 			f.source.Requested = "sftp://example.com/a"
 			f.remembered.Requested = "sftp://example.com/a"
+		}, Unproven},
+		{"found result", (*facts).found, NeedsSourceChecksum},
+		{"found result, by version", func(f *facts) { f.found(); f.policy.Strictness = ByVersion }, Unproven},
+		{"found result, other size", func(f *facts) { f.found(); f.source.Size = 11 }, Different},
+		{"found result, other URL", func(f *facts) { f.found(); f.source.Requested += "b" }, Different},
+		{"found result, source read", func(f *facts) { f.found(); f.source.Checksums = crc(1) }, NeedsChecksums},
+		{"found result, same content", func(f *facts) {
+			f.found()
+			f.source.Checksums = crc(1)
+			f.destination.Checksums = crc(1)
+		}, Unchanged},
+		{"found result, other content", func(f *facts) {
+			f.found()
+			f.source.Checksums = crc(2)
+			f.destination.Checksums = crc(1)
+		}, Different},
+		{"found result with a CRC", func(f *facts) {
+			f.found()
+			f.remembered.Checksums = crc(1)
+			f.source.Checksums = crc(1)
+		}, Unchanged},
+		{"found result, touched", func(f *facts) { f.found(); f.destination.ETag = "other" }, Unproven},
+		{"found result from SFTP", func(f *facts) {
+			f.found()
+			f.remembered.Checksums = crc(1)
+			f.source.Requested = "sftp://example.com/a"
+			f.remembered.Requested = "sftp://example.com/a"
+		}, Unproven},
+		{"found result, hidden", func(f *facts) {
+			f.found()
+			f.destination = Destination{Hidden: true}
+			f.policy.Strictness = Lenient
 		}, Unproven},
 
 		{"upload with the same size and time", (*facts).upload, NeedsChecksums},

@@ -150,6 +150,8 @@ func (w *routeWorld) repeat(t *testing.T, c *change, r repetition) {
 		p.later.Store(true) // the clock of the source is an hour past the time of the file
 	}
 	p.put(p.old(), p.modified)
+	// The crash must precede the write, because a file server is not read to recognize a late one; see TestRepeatAfterLateWrite.
+	p.holds.Store(r.way == crashed && r.backend == "sftp")
 	first := outcome{"", "old"}
 	var options []string
 	if c.unfinished {
