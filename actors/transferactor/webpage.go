@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"path"
-	"sync"
 	"time"
 
 	"godwit/actors/internal/copying/fetch"
@@ -32,21 +31,15 @@ type pageCheck struct {
 	submitted time.Time
 }
 
-// pageChecks recycles the checks, which take 2 KiB each.
-var pageChecks = sync.Pool{New: func() any { return new(pageCheck) }} //nolint:forbidigo // the pool only recycles memory
-
 func (t *transferActor) pageCheck(url string) *pageCheck {
-	p := pageChecks.Get().(*pageCheck) //nolint:forbidigo // the pool only recycles memory
-	*p = pageCheck{cfg: t.cfg, run: t.run, spec: t.state.Spec, submitted: t.state.Submission().Time}
+	p := &pageCheck{cfg: t.cfg, run: t.run, spec: t.state.Spec, submitted: t.state.Submission().Time}
 	p.spec.Source.Place = place.Of(url)
 	return p
 }
 
 // judge adds the verdict on a response to the event that reports the response. It returns a
-// different event if no verdict is possible. The body still delivers all its bytes afterwards, but p is recycled.
+// different event if no verdict is possible. The body still delivers all its bytes afterwards.
 func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
-	defer pageChecks.Put(p) //nolint:forbidigo // the pool only recycles memory
-
 	if p.spec.NameLater { // the name comes with the content, because some links work only once
 		name := content.AnswerName(resp.Redacted, p.spec.Source.URL())
 		if name == "" || webpage.JudgeName(p.spec.Source, resp.Redacted) != webpage.Accept {
@@ -59,7 +52,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	check := filecopy.PageCheck{
 		Spec: &p.spec,
 		Previous: func(ctx context.Context) (previous webpage.Previous, err error) {
-			previous, storeErr = new(*p).previous(ctx) // a copy, because a lookup may outlive a canceled call
+			previous, storeErr = p.previous(ctx)
 			return previous, storeErr
 		},
 	}
