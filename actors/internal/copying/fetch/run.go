@@ -84,14 +84,14 @@ func NewRun(parent context.Context) *Run {
 // Context returns the context of the run.
 func (r *Run) Context() context.Context { return r.ctx }
 
-// Begin adds work that Wait waits for, until Done is called.
+// Begin registers a goroutine of the run. Wait blocks until the goroutine calls Done.
 func (r *Run) Begin() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.working++
 }
 
-// Done ends the work of one call of Begin.
+// Done reports that a goroutine registered with Begin has finished.
 func (r *Run) Done() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
