@@ -174,7 +174,7 @@ func jobs() []*job {
 				"\ngodwit get -i /home/list /card/out/ --completion-group group --detach" + service +
 				"\ngodwit completion enable group" + service,
 			command: "godwit completion wait group" + service,
-			repeat:  startService + "godwit completion wait group" + service,
+			repeat:  startService + "godwit completion wait group" + service + " || { cat /tmp/service.log; exit 1; }",
 			origin:  flat,
 			before:  list,
 			after:   listed,
