@@ -6,8 +6,13 @@ import (
 	"fmt"
 	"hash/crc32"
 	"maps"
+	"regexp"
 	"slices"
 )
+
+// unnamedPart matches the short name that FAT gives to a partial file. The long name is in other directory entries,
+// which a cut can lose. godwit then cannot know that the file is its own, and must keep it.
+var unnamedPart = regexp.MustCompile(`^/card/.*~\d+\.GOD$`)
 
 // listing has the fingerprint of each file by its path.
 type listing map[string]string
@@ -46,7 +51,9 @@ func (c *cut) problems(found listing) (problems []string) {
 		problems = append(problems, "the command failed: "+c.report.Failure)
 	case c.report.Ended:
 		note("missing after exit code 0", after, func(path string) bool { return found[path] != after[path] })
-		note("left behind", found, func(path string) bool { return after[path] == "" })
+		note("left behind", found, func(path string) bool {
+			return after[path] == "" && (!c.repeated || !unnamedPart.MatchString(path))
+		})
 	}
 	return problems
 }
