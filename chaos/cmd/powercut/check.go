@@ -10,9 +10,9 @@ import (
 	"slices"
 )
 
-// unnamedPart matches the short name that FAT gives to a partial file. The long name is in other directory entries,
-// which a cut can lose. godwit then cannot know that the file is its own, and must keep it.
-var unnamedPart = regexp.MustCompile(`^/card/.*~\d+\.GOD$`)
+// fatDebris matches what a cut can leave on FAT and godwit cannot identify as its own: the clusters that fsck has
+// recovered, and the short name of a partial file whose long name was lost.
+var fatDebris = regexp.MustCompile(`^/card/(FSCK\d+\.REC|.*~\d+\.GOD)$`)
 
 // listing has the fingerprint of each file by its path.
 type listing map[string]string
@@ -52,7 +52,7 @@ func (c *cut) problems(found listing) (problems []string) {
 	case c.report.Ended:
 		note("missing after exit code 0", after, func(path string) bool { return found[path] != after[path] })
 		note("left behind", found, func(path string) bool {
-			return after[path] == "" && (!c.repeated || !unnamedPart.MatchString(path))
+			return after[path] == "" && (!c.repeated || !fatDebris.MatchString(path))
 		})
 	}
 	return problems

@@ -67,6 +67,14 @@ func (s *series) trial(ctx context.Context, t *target, writes int) error {
 	if err := s.boot(ctx, &cut{target: t, disks: disks}, first); err != nil || s.last.report.Ended {
 		return err
 	}
+	if t.system == "vfat" {
+		if err := s.boot(ctx, nil, order{}); err != nil { // judge the disks as the cut left them
+			return err
+		}
+		if err := repairFAT(ctx, disks[1].image); err != nil {
+			return err
+		}
+	}
 	return s.boot(ctx, &cut{target: t, disks: disks, repeated: true}, order{Origin: t.origin, Command: t.repeatCommand()})
 }
 
@@ -93,7 +101,7 @@ func (s *series) boot(ctx context.Context, next *cut, o order) error {
 	if last == nil {
 		return nil
 	}
-	if next == nil || !next.repeated {
+	if last.report.Ended {
 		removeDisks(last.disks)
 	}
 	return s.judge(last, r.Listing)
