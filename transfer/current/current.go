@@ -205,8 +205,8 @@ func compareSource(source *Source, destination Destination, remembered *Remember
 	case status == Unchanged, policy.Strictness == ByVersion, !worthReading(&remembered.Source, source):
 		return status
 	// The record may have no CRC, as when a download finds its result after a crash. An unmodified destination then
-	// supplies it. TestCompare shows this, in the cases "found result".
-	case crc == nil && (status == Different || !untouched(destination, remembered)):
+	// supplies it. A file server is not read for this, because it may delete the file. See "found result" in TestCompare.
+	case crc == nil && (status == Different || !untouched(destination, remembered) || source.hasOnlySizeAndTime()):
 		return status
 	}
 	if source.Checksums == nil {
@@ -241,7 +241,7 @@ func worthReading(copied, source *Source) bool {
 		return false
 	}
 	sameSize := source.Size < 0 || source.Size == copied.Size
-	// If the copied version is unknown, any date may be its own. On a file server, reading could again consume a new file.
+	// An unknown version matches any date, except on a file server, which may delete a file once it has been read.
 	sameDate := modified.Equal(copied.Validator.Modified()) || (copied.Validator.Empty() && !source.hasOnlySizeAndTime())
 	return sameSize && sameDate && !differ(copied.Requested, source.Requested)
 }

@@ -234,6 +234,13 @@ func TestCompare(t *testing.T) {
 			f.source.Requested = "sftp://example.com/a"
 			f.remembered.Requested = "sftp://example.com/a"
 		}, Unproven},
+		{"fresh date on SFTP, no CRC", func(f *facts) {
+			f.makeUnstable()
+			f.labels("", date(0))
+			f.remembered.Checksums = nil
+			f.source.Requested = "sftp://example.com/a"
+			f.remembered.Requested = "sftp://example.com/a"
+		}, Unproven},
 		{"found result, hidden", func(f *facts) {
 			f.found()
 			f.destination = Destination{Hidden: true}
