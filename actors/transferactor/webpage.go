@@ -37,8 +37,8 @@ func (t *transferActor) pageCheck(url string) *pageCheck {
 	return p
 }
 
-// judge adds the verdict on a response to the event that reports the response. It returns a
-// different event if no verdict is possible. The body still delivers all its bytes afterwards.
+// judge checks whether resp is an unexpected web page, and returns opened with the error or warning set.
+// If the check fails, it returns a failure event. It does not consume resp.Body.
 func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
 	if p.spec.NameLater { // the name comes with the content, because some links work only once
 		name := content.AnswerName(resp.Redacted, p.spec.Source.URL())

@@ -77,7 +77,7 @@ func TestRepeatAfterLateWrite(t *testing.T) {
 	}
 }
 
-// foundResult matches a transfer that has accepted an existing object, which counts as a new generation.
+// foundResult matches the JSON of a transfer that found its object already uploaded. That increments the generation.
 var foundResult = regexp.MustCompile(`"generation":\s*2\b`)
 
 func (p *trip) repeatAfterLateWrite(delay int) {
