@@ -15,6 +15,19 @@ import (
 // name is judged by all of its addresses.
 type dialer struct{ config Config }
 
+// StoreDialer returns a function that connects to an object store that the operator or the user of a command has
+// named. No policy or proxy applies. As with [net.Dialer], a failed lookup is a *net.OpError.
+func StoreDialer() func(ctx context.Context, address string) (net.Conn, error) {
+	d := &dialer{config: Config{Policy: ForegroundPolicy()}.withDefaults()}
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := d.dial(ctx, "tcp", address)
+		if dns, ok := errors.AsType[*net.DNSError](err); ok {
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: dns}
+		}
+		return conn, err
+	}
+}
+
 // dial connects to host:port. It has the signature of a transport's hook.
 func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)

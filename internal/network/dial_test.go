@@ -71,3 +71,22 @@ func TestFamiliesTakeTurns(t *testing.T) {
 		t.Errorf("alternate(%v) = %v, want the IPv4 address second and the others in their order", all, got)
 	}
 }
+
+func TestStoreDialerAllowsPrivateAddresses(t *testing.T) {
+	o := webtest.New(t, webtest.Options{Size: 10})
+	conn, err := StoreDialer()(t.Context(), o.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = conn.Close()
+}
+
+// Stores conclude from a dial error that a write was not sent.
+func TestStoreDialerReportsFailedLookupAsDialError(t *testing.T) {
+	_, err := StoreDialer()(t.Context(), "empty..label:443") // the resolver rejects this name without a query
+	op, _ := errors.AsType[*net.OpError](err)
+	dns, _ := errors.AsType[*net.DNSError](err)
+	if op == nil || op.Op != "dial" || dns == nil || !dns.IsNotFound {
+		t.Errorf("got %#v, want a dial error for a name that was not found", err)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"time"
 
+	"godwit/internal/network"
 	"godwit/transfer/hostlimit"
 )
 
@@ -59,13 +60,13 @@ func NewTransport(dial Dialer, proxy func(*http.Request) (*url.URL, error), root
 // Direct returns the Dialer for a server that the operator or the user of a command has named. It uses dial,
 // or else the network of this machine.
 func Direct(dial Dialer) Dialer {
+	if dial == nil {
+		dial = network.StoreDialer()
+	}
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
-		if dial != nil {
-			return dial(ctx, address)
-		}
-		return (&net.Dialer{KeepAlive: dialTimeout}).DialContext(ctx, "tcp", address)
+		return dial(ctx, address)
 	}
 }
 
