@@ -178,20 +178,16 @@ func unreachableText(text string) bool {
 }
 
 // violation describes the defect of an invalid response, and returns "" for any other error.
-// Package net/http has no types for HTTP/2 errors.
+// Package net/http has no types for these errors.
 func violation(err error) string {
 	if invalid, ok := errors.AsType[*framing.Error](err); ok {
 		return invalid.Reason
 	}
 	for _, known := range []struct{ text, reason string }{
 		{"server response headers exceeded", "header is too large"},
-		{"header list larger", "header is too large"},
 		{"too many 1xx", "too many informational responses"},
 		{"malformed", "malformed header"},
 		{"invalid header", "malformed header"},
-		{"PROTOCOL_ERROR", "HTTP/2 protocol error"},
-		{"COMPRESSION_ERROR", "HTTP/2 protocol error"},
-		{"FRAME_SIZE_ERROR", "HTTP/2 protocol error"},
 	} {
 		if strings.Contains(err.Error(), known.text) {
 			return known.reason

@@ -42,10 +42,10 @@ type openEnded struct {
 func (b openEnded) Confirmed() bool { return !b.conn.ended.Load() }
 
 // Delimited reports whether reading the body fails if the response is cut off, because its end is marked by a
-// length, a last chunk or a frame of HTTP/2.
+// length or a last chunk.
 func (x *Exchange) Delimited() bool {
 	r := x.Response
-	return r.ContentLength >= 0 || len(r.TransferEncoding) > 0 || r.ProtoMajor >= 2
+	return r.ContentLength >= 0 || len(r.TransferEncoding) > 0
 }
 
 // markOpenEnded returns the body as an [OpenEnded] if it is one, and otherwise unchanged.

@@ -59,10 +59,6 @@ type Config struct {
 	Network place.Network
 	// RootCAs are the trusted CAs, nil for the system's CAs.
 	RootCAs *x509.CertPool
-	// HTTP2 offers HTTP/2 to sources. It is off by default, because ranges are fast only with
-	// several connections to a host, and HTTP/2 would put all ranges on one connection. It also
-	// takes twice the CPU time per byte (BenchmarkRead).
-	HTTP2 bool
 	// Login returns the user's login for a host that a mirror or redirect leads to. It may be nil.
 	Login func(host string) (name, password string, ok bool)
 	// Cookies holds a command's cookies for its downloads from http:// and https:// URLs; nil for

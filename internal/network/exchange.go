@@ -38,7 +38,7 @@ type Exchange struct {
 	handshakeFailed atomic.Bool
 	conn            atomic.Pointer[endConn]
 	before          atomic.Int64
-	// underTLS is nil unless the exchange uses HTTP/1 over TLS.
+	// underTLS is nil unless the exchange uses TLS.
 	underTLS atomic.Pointer[underTLS]
 	// Informed is called for each informational response to an upload.
 	Informed func(status int, header http.Header)

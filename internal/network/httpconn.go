@@ -56,11 +56,10 @@ func (d *httpDialer) openCounted(ctx context.Context, address string, connect fu
 	}
 	place := d.turns.join(ctx, address)
 	conn, err := connect()
-	secured, isTLS := conn.(*tls.Conn)
-	if err != nil || (isTLS && secured.ConnectionState().NegotiatedProtocol == "h2") {
+	if err != nil {
 		place.leave()
 		counted.Closed()
-		return conn, err
+		return nil, err
 	}
 	c := &httpConn{
 		Conn:      conn,

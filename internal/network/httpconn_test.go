@@ -28,7 +28,7 @@ func TestRequestBodyIsReadInLargePieces(t *testing.T) {
 	}))
 	defer server.Close()
 	d := httpDialer{dialer: &dialer{config: Config{}.withDefaults()}, turns: &turns{}}
-	transport := d.config.transport(d, false)
+	transport := d.config.transport(d)
 	defer transport.CloseIdleConnections()
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		return d.openCounted(ctx, address, func() (net.Conn, error) { return new(net.Dialer).DialContext(ctx, network, address) })

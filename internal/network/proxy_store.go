@@ -64,7 +64,7 @@ func (s storeProxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	var auth Auth
 	for {
 		r = r.Clone(ctx)
-		response, err := route.Send(x, route.Sources, r, &auth)
+		response, err := route.Send(x, route.Pooled, r, &auth)
 		if err != nil || !auth.Repeat || (r.ContentLength != 0 && r.GetBody == nil) {
 			return response, err
 		}

@@ -55,12 +55,11 @@ type routeKey struct {
 	digestOnly                    bool
 }
 
-// Route holds the HTTP transports for one set of network settings. Sources reads from sources.
-// Uploads and Fresh both send uploads: Uploads reuses connections, and Fresh opens a new connection
-// for each request. Without HTTP/2, Uploads is Sources, so that an upload and its lookups share a
-// connection.
+// Route holds the HTTP transports for one set of network settings. They use only HTTP/1.1. HTTP/2 would put all ranges
+// of a file on one connection, take twice the CPU time per byte, and hide that a server has stopped reading an upload.
 type Route struct {
-	Sources, Uploads, Fresh *http.Transport
+	// Pooled reuses connections. Fresh opens a new connection for each request.
+	Pooled, Fresh *http.Transport
 	// Proxy is the host of the proxy, "" for none. forwards is set if requests for http URLs are
 	// sent to the proxy itself.
 	Proxy    string
@@ -192,8 +191,7 @@ func (c *Routes) through(r routeKey) (*Route, *errcode.Error) {
 
 func (c *Routes) closeIdle() {
 	for _, t := range c.routes {
-		t.Sources.CloseIdleConnections()
-		t.Uploads.CloseIdleConnections()
+		t.Pooled.CloseIdleConnections()
 	}
 }
 
@@ -206,17 +204,11 @@ func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	if d.proxy, e = newProxyDialer(d.dialer, r); e != nil {
 		return nil, e
 	}
-	// Uploads never use HTTP/2, because the connection could then not detect that the server has
-	// stopped reading.
 	t := &Route{
-		Sources:    c.transport(d, c.HTTP2),
-		Fresh:      c.transport(d, false),
+		Pooled:     c.transport(d),
+		Fresh:      c.transport(d),
 		proxy:      d.proxy,
 		digestOnly: r.digestOnly,
-	}
-	t.Uploads = t.Sources
-	if c.HTTP2 {
-		t.Uploads = c.transport(d, false)
 	}
 	t.Fresh.MaxIdleConnsPerHost = -1
 	if d.proxy != nil {
@@ -236,11 +228,7 @@ func (c Config) maxIdle() int {
 }
 
 // transport creates a transport without a response timeout, because each request has its own.
-func (c Config) transport(d httpDialer, http2 bool) *http.Transport {
-	if http2 {
-		d.tls = d.tls.Clone()
-		d.tls.NextProtos = []string{"h2", "http/1.1"}
-	}
+func (c Config) transport(d httpDialer) *http.Transport {
 	t := &http.Transport{
 		DialContext:            d.dialPlain,
 		DialTLSContext:         d.dialTLS,
@@ -265,7 +253,6 @@ func (c Config) transport(d httpDialer, http2 bool) *http.Transport {
 		}
 	}
 	t.Protocols.SetHTTP1(true)
-	t.Protocols.SetHTTP2(http2)
 	return t
 }
 

@@ -102,7 +102,7 @@ func TestIdleConnectionsAreBounded(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()
 	const maxIdle = 32
-	transport := Config{OpenFiles: 256}.transport(httpDialer{}, false)
+	transport := Config{OpenFiles: 256}.transport(httpDialer{})
 	defer transport.CloseIdleConnections()
 	dials := 0
 	transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {

@@ -54,7 +54,7 @@ func reachAll(t *testing.T, configured, n place.Network, servers ...string) map[
 		if err != nil {
 			t.Fatal(err)
 		}
-		for name, transport := range map[string]*http.Transport{"download": route.Sources, "upload": route.Uploads, "fresh": route.Fresh} {
+		for name, transport := range map[string]*http.Transport{"pooled": route.Pooled, "fresh": route.Fresh} {
 			x := NewExchange(t.Context(), u.Host, route.Proxy)
 			defer x.Cancel(nil)
 			response, err := route.Send(x, transport, (&http.Request{URL: u, Header: http.Header{}}).WithContext(x.Context), &Auth{})
@@ -111,7 +111,7 @@ func TestTLSSettingsOfProxyAndServerAreSeparate(t *testing.T) {
 		}
 	}
 	n := place.Network{Proxy: webtest.NewProxy(t, true).URL, ProxyInsecure: true}
-	if err := reachAll(t, place.Network{}, n, secure)["https download"]; err == nil || Describe(t.Context(), err, "").Code != errcode.TLSVerify {
+	if err := reachAll(t, place.Network{}, n, secure)["https pooled"]; err == nil || Describe(t.Context(), err, "").Code != errcode.TLSVerify {
 		t.Errorf("--proxy-insecure and an unknown server: %v", err)
 	}
 }

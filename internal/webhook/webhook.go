@@ -185,7 +185,7 @@ func (w *Client) send(ctx context.Context, u *url.URL, d Delivery, auth *network
 		x.Cancel(nil)
 		return nil, nil, err
 	}
-	resp, err := through.Send(x, through.Sources, r, auth)
+	resp, err := through.Send(x, through.Pooled, r, auth)
 	if err != nil {
 		err = x.Explain(err)
 		x.Cancel(nil)

@@ -18,19 +18,13 @@ import (
 // process, so the CPU is that of both ends.
 func BenchmarkRead(b *testing.B) {
 	const size = 256 << 20
-	for _, mode := range []struct {
-		name       string
-		tls, http2 bool
-	}{{"http", false, false}, {"https", true, false}, {"http2", true, true}} {
+	for _, scheme := range []string{"http", "https"} {
 		for _, buffer := range []int{4 << 10, 64 << 10, 256 << 10} {
 			for _, read := range []int{64 << 10, 1 << 20} {
-				b.Run(fmt.Sprintf("%s/buffer=%dK/read=%dK", mode.name, buffer>>10, read>>10), func(b *testing.B) {
-					o := webtest.New(b, webtest.Options{Size: size, TLS: mode.tls, HTTP2: mode.http2})
+				b.Run(fmt.Sprintf("%s/buffer=%dK/read=%dK", scheme, buffer>>10, read>>10), func(b *testing.B) {
+					o := webtest.New(b, webtest.Options{Size: size, TLS: scheme == "https"})
 					o.Handle("/zero", zeros(size))
-					c := newClient(b, o, func(c *network.Config) {
-						c.HTTP2 = mode.http2
-						c.ReadBuffer = buffer
-					})
+					c := newClient(b, o, func(c *network.Config) { c.ReadBuffer = buffer })
 					p := make([]byte, read)
 					b.SetBytes(size)
 					b.ReportAllocs()

@@ -264,7 +264,7 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 		x.TooSlow()
 		x.Cancel(network.ErrNoAnswer)
 	}))
-	resp, err := through.Send(x, through.Sources, r, auth)
+	resp, err := through.Send(x, through.Pooled, r, auth)
 	timer.Stop()
 	if err != nil {
 		err = x.Explain(err)

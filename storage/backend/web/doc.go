@@ -1,4 +1,4 @@
-// Package web implements the HTTP backend. It downloads over HTTP/1.1 and HTTP/2, and uploads using
+// Package web implements the HTTP backend. It downloads over HTTP/1.1, and uploads using
 // the protocols in package httpupload.
 //
 // [Client.Open] performs a range request and returns either a response verified to match the

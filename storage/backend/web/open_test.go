@@ -76,13 +76,13 @@ const testSize = 100_000
 
 func TestFirstRequestTellsEverything(t *testing.T) {
 	for name, opts := range map[string]webtest.Options{
-		"http": {}, "https": {TLS: true}, "http/2": {TLS: true, HTTP2: true},
+		"http": {}, "https": {TLS: true}, "server offers HTTP/2": {TLS: true, HTTP2: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			opts.Seed = 3
 			opts.Size = testSize
 			o := webtest.New(t, opts)
-			c := newClient(t, o, func(c *network.Config) { c.HTTP2 = opts.HTTP2 })
+			c := newClient(t, o)
 			r, data, err := fetch(t, c, first(o.URL("/dir/file?token=secret")))
 			if err != nil {
 				t.Fatal(err)
@@ -100,10 +100,9 @@ func TestFirstRequestTellsEverything(t *testing.T) {
 			}
 			q := o.Requests()[0]
 			if q.Header.Get("Range") != "bytes=0-" || q.Header.Get("If-Range") != "" || q.Header.Get("Accept-Encoding") != "identity" ||
-				q.Query != "token=secret" || (q.Proto == "HTTP/2.0") != opts.HTTP2 {
+				q.Query != "token=secret" || q.Proto != "HTTP/1.1" {
 				t.Errorf("the server got %+v, "+
-					"want Range bytes=0-, no If-Range, Accept-Encoding identity, the query token=secret, HTTP/2: %t",
-					q, opts.HTTP2)
+					"want Range bytes=0-, no If-Range, Accept-Encoding identity, the query token=secret, HTTP/1.1", q)
 			}
 		})
 	}
@@ -577,39 +576,6 @@ func TestConnectionsAreUsedAgain(t *testing.T) {
 				t.Errorf("%d connections", total)
 			}
 		})
-	}
-}
-
-func TestHTTP2StreamsThatBreak(t *testing.T) {
-	for name, tc := range map[string]struct {
-		b    webtest.Behavior
-		want errcode.Code
-	}{
-		"reset":         {webtest.Behavior{CutAt: 50_000, CutTimes: 1}, errcode.Reset},
-		"reset at once": {webtest.Behavior{CutAt: 0, CutTimes: 1}, errcode.Reset},
-		"informational": {webtest.Behavior{Informational: 100}, ""},
-		"header":        {webtest.Behavior{HeaderBytes: 300 << 10}, errcode.Protocol},
-		"wrong start":   {webtest.Behavior{Ranges: webtest.RangesWrongStart}, errcode.Range},
-	} {
-		t.Run(name, func(t *testing.T) {
-			o := webtest.New(t, webtest.Options{Size: testSize, TLS: true, HTTP2: true, Behavior: tc.b})
-			c := newClient(t, o, func(c *network.Config) { c.HTTP2 = true })
-			if _, _, err := fetch(t, c, first(o.URL("/f"))); code(err) != tc.want {
-				t.Errorf("%v, want %s", err, tc.want)
-			}
-		})
-	}
-}
-
-func TestHTTP2ServerThatDies(t *testing.T) {
-	o := webtest.New(t, webtest.Options{
-		Size: testSize, TLS: true, HTTP2: true,
-		Behavior: webtest.Behavior{StallAt: 5000, StallTimes: 1},
-	})
-	o.When(5000, func() { go o.Close() })
-	c := newClient(t, o, func(c *network.Config) { c.HTTP2 = true })
-	if _, _, err := fetch(t, c, first(o.URL("/f"))); code(err) != errcode.Reset {
-		t.Error(err)
 	}
 }
 

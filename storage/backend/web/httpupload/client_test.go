@@ -429,11 +429,10 @@ func TestPolicyHoldsForUploads(t *testing.T) {
 	}
 }
 
-// A client may speak HTTP/2 to sources; uploads stay with HTTP/1.1.
-func TestUploadsBesideHTTP2(t *testing.T) {
+func TestUploadUsesHTTP1IfServerOffersHTTP2(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10, TLS: true, HTTP2: true})
 	o.Handle("/f", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	c := newClient(t, o, func(c *network.Config) { c.HTTP2 = true })
+	c := newClient(t, o)
 	d, s := newUpload(outgoing.ProtocolPut, o.URL("/f"), 1000)
 	a, f := send(t, c, d, s, 0, &noted{})
 	if f != nil || a.Redacted.StatusCode != 200 || o.Requests()[0].Proto != "HTTP/1.1" {

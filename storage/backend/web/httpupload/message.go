@@ -202,7 +202,7 @@ func (c *Sender) once(ctx context.Context, d *upload.Upload, m Message, home, ta
 	if network.SameOrigin(home, target) {
 		through.SetHost(request, d.Headers)
 	}
-	transport := through.Uploads
+	transport := through.Pooled
 	if m.Fresh {
 		transport = through.Fresh
 	}

@@ -208,15 +208,10 @@ func TestResumableUploadOfAnySize(t *testing.T) {
 
 func TestResumableUploadOverTLS(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
-		for _, http2 := range []bool{false, true} {
-			s := p.serve(t, resumabletest.Options{TLS: true, HTTP2: http2})
-			u := newSender(t, p.protocol, s, 2<<20)
-			u.c = newClient(t, nil, func(c *network.Config) {
-				c.RootCAs = s.RootCAs()
-				c.HTTP2 = http2
-			})
-			u.mustRun(t, s, 1)
-		}
+		s := p.serve(t, resumabletest.Options{TLS: true, HTTP2: true})
+		u := newSender(t, p.protocol, s, 2<<20)
+		u.c = newClient(t, nil, func(c *network.Config) { c.RootCAs = s.RootCAs() })
+		u.mustRun(t, s, 1)
 	})
 }
 
