@@ -2,7 +2,7 @@
 # The steps of .ci/run that build and try what users install: packages, images, charts and the release.
 
 # The benchmarks compare with this commit.
-readonly last_release=c3b36fa7
+readonly last_release=01818fee2
 
 # packages builds the Debian package, checks its content, and verifies its systemd units.
 packages() {

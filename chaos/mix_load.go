@@ -230,7 +230,7 @@ func (l *mixLoad) another(ctx context.Context) {
 		what = mixUpload
 	case at < 40:
 		what = mixCondemned
-	case at < 45 && l.m.opts.OldBinary == "": // up to 0.8.0, a retry drops canceled members
+	case at < 45:
 		what = mixRetried
 	default:
 		what = mixDownload

@@ -195,6 +195,18 @@ func (c *Cluster) Addr() string { return c.addr }
 // has an error.
 func (c *Cluster) Topology() Topology { return *c.topology.Load() }
 
+// VersionOf returns the version of the most recently started live node with the given name, or "" if there is none.
+// Unlike the topology, it includes a node that is still joining.
+func (c *Cluster) VersionOf(name string) string {
+	var newest instance
+	for _, other := range c.instances.others(c.id) {
+		if other.name == name && other.since.After(newest.since) {
+			newest = other
+		}
+	}
+	return newest.meta.Version
+}
+
 // Failed returns a channel that delivers at most one error, a *NameTakenError, if a different
 // instance with this node's name takes precedence in the cluster. The receiver must then stop this
 // node, because the other instance owns the node's records.

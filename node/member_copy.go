@@ -32,10 +32,8 @@ func (n *Node) checkLeaseHolders(ctx context.Context, clusterID string) error {
 		}
 		var holders []actors.Member
 		for _, lease := range leases {
-			// The cluster ID reaches a node that was restarted after the copy. Version 0.8.0 accepts only its incarnation.
-			for _, id := range []string{lease.GetIncarnation(), clusterID} {
-				holders = append(holders, actors.Member{Name: lease.GetNode(), Incarnation: id, RemoteAddr: lease.GetRemoteAddr()})
-			}
+			// Unlike the incarnation in the lease, the cluster ID also reaches a node that was restarted after the copy.
+			holders = append(holders, actors.Member{Name: lease.GetNode(), Incarnation: clusterID, RemoteAddr: lease.GetRemoteAddr()})
 		}
 		return n.checkSameStore(ctx, holders)
 	})

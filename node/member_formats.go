@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -16,7 +17,7 @@ import (
 )
 
 // A node must be able to run every record of its cluster, and to work with every member. It works with
-// nodes of the last release, which it recognizes by the record format that they announce.
+// nodes of the last release.
 
 // checkFormat returns an error if the state store has records that this version cannot run.
 func (n *Node) checkFormat(ctx context.Context) error {
@@ -32,9 +33,15 @@ func (n *Node) checkFormat(ctx context.Context) error {
 	return nil
 }
 
+// isOutdated reports whether a node is older than the last release. 0.8.0 has the same record format as 0.9.0, so
+// only its version identifies it.
+func isOutdated(format uint32, version string) bool {
+	return format < record.LastReleaseFormat || strings.HasPrefix(version, "0.8.")
+}
+
 // checkRelease returns an error if a member is too old for this node to join it.
 func checkRelease(other actors.Member) error {
-	if other.Format >= record.LastReleaseFormat {
+	if !isOutdated(other.Format, other.Version) {
 		return nil
 	}
 	return errcode.Errorf(errcode.NodeOutdated,
@@ -59,7 +66,7 @@ func (m *member) clusterFormat() uint32 {
 // IDs, for a file root. The reason is therefore sent as a key ID or as a root.
 func (m *member) refuseOutdated(ctx context.Context, from string, body []byte) *clusterpb.HelloResult {
 	var hello clusterpb.Hello
-	if proto.Unmarshal(body, &hello) != nil || hello.GetFormat() >= record.LastReleaseFormat {
+	if proto.Unmarshal(body, &hello) != nil || !isOutdated(hello.GetFormat(), m.versionOf(from)) {
 		return nil
 	}
 	cfg := &m.node.cfg
@@ -71,4 +78,12 @@ func (m *member) refuseOutdated(ctx context.Context, from string, body []byte) *
 	}
 	roots := slices.Concat(hello.GetRoots(), []string{reason})
 	return &clusterpb.HelloResult{SameKey: true, Roots: roots, Shared: hello.GetRoots()}
+}
+
+// versionOf returns the version of another member, or "" if gossip has not reported that member.
+func (m *member) versionOf(name string) string {
+	if m.system.Load() == nil || m.gossip == nil {
+		return ""
+	}
+	return m.gossip.VersionOf(name)
 }

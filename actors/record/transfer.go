@@ -75,7 +75,7 @@ const (
 )
 
 // LastRelease is the oldest release whose nodes can form a cluster with this version.
-const LastRelease = "0.8.0"
+const LastRelease = "0.9.0"
 
 // formatOf returns the format in which a body is written.
 func formatOf(body proto.Message) uint32 {

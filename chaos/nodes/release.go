@@ -11,11 +11,11 @@ import (
 )
 
 // LastRelease is the commit of the release that nodes are upgraded from.
-const LastRelease = "c3b36fa"
+const LastRelease = "01818fe"
 
 // RefusedReleases are commits of releases that are too old for a cluster with this version. The first
 // announces no record format.
-var RefusedReleases = []string{"d3c924c", "b47905e", "443f0d7", "d2ea0d0", "b4a1031"}
+var RefusedReleases = []string{"d3c924c", "b47905e", "443f0d7", "d2ea0d0", "b4a1031", "c3b36fa"}
 
 // ErrNoHistory means that a commit is not available, as in a shallow clone or a source archive.
 var ErrNoHistory = errors.New("the git history is incomplete; run git fetch --unshallow in a clone")

@@ -77,11 +77,6 @@ func WithoutNames(message string, paths ...string) string {
 	return message
 }
 
-// AllowsRetry reports whether a completion group with this error can be retried. Servers of 0.8.0 send no reason.
-func AllowsRetry(reason, message string) bool {
-	return Reason(reason) != NoRetry && !strings.Contains(message, "; to start over, use 'godwit")
-}
-
 // AboutSource returns a message that says that it concerns the source.
 func AboutSource(message string) string { return sourceMark + message }
 

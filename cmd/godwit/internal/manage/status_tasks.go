@@ -60,7 +60,7 @@ func completionRow(a *cli.App, g *pb.CompletionGroup) *pb.StatusRow {
 	switch {
 	case g.GetStatus() == pb.CompletionGroup_OPEN:
 		steps{"enable", "rm"}.advise(a, row)
-	case g.GetMembers().GetFailed() > 0 && errcode.AllowsRetry(g.GetError().GetReason(), g.GetError().GetMessage()):
+	case g.GetMembers().GetFailed() > 0 && g.GetError().GetReason() != string(errcode.NoRetry):
 		steps{"retry", "rm"}.advise(a, row)
 	default:
 		steps{"show", "rm"}.advise(a, row)

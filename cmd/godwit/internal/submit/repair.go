@@ -27,7 +27,7 @@ const (
 )
 
 // wantsPassword matches SSH errors caused by a wrong or missing password. It is a fallback for errors without a
-// reason field, such as those from version 0.8.0 servers.
+// reason, such as those in records written by version 0.8.0.
 var wantsPassword = lazyregexp.New(`; it has refused [^;]*the password|no password (and no key to try|was given)$`)
 
 // hasOwnAdvice reports whether an error message already includes a hint. A second hint could be misleading, since the error may be

@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
@@ -21,7 +20,7 @@ func verifyKept(ctx context.Context, s *session.Session, t, want *pb.Transfer) e
 	if !keptWhatExisted(t) || t.GetDirection() == pb.Transfer_UPLOAD || t.GetProgress().GetBytesDone() > 0 {
 		return nil
 	}
-	if err := verifyChecksums(ctx, s, t, want, nil); err != nil {
+	if err := verifyChecksums(ctx, s, t, want); err != nil {
 		return err
 	}
 	return verifySize(s, t, want)
@@ -56,37 +55,31 @@ func declaresChecksum(t *pb.Transfer) bool { return proto.Size(t.GetChecksums())
 
 // verifyResult reports whether a downloaded file still exists, and returns an error if its checksums do not match.
 func verifyResult(ctx context.Context, s *session.Session, t, want *pb.Transfer) (inPlace bool, err error) {
-	var trusted *pb.Checksums
 	if declaresChecksum(want) && localFile(s, want) == "" && !keptWhatExisted(t) {
 		same := proto.CloneOf(want)
 		same.Id = t.GetId()
-		found, err := s.CompareResult(ctx, &pb.FindResultRequest{Transfer: same, DestinationOnly: new(true)})
+		// After an error, the checks below read the file.
+		found, _ := s.CompareResult(ctx, &pb.FindResultRequest{Transfer: same, DestinationOnly: new(true)})
 		if found.GetTransfer() != nil {
 			return true, nil
-		}
-		if code := errcode.Code(client.CodeOf(err)); code == errcode.NodeOutdated || code == errcode.JSON {
-			trusted = t.GetChecksums() // a 0.8.0 server can only provide the recorded checksums
 		}
 	}
 	if inPlace, err = resultInPlace(ctx, s, t); err != nil || !inPlace {
 		return false, err
 	}
-	return true, verifyChecksums(ctx, s, t, want, trusted)
+	return true, verifyChecksums(ctx, s, t, want)
 }
 
 // verifyChecksums returns an error if a completed download does not match all expected checksums.
-func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transfer, trusted *pb.Checksums) (err error) {
+func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transfer) error {
 	path := localFile(s, want)
-	checked := digestsOf(trusted)
 	for algorithm, declared := range digestsOf(want.GetChecksums()) {
 		if declared == "" {
 			continue
 		}
-		found := checked[algorithm]
-		if found == "" {
-			if found, err = digestOf(ctx, s, t, path, algorithm); err != nil {
-				return err
-			}
+		found, err := digestOf(ctx, s, t, path, algorithm)
+		if err != nil {
+			return err
 		}
 		if found != declared {
 			return wrongChecksum(want)
