@@ -47,8 +47,6 @@ type (
 		EndedBefore time.Time
 		// Named means that a user has named the transfer, so that it is deleted even if its record is unreadable.
 		Named bool
-		// Cleanup means that a filter selected the transfer, and that the filter does not name its completion group.
-		Cleanup bool
 	}
 	// Replace replaces the spec of a download that is not running, except for its id and
 	// destination. For an upload, it replaces only the options that do not affect the content.

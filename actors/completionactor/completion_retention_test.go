@@ -82,7 +82,7 @@ func TestEventHasTheOutcomesOfRemovedMembers(t *testing.T) {
 		c.Enable("g")
 		c.WantCompletion("g", completion.PhaseDone)
 		for id := range want {
-			c.Command(c.Any(0), id, transfer.Purge{Cleanup: true})
+			c.Command(c.Any(0), id, transfer.Purge{})
 		}
 		c.Kill("n1", true)
 		c.Start("n1")

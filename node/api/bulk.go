@@ -94,8 +94,5 @@ func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bu
 	if req.GetAction() == pb.BulkTransfersRequest_ACKNOWLEDGE {
 		job.Query.Unacknowledged = true
 	}
-	if req.GetAction() == pb.BulkTransfersRequest_DELETE {
-		job.Event = transfer.Purge{Cleanup: filter.GetCompletionGroup() == ""}
-	}
 	return job, err
 }

@@ -51,7 +51,7 @@ type bulkOutcome struct {
 	Matched int
 	IDs     []string
 	Changed int
-	// Kept counts the transfers that a cleanup left to their completion groups, which is not an error.
+	// Kept counts the transfers that were not deleted because the task of their completion group needs them.
 	Kept int
 	// Refused holds the first errors, keyed by transfer id.
 	Refused map[string]*errcode.Error
@@ -173,7 +173,8 @@ func (r *bulkRun) refused(id string, err error) error {
 	defer r.mu.Unlock()
 	if known.Reason == errcode.HeldByGroup {
 		r.out.Kept++
-	} else if len(r.out.Refused) < maxRefused {
+	}
+	if len(r.out.Refused) < maxRefused {
 		r.out.Refused[id] = known
 	}
 	return nil

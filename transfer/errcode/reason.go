@@ -21,7 +21,7 @@ const (
 	MaybeLapsed Reason = "check login"
 	// Unproved means that a response is not what its server would send, and that no certificate proves who has sent it.
 	Unproved Reason = "pass portal"
-	// HeldByGroup means that a cleanup skipped a transfer, because its completion group needs the record.
+	// HeldByGroup means that a transfer cannot be deleted, because the task of its completion group needs the record.
 	HeldByGroup Reason = "keep member"
 )
 

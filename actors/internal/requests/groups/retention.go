@@ -18,27 +18,25 @@ func IsHeld(ctx context.Context, through entity.Requester, group, id string, fin
 }
 
 // CheckPurge refuses to delete a transfer that its completion group still needs. Once the group has recorded
-// how its members ended, users may delete those that they name, unless the task needs their destinations.
-func CheckPurge(ctx context.Context, s *Requests, id string, ev transfer.Purge) error {
+// how its members ended, users may delete them, unless the task needs their destinations.
+func CheckPurge(ctx context.Context, s *Requests, id string) error {
 	view, err := s.cluster.Get(ctx, id)
 	if err != nil {
 		return err
 	}
 	t := &view.State
 	g, err := lookUp(ctx, s.cluster, t.Spec.CompletionGroup, id)
-	heldErr := errcode.Errorf(errcode.State, "completion group %s still needs this transfer; wait for the group or remove it", g.Spec.ID)
+	submits := g.Spec.Task != nil && g.Spec.Task.Kind == task.Submit
 	switch {
 	case !g.HasMember(id):
 		return err
 	case g.Phase.Undecided():
 		return undecidedError("delete", t)
-	case !g.HoldsMember(t.Finished, time.Now()):
-		return nil
-	case ev.Cleanup:
-		heldErr.Reason = errcode.HeldByGroup
-		return heldErr
-	case t.Phase == transfer.PhaseCompleted && g.Spec.Task != nil && g.Spec.Task.Kind == task.Submit:
-		return heldErr
+	case submits && t.Phase == transfer.PhaseCompleted && g.HoldsMember(t.Finished, time.Now()):
+		e := errcode.Errorf(errcode.State, "the --submit task of completion group %s still needs this transfer; "+
+			"wait for the group, retry it or remove it", g.Spec.ID)
+		e.Reason = errcode.HeldByGroup
+		return e
 	}
 	return nil
 }

@@ -36,8 +36,13 @@ type transfer struct {
 
 func (t *transfer) ended() bool { return client.Terminal(t.status) }
 
-// protected reports whether the record must survive expiry and cleanups.
+// protected reports whether the record must not expire.
 func (t *transfer) protected() bool { return t.group != nil && !t.group.gone && !t.group.done() }
+
+// needs reports whether the group of a transfer prevents users from removing it.
+func (w *world) needs(t *transfer) bool {
+	return t.protected() && (!t.group.decided() || (w.has("submit") && t.status == completed))
+}
 
 // arrived reports whether the file exists, in this version or a later one.
 func (t *transfer) arrived(files map[string]string) bool {

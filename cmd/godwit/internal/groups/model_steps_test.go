@@ -229,7 +229,7 @@ func (w *world) changeTransfer(verb string, t *transfer) {
 	switch g := t.group; {
 	case verb != "rm", res.exit == exitNotFound: // the next check reports an early expiry
 		return
-	case t.protected() && (!g.decided() || (w.has("submit") && t.status == completed)):
+	case w.needs(t):
 		w.require(res.exit == exitConflict || g.mayExpire(), "exit code %d for a member that %s needs", res.exit, g.id)
 	case t.ended():
 		w.wantExit(res, 0)
@@ -243,10 +243,10 @@ func (w *world) clean() {
 	for _, t := range w.transfers {
 		switch {
 		case t.removed, t.status != completed && t.status != canceled:
-		case !t.protected():
-			t.removed = true
-		case !t.group.decided():
+		case w.needs(t):
 			want = exitSomeFailed
+		default:
+			t.removed = true
 		}
 	}
 	w.wantExit(res, want)

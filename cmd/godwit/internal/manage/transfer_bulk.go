@@ -57,7 +57,8 @@ func changeInBulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.B
 	if err := a.Print(done, func(w io.Writer) { bulkText(w, done, req.GetDryRun()) }); err != nil {
 		return err
 	}
-	if n := len(done.GetRefused()); n > 0 {
+	// A server of 0.9.0 does not list the transfers that it keeps as refused.
+	if n := max(len(done.GetRefused()), int(done.GetKept())); n > 0 {
 		return &cli.Error{
 			Code:    cli.CodeSomeFailed,
 			Message: cli.Counted(n, "transfer was", "transfers were") + " not changed",
@@ -69,9 +70,6 @@ func changeInBulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.B
 func bulkText(w io.Writer, done *pb.BulkTransfersResponse, dryRun bool) {
 	for _, id := range slices.Sorted(maps.Keys(done.GetRefused())) {
 		fmt.Fprintf(w, "%s: %s\n", cli.Printable(id), cli.Printable(done.GetRefused()[id].GetMessage()))
-	}
-	if kept := int(done.GetKept()); kept > 0 {
-		fmt.Fprintf(w, "%s kept for unfinished completion groups; see 'godwit completion ls'\n", cli.Counted(kept, "transfer", "transfers"))
 	}
 	if !dryRun {
 		fmt.Fprintf(w, "%s changed\n", cli.Counted(int(done.GetChanged()), "transfer", "transfers"))
