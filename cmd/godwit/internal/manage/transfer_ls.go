@@ -1,16 +1,20 @@
 package manage
 
 import (
+	"context"
+	"fmt"
 	"io"
 	"iter"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 func newTransferLs(a *cli.App) *cobra.Command {
@@ -39,6 +43,7 @@ sources and destinations are not truncated.`,
 				a.Warn("--direction treats transfers to a bucket as downloads; to filter by the DIRECTION column, use --kind " + f.filters.direction)
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
+				warnOfUnknownNode(cmd.Context(), a, s, f.node)
 				if a.Format == cli.Table && cli.IsTerminal(a.Stdout) && !a.Given("limit") && filter.GetOrderBy() == "" {
 					return f.printRecent(cmd.Context(), a, s, filter)
 				}
@@ -58,6 +63,17 @@ sources and destinations are not truncated.`,
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd
+}
+
+// warnOfUnknownNode keeps the empty list for a mistyped name from suggesting that the node is idle. It is only a warning,
+// because a node that left the cluster may have owned transfers. A caller who may not read nodes gets no warning.
+func warnOfUnknownNode(ctx context.Context, a *cli.App, s *session.Session, name string) {
+	if name == "" {
+		return
+	}
+	if _, err := s.Node(ctx, name); client.CodeOf(err) == string(errcode.NodeNotFound) {
+		a.Warn(fmt.Sprintf("the cluster has no node named %q; see 'godwit node ls'", name))
+	}
 }
 
 // transfersOfKind returns the entries of a list that have a kind; "" means all.

@@ -42,23 +42,13 @@ func (s *Session) ResolveTransfersFor(ctx context.Context, action pb.BulkTransfe
 	return resolve(args, "transfers", func(arg string) ([]candidate, error) { return s.matchTransfers(ctx, action, arg) })
 }
 
-// ResolveTransfersToDiscard is [Session.ResolveTransfersFor] for cancel and rm. A script may pass a server the id of
-// a transfer that is gone, and that id may be a prefix of somebody else's. So a prefix that may be a chosen id is
-// replaced only if the user confirms it on a terminal.
+// ResolveTransfersToDiscard is [Session.ResolveTransfersFor] for cancel and rm. On a service, a prefix that may be a
+// chosen id is replaced only if the user confirms it.
 func (s *Session) ResolveTransfersToDiscard(ctx context.Context, a *cli.App, action pb.BulkTransfersRequest_Action, args []string) error {
 	return resolve(args, "transfers", func(arg string) ([]candidate, error) {
 		found, err := s.matchTransfers(ctx, action, arg)
-		if err != nil || len(found) == 0 || s.Embedded() || found[0].byName || found[0].abbreviates(arg) {
+		if err != nil || len(found) != 1 || s.Embedded() || found[0].byName || found[0].abbreviates(arg) {
 			return found, err
-		}
-		if !cli.IsTerminal(a.Stdin) || !cli.IsTerminal(a.Stderr) {
-			if len(found) == 1 && !a.Structured() {
-				a.Warn(fmt.Sprintf("%q is not an ID; for the transfer to %s, pass %s", arg, found[0].destination, cli.ShortID(found[0].id)))
-			}
-			return nil, nil
-		}
-		if len(found) > 1 {
-			return found, nil
 		}
 		question := fmt.Sprintf("No transfer has the ID %q. Use %s (%s, %s)?", arg, cli.ShortID(found[0].id), found[0].status, found[0].destination)
 		return found, a.Confirm(ctx, cli.Printable(question), "nothing was changed")
@@ -68,8 +58,13 @@ func (s *Session) ResolveTransfersToDiscard(ctx context.Context, a *cli.App, act
 // abbreviates reports whether an argument is a short form of a generated id, and too long to be one by chance.
 func (c candidate) abbreviates(arg string) bool {
 	const minPrefix = 6
-	isFirst := !strings.Contains(c.id, "-") // the id of a repeated transfer begins with that of the first
-	return cli.ShortID(c.id) == arg || (request.IsDerivedID(c.id) && isFirst && len(arg) >= minPrefix && strings.HasPrefix(c.id, arg))
+	short := cli.ShortID(c.id)
+	if short == c.id { // a chosen id
+		return false
+	}
+	isFirst := !strings.Contains(short, "-") // the id of a repeated transfer begins with that of the first
+	isPrefix := strings.HasPrefix(c.id, arg) || strings.HasPrefix(short, arg)
+	return arg == short || (isFirst && isPrefix && len(arg) >= minPrefix)
 }
 
 // matchesPrefix reports whether an argument may abbreviate an id. On a service, an argument that ends with a word of a
@@ -82,8 +77,28 @@ func (s *Session) matchesPrefix(id, arg string) bool {
 	return found && (s.Embedded() || strings.TrimLeft(rest, "-_.0123456789") == rest)
 }
 
-// matchTransfers returns the transfers that an argument may mean, or none if it is an exact id.
+// matchTransfers is like [Session.findTransfers], but does not guess for a script on a service. The script may pass the
+// id of a transfer that is gone, and that id may be the file name of somebody else's transfer, or a prefix of its id.
 func (s *Session) matchTransfers(ctx context.Context, action pb.BulkTransfersRequest_Action, arg string) ([]candidate, error) {
+	found, err := s.findTransfers(ctx, action, arg)
+	if err == nil && len(found) == 0 && strings.HasPrefix(arg, "./") {
+		s.notFoundAdvice = fmt.Sprintf("No transfer has the destination %s in the current folder. Pass its full path or its ID.", cli.Printable(arg))
+	}
+	if err != nil || len(found) == 0 || !s.exactIDs || request.CheckID(arg) != nil {
+		return found, err
+	}
+	if slices.ContainsFunc(found, func(c candidate) bool { return c.abbreviates(arg) }) {
+		return found, nil
+	}
+	s.notFoundAdvice = "Without a terminal, pass the whole ID; see 'godwit transfer ls'."
+	if found[0].byName {
+		s.notFoundAdvice = fmt.Sprintf("Without a terminal, %s is treated as an ID. To name a file, pass ./%[1]s in its folder, or its full path.", arg)
+	}
+	return nil, nil
+}
+
+// findTransfers returns the transfers that an argument may mean, or none if it is an exact id.
+func (s *Session) findTransfers(ctx context.Context, action pb.BulkTransfersRequest_Action, arg string) ([]candidate, error) {
 	if request.CheckID(arg) == nil {
 		if request.IsDerivedID(arg) {
 			return nil, nil // a whole id

@@ -41,6 +41,10 @@ type Session struct {
 	background *backgroundWork
 	// stopBy is the deadline of an interrupted command, zero for others.
 	stopBy time.Time
+	// exactIDs is set on a service without a terminal; see [Session.matchTransfers].
+	exactIDs bool
+	// notFoundAdvice explains why a file name or prefix named no transfer.
+	notFoundAdvice string
 }
 
 // Embedded reports whether the session uses the node of the data folder instead of a server.
@@ -88,7 +92,8 @@ func (t *Target) open(ctx context.Context, a *cli.App) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Session{Client: c, Servers: t.Servers}, nil
+	onTerminal := cli.IsTerminal(a.Stdin) && cli.IsTerminal(a.Stderr)
+	return &Session{Client: c, Servers: t.Servers, exactIDs: !onTerminal}, nil
 }
 
 func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error) {
