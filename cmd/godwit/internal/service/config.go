@@ -74,11 +74,11 @@ func (n *nodeFlags) addStores(cmd *cobra.Command) {
 // config returns the configuration. The order of precedence is flags, environment, file, defaults.
 func (n *nodeFlags) config(a *cli.App, given *pflag.FlagSet) (config.Config, error) {
 	if n.file != "" {
-		err := keepSetFlags(given, func() (err error) {
-			n.cfg, err = config.Load(n.file)
-			return err
-		})
+		loaded, err := config.Load(n.file)
 		if err != nil {
+			return config.Config{}, err
+		}
+		if err := keepSetFlags(given, func() { n.cfg = loaded }); err != nil {
 			return config.Config{}, err
 		}
 	}
@@ -117,7 +117,7 @@ func absoluteRoots(roots []string) ([]string, error) {
 
 // keepSetFlags calls load, which overwrites the variables of the flags, and then restores the
 // values of the flags that were set.
-func keepSetFlags(flags *pflag.FlagSet, load func() error) error {
+func keepSetFlags(flags *pflag.FlagSet, load func()) error {
 	set := map[*pflag.Flag][]string{}
 	flags.VisitAll(func(f *pflag.Flag) {
 		if slice, repeats := f.Value.(pflag.SliceValue); f.Changed && repeats {
@@ -126,9 +126,7 @@ func keepSetFlags(flags *pflag.FlagSet, load func() error) error {
 			set[f] = []string{f.Value.String()}
 		}
 	})
-	if err := load(); err != nil {
-		return err
-	}
+	load()
 	for f, values := range set {
 		if err := cli.AssignFlag(f, values); err != nil {
 			return err

@@ -83,6 +83,43 @@ func TestEveryKeyWorksEverywhere(t *testing.T) {
 	}
 }
 
+func TestFailedReloadKeepsFlagsAndVariables(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "godwit.yaml")
+	write := func(text string) {
+		t.Helper()
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("slots: 3\n")
+	a := &cli.App{Stderr: &bytes.Buffer{}, Lookup: func(name string) (string, bool) { return "7", name == "GODWIT_HOST_CONNECTIONS" }}
+	var flags nodeFlags
+	cmd := NewServe(a)
+	cmd.ResetFlags()
+	flags.add(cmd)
+	if err := cmd.ParseFlags([]string{"--config", file, "--limit-rate", "1M", "--join", "a:1,b:2"}); err != nil {
+		t.Fatal(err)
+	}
+	if err := cli.FromEnvironment(cmd.Flags(), a.Lookup); err != nil {
+		t.Fatal(err)
+	}
+	first, err := flags.config(a, cmd.Flags())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, invalid := range []string{"slotz: 3\n", "slots: many\n", "slots: [\n"} {
+		write(invalid)
+		if _, err := first.Reload(); err == nil {
+			t.Fatalf("%q was accepted", invalid)
+		}
+		write("slots: 4\n")
+		got, err := first.Reload()
+		if err != nil || got.Slots != 4 || got.LimitRate != "1M" || got.HostConnections != 7 || len(got.Join) != 2 {
+			t.Errorf("after %q, the reload returned %+v, %v", invalid, got, err)
+		}
+	}
+}
+
 // field returns the value of a key in a configuration.
 func field(t *testing.T, cfg config.Config, key string) any {
 	t.Helper()
