@@ -240,7 +240,7 @@ func (m *machine) onCallEnded() {
 		run := m.Last()
 		m.Work.Announce = false
 		m.Work.EndedBatches = nil
-		m.do(ReportEnd{DryRun: run.DryRun, Status: run.Status, Removed: run.Counts.Removed})
+		m.do(ReportEnd{DryRun: run.DryRun, Relisted: run.isRelisted(), Status: run.Status, Removed: run.Counts.Removed})
 	}
 	m.persist()
 	m.endActivity()

@@ -463,6 +463,9 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	}
 	idle := m.foundNothing(index)
 	m.Index = index
+	if status == StatusSucceeded && !run.DryRun {
+		m.shareSuccess()
+	}
 	m.trimHistory()
 	if status == StatusSucceeded && !run.DryRun && !run.Partial {
 		// This run has deleted what was left of the earlier source, so the stricter limit on deletions ends.

@@ -40,7 +40,9 @@ type (
 	// ReportEnd reports that a run has ended and its tasks exist.
 	ReportEnd struct {
 		DryRun bool
-		Status Status
+		// Relisted means that a second run lists the source again, and reports the result for both.
+		Relisted bool
+		Status   Status
 		// Removed is the number of sources that the run has removed or archived.
 		Removed int64
 	}

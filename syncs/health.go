@@ -49,7 +49,7 @@ func (s *Sync) health(zone *time.Location) *Health {
 		SilentFrom:  s.SilentFrom(),
 	}
 	for _, run := range s.Shown().Runs {
-		if run.Status.Ended() && !run.DryRun {
+		if run.Status.Ended() && !run.DryRun && !run.isRelisted() {
 			h.LastStatus = run.Status
 			break
 		}

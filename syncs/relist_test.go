@@ -1,6 +1,7 @@
 package syncs_test
 
 import (
+	"slices"
 	"testing"
 
 	"godwit/syncs"
@@ -48,6 +49,47 @@ func TestOutdatedListingIsRepeatedOnce(t *testing.T) {
 			}
 			if c.runs == 2 && (w.runs[1].deleted > 0 || len(w.tasks) != 1) {
 				t.Errorf("the first run deleted %d files, and there are %d events; want 0 and 1", w.runs[1].deleted, len(w.tasks))
+			}
+		})
+	}
+}
+
+func TestSecondListingDecidesTheResult(t *testing.T) {
+	const succeeded, incomplete = syncs.StatusSucceeded, syncs.StatusIncomplete
+	for name, c := range map[string]struct {
+		first, second page
+		want          syncs.Status
+	}{
+		"success":              {page{outdated: 1, deletions: 1}, page{deletions: 1}, succeeded},
+		"success after copies": {page{outdated: 1, copies: 1, deletions: 1}, page{deletions: 1}, succeeded},
+		"failure":              {page{outdated: 1, deletions: 1}, page{folderErr: true}, incomplete},
+		"no second listing":    {page{deletions: 1, folderErr: true}, page{}, incomplete},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newSimulation(t)
+			next := c.first
+			w.list = func() []page {
+				pages := []page{next}
+				next = c.second
+				return pages
+			}
+			w.start(settings())
+			w.wantLast(c.want)
+			want := []syncs.Status{c.want}
+			if shown := slices.Compact(w.monitored); !slices.Equal(w.counted, want) || !slices.Equal(shown, want) {
+				t.Errorf("the metrics counted %v and showed %v, want %v", w.counted, shown, want)
+			}
+			runs := w.record.KeptRuns()
+			for _, past := range w.record.Past {
+				runs = append(runs, past.Run)
+			}
+			for _, run := range runs {
+				if run.Status != c.want {
+					t.Errorf("the history shows run %d as %s, want %s", run.Number, run.Status, c.want)
+				}
+			}
+			if c.first.copies > 0 && w.record.PastReport(1) == nil {
+				t.Error("the report of the first run is lost")
 			}
 		})
 	}

@@ -48,6 +48,8 @@ type simulation struct {
 	// tasks has the tasks that exist, and ends the id that the record has named for each end of a run.
 	tasks map[string]task.Spec
 	ends  map[runEnd]string
+	// counted has the statuses that the metrics count, and monitored those that they showed as the last.
+	counted, monitored []syncs.Status
 }
 
 // page is what the listings of a run yield for one page.
@@ -238,6 +240,14 @@ func (w *simulation) execute() {
 		w.apply(syncs.Forgotten{})
 	case syncs.Wake:
 		w.wake = e.At
+	case syncs.ReportEnd:
+		if !e.DryRun && !e.Relisted {
+			w.counted = append(w.counted, e.Status)
+		}
+	case syncs.ReportHealth:
+		if e.Health != nil && e.Health.LastStatus != "" {
+			w.monitored = append(w.monitored, e.Health.LastStatus)
+		}
 	case syncs.EndActivity:
 		if w.planner != nil { // its listings end early, which looks like the end of the plan
 			w.late = append(w.late, syncs.PlanEnded{Plan: w.planner.Plan})

@@ -310,7 +310,7 @@ func (a *syncActor) Perform(ctx actor.Context, effect any) {
 		a.cfg.Meter.SyncHealth(a.At.ID, e.Health)
 	case syncs.ReportEnd:
 		a.cfg.Endings.announce()
-		if !e.DryRun {
+		if !e.DryRun && !e.Relisted {
 			a.cfg.Meter.SyncEnded(e.Status)
 			a.cfg.Meter.SyncRemoved(e.Removed)
 		}
