@@ -178,6 +178,9 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 		namespaces: namespace.Fixed{},
 	}
 	n.killed, n.kill = context.WithCancel(context.Background())
+	if cfg.Host == nil { // a simulated network has no sockets to measure
+		n.gates.EnableWindow()
+	}
 	for _, name := range allWarnings() {
 		n.metrics.Warning(name, false)
 	}

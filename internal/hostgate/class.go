@@ -22,8 +22,8 @@ const (
 	// over a connection instead of opening another.
 	Ahead
 	// Extra requests only speed up work that already has a connection, such as a further range of a download.
-	// They fail immediately instead of waiting if their login is paused, or if a stated or learned limit has no
-	// free connection.
+	// They fail immediately instead of waiting if their login is paused, if a stated or learned limit has no
+	// free connection, or if the link is congested.
 	Extra
 	// Urgent requests go to the front of the queue. All limits still apply.
 	Urgent
@@ -85,6 +85,9 @@ func (p *Pass) declines() bool {
 	p.gate.all.mu.Lock()
 	defer p.gate.all.mu.Unlock()
 	paused := p.login.pause.Until().After(time.Now())
+	if p.state == queued && p.gate.all.window.isCongested(p.gate) {
+		return true // another connection cannot speed up a download on a full link
+	}
 	for _, l := range p.limiters {
 		strict := l.Stated || (l == &p.login.limiter && p.login.learner.Throttled())
 		full := !l.hasCapacity(p) || len(l.holders)+l.waiting > l.Connections

@@ -14,6 +14,7 @@
 //   - The adaptive limits of the request's [Login], learned from the host's responses. A login is a namespace plus its
 //     credentials, so throttling one login does not slow down another.
 //   - Any limits the user set for the request's job, such as a sync ([WithLimits]).
+//   - The congestion windows of the node and the host, which are described below.
 //
 // A connection limit is "stated" if it is explicitly configured, as opposed to a default or learned limit. Multiplexed
 // requests ([Request.Multiplexed]) count only against stated limits. Rate limits space requests evenly, 3% below the
@@ -60,6 +61,17 @@
 // An [AfterCheck] request, or a write under [WithCheckedWrites], also fails if a pause would delay it by more than 10s,
 // because its check would be stale by then.
 //
+// # Congestion windows
+//
+// After [Gates.EnableWindow], all hosts share one window, which limits concurrent requests to what the network link
+// carries; see package congestion. Dialers register their connections with [TrackDial]. The bottleneck may also be at
+// the other end, so each host has a window of its own, and the node's window shrinks only if several hosts are affected.
+//
+// Room in the node's window goes to the waiting host with the fewest requests. If no request with the same host, login
+// and direction is in progress, a request may exceed its host's window, and also the node's once that has admitted
+// nothing for 5s. Urgent and nested requests never wait for a window, and an [Extra] request fails if the link is
+// congested. A request does not count while its body is unread, or while its server takes seconds to answer a read.
+//
 // # Overdrafts
 //
 // A download can hold a connection while waiting for an upload that also needs one, so a strict limit could deadlock.
@@ -95,8 +107,8 @@
 // # Reading order
 //
 // Start with call.go and pass.go for the request lifecycle, gate.go for the queue, and limiter.go for the limits.
-// Special cases are in class.go, overdraft.go and pause.go. See response.go and forbidden.go for HTTP, conn.go for
-// idle connections, timer.go for timeouts, and gates.go and usage.go for the API used by package admission.
+// Special cases are in class.go, overdraft.go, pause.go and window.go. See response.go and forbidden.go for HTTP,
+// conn.go for idle connections, timer.go for timeouts, and gates.go and usage.go for the API used by package admission.
 //
 // See docs/adr/gate.md for the design rationale.
 package hostgate

@@ -33,6 +33,7 @@ type gate struct {
 	logins map[Login]*login
 	// multiplexed counts the admitted requests that share a connection.
 	multiplexed int64
+	window      hostWindow
 
 	// queue has the waiting requests, sorted by rank as in weighted fair queuing, so that namespaces take
 	// turns. rank is the highest rank that was admitted. lastRank has the highest rank given to each
@@ -153,6 +154,14 @@ func (g *gate) dequeue(i int) {
 // dispatch admits the requests that may begin, and sets the timer for the others. It follows each change
 // of the queue or of the holders.
 func (g *gate) dispatch(now time.Time) {
+	g.all.window.sample(g.all, now)
+	g.scan(now)
+	g.all.window.serve(now)
+	g.all.checker.Step(g.all.recount)
+}
+
+// scan is the part of dispatch that concerns the queue of this gate.
+func (g *gate) scan(now time.Time) {
 	next := now.Add(time.Hour)
 	for i := 0; i < len(g.queue); {
 		p := g.queue[i]
@@ -175,7 +184,6 @@ func (g *gate) dispatch(now time.Time) {
 		i++
 	}
 	g.setTimer(next.Sub(now))
-	g.all.checker.Step(g.all.recount)
 }
 
 // due returns when a request may begin, or when the gate should check it again.
@@ -205,6 +213,9 @@ func (g *gate) due(p *Pass, now time.Time) time.Time {
 		}
 		due = later(due, l.nextTurn())
 	}
+	if !due.After(now) && !g.all.window.allows(p, now) {
+		return nextCheck(now)
+	}
 	return due
 }
 
@@ -218,6 +229,7 @@ func (g *gate) admit(p *Pass, now time.Time) {
 	p.state = admitted
 	p.began = now
 	p.countInUse(1)
+	g.all.window.admit(p, now)
 	p.call.latest.Store(p)
 	for _, l := range p.limiters {
 		l.admit(p, now)

@@ -41,6 +41,7 @@ type Gates struct {
 	shares       map[hostlimit.Key]Share
 	defaultShare DefaultFunc
 	weight       func(namespace string) int
+	window       *nodeWindow
 	swept        time.Time
 	checker      invariants.Checker
 }

@@ -47,13 +47,16 @@ type Pass struct {
 	checked bool
 	// beforeGET is set if the context comes from [BeforeGET].
 	beforeGET bool
+	// usesLink is set while the request counts against the congestion windows. isLoan is set if it was admitted
+	// beyond the node's window.
+	usesLink, isLoan bool
 	// rank is the position in the queue. Lower ranks are admitted first.
 	rank float64
 	// isProbe is set if the request was sent during a ban, to find out whether the ban has ended.
 	isProbe bool
-	// served and retryAfter describe the response.
-	served     bool
-	retryAfter time.Duration
+	// answered is set once there is a response. served and retryAfter describe it.
+	answered, served bool
+	retryAfter       time.Duration
 	// err is why the request has left the queue without being admitted.
 	err error
 	// ready is nil unless the request has had to wait.
@@ -194,6 +197,7 @@ func (p *Pass) report(e hostlimit.Event) {
 	g := p.gate
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()
+	p.answered = true
 	p.served = e.Outcome == hostlimit.Served
 	p.retryAfter = e.RetryAfter
 	e.Began = p.began
@@ -247,6 +251,7 @@ func (p *Pass) Leave() {
 		g.dequeue(slices.Index(g.queue, p))
 	case admitted:
 		p.countInUse(-1)
+		g.all.window.release(p, now)
 		p.releaseConn()
 		if p.served {
 			p.login.pause.Freed(now)

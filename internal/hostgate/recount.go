@@ -42,7 +42,26 @@ func (gs *Gates) recount() (items int, err error) {
 			return items, fmt.Errorf("gate %q: %w", g.key, wrong)
 		}
 	}
-	return items, errors.Join(err, invariants.Equal("connections in use", gs.inUse.Load(), inUse))
+	return items, errors.Join(err, invariants.Equal("connections in use", gs.inUse.Load(), inUse), gs.window.recount(gs))
+}
+
+// recount compares the counters of the congestion windows with the admitted requests.
+func (w *nodeWindow) recount(gs *Gates) (err error) {
+	if w == nil {
+		return nil
+	}
+	total := 0
+	for _, g := range gs.gates {
+		requests := 0
+		for _, p := range g.window.holders {
+			if p.usesLink {
+				requests++
+			}
+		}
+		total += requests
+		err = errors.Join(err, invariants.Equal("requests in a host's window", g.window.requests, requests))
+	}
+	return errors.Join(err, invariants.Equal("requests in the node's window", w.requests, total))
 }
 
 // recount compares a limiter with the numbers of its requests that wait, and that have a connection of their own.

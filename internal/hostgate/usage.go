@@ -24,6 +24,10 @@ type Usage struct {
 	// Stalled means that all requests with a connection have been waiting for this node, and not for the
 	// server, for a minute.
 	Stalled bool
+	// Congested means that the network link cannot carry more requests to the host.
+	Congested bool
+	// HeldBack is the last time that the host had no request in progress because other hosts filled the node's window.
+	HeldBack time.Time
 	// RequestRate is how many requests per second have recently begun.
 	RequestRate float64
 	// Refusals counts the refused requests of the last minute.
@@ -84,6 +88,8 @@ func (g *gate) usage(now time.Time) Usage {
 		Waiting:       g.shared.waiting,
 		Open:          len(g.shared.conns),
 		Stalled:       g.shared.isIdleSince(now.Add(-stalledAfter)),
+		Congested:     g.all.window.isCongested(g),
+		HeldBack:      g.window.heldBack,
 		RequestRate:   g.shared.sent.Rate(now),
 		Refusals:      g.refusals.lastMinute(now),
 		TotalRequests: g.shared.requests,

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"syscall"
 
+	"godwit/internal/hostgate"
 	"godwit/transfer/errcode"
 )
 
@@ -100,7 +101,9 @@ func alternate(all []netip.AddrPort) []netip.AddrPort {
 func (d *dialer) connect(ctx context.Context, network string, target netip.AddrPort) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.config.ConnectTimeout)
 	defer cancel()
+	dialed := hostgate.TrackDial(ctx)
 	conn, err := d.open(ctx, network, target.String())
+	dialed(conn)
 	if err != nil {
 		return nil, err
 	}

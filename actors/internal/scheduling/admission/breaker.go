@@ -124,7 +124,7 @@ func (bs *breakers) record(a *Attempt, listHasNoSuccess bool, now time.Time) {
 	if a.Responded {
 		bs.recordResponse(a.ID, a.Host, now)
 	}
-	key := breakerKey{namespace.Of(a.ID), cmp.Or(a.FailedHost, a.Host), a.LongRetry}
+	key := a.breakerKey()
 	failed := a.Err != nil && !a.Err.MayConcernOneFile()
 	if last, ok := bs.lastFailure[a.ID]; ok && (!failed || last.key != key) {
 		delete(bs.lastFailure, a.ID)

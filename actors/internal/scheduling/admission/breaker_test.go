@@ -202,7 +202,7 @@ func (sc *scenario) continueAttempt(j *scenarioJob) {
 		a.Abandonable = true
 	}
 	sc.s.lists.record(a, time.Now())
-	sc.s.breakers.record(a, sc.s.lists.hasNoSuccessYet(a.ID), time.Now())
+	sc.s.recordAttempt(a, time.Now())
 	if a.Delivered {
 		sc.hosts[j.Host].completed++
 		sc.remove(j)

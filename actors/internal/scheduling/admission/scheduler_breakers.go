@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"container/heap"
 	"time"
 
@@ -17,6 +18,10 @@ const (
 )
 
 func (r *Request) breakerKey() breakerKey { return breakerKey{namespace.Of(r.ID), r.Host, r.LongRetry} }
+
+func (a *Attempt) breakerKey() breakerKey {
+	return breakerKey{namespace.Of(a.ID), cmp.Or(a.FailedHost, a.Host), a.LongRetry}
+}
 
 // dueAt returns when a job would start if nothing delayed it.
 func (w *waiter) dueAt() time.Time { return latest(w.retryAt, w.arrived) }
@@ -126,16 +131,30 @@ func (s *scheduler) applyWakeups(now time.Time) {
 	clear(s.breakers.wakeups)
 }
 
+// recordAttempt updates the circuit breakers with the result of an attempt. If the congestion window kept all requests
+// from the host, the time that the host has been unresponsive counts from the end of that wait.
+func (s *scheduler) recordAttempt(a *Attempt, now time.Time) {
+	if b := s.breakers.byKey[a.breakerKey()]; b != nil && !b.unresponsiveSince.IsZero() {
+		b.unresponsiveSince = latest(b.unresponsiveSince, s.limiterUsage(b.host).HeldBack)
+	}
+	s.breakers.record(a, s.lists.hasNoSuccessYet(a.ID), now)
+}
+
 // abandonedJobs returns a cancellation message for each running job whose host is considered dead.
 func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 	for _, g := range s.running {
 		if g.hasResponse() || now.Sub(g.since) < abandonedTimeout {
 			continue
 		}
-		if now.Sub(g.since) >= abandonUnknownAfter && s.breakers.neverResponded(g.Host) && !s.lists.hasNoSuccessYet(g.ID) {
+		gate := s.limiterUsage(g.Host)
+		silence := now.Sub(latest(g.since, gate.HeldBack)) // waiting for the congestion window is not the host's fault
+		if silence < abandonedTimeout {
+			continue
+		}
+		if silence >= abandonUnknownAfter && s.breakers.neverResponded(g.Host) && !s.lists.hasNoSuccessYet(g.ID) {
 			b := s.breakers.get(g.breakerKey(), now)
 			// Blame the host only if the request was really sent, and is not just waiting in the rate limiter.
-			if gate := s.limiterUsage(g.Host); gate.InUse > 0 && gate.TotalRefusals == 0 && b.state != breakerAbandoned {
+			if gate.InUse > 0 && gate.TotalRefusals == 0 && b.state != breakerAbandoned {
 				b.err = errcode.Errorf(errcode.Timeout, "no response from %s; pass --first-byte-timeout to wait longer", g.Host)
 				s.breakers.abandon(b)
 			}

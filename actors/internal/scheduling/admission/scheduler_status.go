@@ -139,6 +139,9 @@ func DescribeLimiter(limiters *hostgate.Gates, rules *hostlimit.Rules, host host
 	}
 	gate := limiters.UsageOf(host)
 	gate.Logins = slices.DeleteFunc(gate.Logins, func(l hostgate.LoginUsage) bool { return l.Namespace != ns || l.Waiting == 0 })
+	if gate.Congested && len(gate.Logins) > 0 {
+		return "the speed of the network link to " + string(host)
+	}
 	share := hostlimit.Limits{Connections: gate.Share.Connections, RequestRate: gate.Share.RequestRate}
 	status := statusOf(gate, rules.For(host).Lower(own), share.Lower(own))
 	for _, login := range gate.Logins {

@@ -441,5 +441,5 @@ func (s *slots) onAttempt(ctx actor.Context, msg *Attempt) {
 	case canary != nil:
 		s.scope.Go(ctx, canary.run)
 	}
-	s.scheduler.breakers.record(msg, s.scheduler.lists.hasNoSuccessYet(msg.ID), time.Now())
+	s.scheduler.recordAttempt(msg, time.Now())
 }

@@ -1,0 +1,110 @@
+package congestion
+
+import (
+	"math"
+	"time"
+)
+
+const (
+	minRequests     = 2
+	initialHeadroom = 6
+	// bytesPerRequest is the throughput per second that justifies one request on a congested link.
+	bytesPerRequest = 64 << 10
+	// completionWeight is how many requests are justified by one completion per second.
+	completionWeight = 0.25
+	// completionGrowth is the headroom that a completed request adds, so the window quadruples with each round.
+	completionGrowth = 3
+	// settledGrowth is the headroom that a settled request adds in each [Path.SettleTime].
+	settledGrowth = 2
+
+	// A link is congested above these shares of its recent traffic.
+	maxQueuedShare = 0.25
+	maxLossShare   = 0.06
+	packetSize     = 1400
+
+	// These are the time constants of exponential decay.
+	throughputDecay = time.Second
+	trafficDecay    = 3 * time.Second
+	headroomDecay   = 500 * time.Millisecond
+	// recoveryTime is how long after congestion the window grows at full speed again.
+	recoveryTime = 15 * time.Second
+	// maxSampleGap is how much time one sample can account for. Samples are rare while no request waits.
+	maxSampleGap = 250 * time.Millisecond
+	// idleReset is how long a window stays valid without samples.
+	idleReset = time.Minute
+)
+
+// Window is a limit on concurrent requests. The zero value is ready to use. It is not safe for concurrent use.
+type Window struct {
+	// earned is the number of requests justified by recent throughput and completions.
+	earned, headroom float64
+	recent           Sample
+	// congested is the time of the last sample that showed congestion.
+	updated, congested time.Time
+}
+
+// Load describes the requests that a window limits.
+type Load struct {
+	// Requests counts the requests in progress.
+	Requests int
+	// Settled is the sum of 1/[Path.SettleTime], in seconds, over the requests that are older than that time.
+	Settled float64
+	// Elsewhere means that any congestion in the sample is on a link that this window does not stand for.
+	Elsewhere bool
+}
+
+// Size returns how many requests may be in progress.
+func (w *Window) Size() int {
+	if w.updated.IsZero() {
+		return minRequests + initialHeadroom
+	}
+	return minRequests + int(w.earned+w.headroom)
+}
+
+// Congested reports whether congestion has recently limited the window.
+func (w *Window) Congested() bool {
+	return !w.congested.IsZero() && w.updated.Sub(w.congested) < trafficDecay
+}
+
+// Complete records the successful end of one of the given number of requests.
+func (w *Window) Complete(requests int) {
+	w.grow(completionGrowth, requests)
+	w.earned += completionWeight
+}
+
+// Update adjusts the window to the traffic since the previous update.
+func (w *Window) Update(now time.Time, sample Sample, load Load) {
+	elapsed := now.Sub(w.updated)
+	if elapsed > idleReset {
+		*w = Window{headroom: initialHeadroom}
+	}
+	w.updated = now
+	w.earned *= decay(elapsed, throughputDecay)
+	w.earned += sample.Bytes / bytesPerRequest / max(elapsed, throughputDecay).Seconds()
+	w.recent = w.recent.times(decay(elapsed, trafficDecay)).Plus(sample)
+
+	elapsed = min(elapsed, maxSampleGap)
+	if sample.Bytes > 0 && w.recent.showsCongestion() && !load.Elsewhere {
+		w.congested = now
+		w.headroom *= decay(elapsed, headroomDecay)
+		return
+	}
+	w.grow(settledGrowth*load.Settled*elapsed.Seconds(), load.Requests)
+}
+
+// grow adds headroom, unless most of the window is unused and therefore untested.
+func (w *Window) grow(headroom float64, requests int) {
+	if 2*requests > w.Size() {
+		recovered := min(w.updated.Sub(w.congested).Seconds()/recoveryTime.Seconds(), 1)
+		w.headroom += headroom * recovered * recovered
+	}
+}
+
+func (s Sample) showsCongestion() bool {
+	const chanceLosses = 1
+	return s.Queued > maxQueuedShare*s.Bytes || s.Losses > chanceLosses+maxLossShare*s.Bytes/packetSize
+}
+
+func decay(elapsed, constant time.Duration) float64 {
+	return math.Exp(-elapsed.Seconds() / constant.Seconds())
+}

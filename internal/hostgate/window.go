@@ -1,0 +1,223 @@
+package hostgate
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+	"time"
+
+	"godwit/internal/congestion"
+)
+
+const (
+	// sampleInterval is the minimum time between two readings of the sockets' statistics.
+	sampleInterval = checkInterval / 2
+	// unreadAfter is how long a body must have been unread before its request stops counting against the windows.
+	unreadAfter = time.Second
+	// unansweredAfter is the same for a read that has no response yet, because its server is slow or dead.
+	unansweredAfter = 3 * time.Second
+	// strainMemory is how long a host counts as strained after a loss or a delay.
+	strainMemory = 3 * time.Second
+	// windowLoanAfter is how long the node's window must have admitted nothing before it grants a loan. The time
+	// doubles with each outstanding loan.
+	windowLoanAfter = 5 * time.Second
+)
+
+// nodeWindow is the congestion window that all hosts share. A nil nodeWindow admits every request.
+type nodeWindow struct {
+	congestion.Window
+	nearest congestion.Baseline
+	// requests is the sum of [hostWindow.requests] over all hosts. loans counts the requests that were admitted
+	// beyond the window.
+	requests, loans int
+	// waiting has the gates that wait for room in the window, in order of arrival. turn is the gate that may admit one
+	// request ahead of them, or nil.
+	waiting           []*gate
+	turn              *gate
+	sampled, admitted time.Time
+}
+
+// hostWindow is the congestion window of one host.
+type hostWindow struct {
+	congestion.Window
+	path congestion.Path
+	// holders are the admitted requests, including multiplexed ones. requests counts those that use the link.
+	holders  []*Pass
+	requests int
+	// inLine is set while the gate is in [nodeWindow.waiting].
+	inLine bool
+	// strained is when a connection last lost a packet or waited in a queue. heldBack is [Usage.HeldBack].
+	strained, heldBack time.Time
+}
+
+// EnableWindow limits concurrent requests to what the network link carries. Call it before the first request.
+func (gs *Gates) EnableWindow() { gs.window = &nodeWindow{nearest: congestion.Baseline{}} }
+
+// TrackDial includes a new connection in the congestion measurements, if it is opened for a request that passed a gate.
+// Call it before dialing, and call done with the connection, or with nil if the dial failed.
+func TrackDial(ctx context.Context) (done func(net.Conn)) {
+	p := Latest(ctx)
+	if p == nil || p.gate.all.window == nil {
+		return func(net.Conn) {}
+	}
+	g := p.gate
+	g.all.mu.Lock()
+	defer g.all.mu.Unlock()
+	g.window.path.BeginDial()
+	return func(conn net.Conn) {
+		g.all.mu.Lock()
+		defer g.all.mu.Unlock()
+		g.window.path.EndDial(congestion.SocketOf(conn))
+	}
+}
+
+// sample updates the windows of the node and of all active hosts, unless it did so recently.
+func (w *nodeWindow) sample(gs *Gates, now time.Time) {
+	if w == nil || now.Sub(w.sampled) < sampleInterval {
+		return
+	}
+	w.sampled = now
+	var total congestion.Sample
+	var settled float64
+	strainedHosts := 0
+	for _, g := range gs.gates {
+		h := &g.window
+		if len(h.holders)+len(g.queue) > 0 {
+			sample := h.path.Sample(w.nearest)
+			load := w.loadOf(h, now)
+			h.Update(now, sample, load)
+			total = total.Plus(sample)
+			settled += load.Settled
+			if sample.Losses+sample.Queued > 0 {
+				h.strained = now
+			}
+		}
+		if now.Sub(h.strained) < strainMemory {
+			strainedHosts++
+		}
+	}
+	// If only one host is strained, the bottleneck may be at its end. Its own window then limits it.
+	w.Update(now, total, congestion.Load{Requests: w.requests, Settled: settled, Elsewhere: strainedHosts < 2})
+}
+
+// loadOf determines which requests of a host use the link, and returns their load.
+func (w *nodeWindow) loadOf(h *hostWindow, now time.Time) (load congestion.Load) {
+	settleTime := h.path.SettleTime()
+	for _, p := range h.holders {
+		age := now.Sub(p.began)
+		unanswered := !p.call.Writes && !p.answered && age >= max(unansweredAfter, settleTime)
+		w.setUsesLink(p, !unanswered && !p.isIdleSince(now.Add(-unreadAfter)))
+		if p.usesLink && age >= settleTime {
+			load.Settled += 1 / settleTime.Seconds()
+		}
+	}
+	load.Requests = h.requests
+	return load
+}
+
+func (w *nodeWindow) setUsesLink(p *Pass, usesLink bool) {
+	if p.usesLink == usesLink {
+		return
+	}
+	p.usesLink = usesLink
+	change := -1
+	if usesLink {
+		change = 1
+	}
+	w.requests += change
+	p.gate.window.requests += change
+}
+
+// allows reports whether the windows have room for a request. If only the node's window is in the way, the gate joins
+// the line for it.
+func (w *nodeWindow) allows(p *Pass, now time.Time) bool {
+	if w == nil || p.skipsWindow() {
+		return true
+	}
+	g := p.gate
+	h := &g.window
+	if h.requests >= h.Size() && p.hasCompetitor() {
+		return false
+	}
+	if w.hasRoom() && (w.turn == g || len(w.waiting) == 0) {
+		return true
+	}
+	// Large files can fill the window for hours, which must not block all other hosts.
+	if !w.hasRoom() && now.Sub(w.admitted)>>w.loans >= windowLoanAfter && !p.hasCompetitor() {
+		p.isLoan = true
+		return true
+	}
+	if !h.inLine {
+		h.inLine = true
+		w.waiting = append(w.waiting, g)
+	}
+	if len(h.holders) == 0 {
+		h.heldBack = now
+	}
+	return false
+}
+
+// skipsWindow reports whether a request is urgent, or continues a request that was already admitted.
+func (p *Pass) skipsWindow() bool {
+	outer := p.call.outer
+	return p.class >= Urgent || p.continues || (outer != nil && outer.latest.Load().state == admitted)
+}
+
+// hasCompetitor reports whether a request with the same host, login and direction is in progress. A request without one
+// may exceed a window, so that a listing does not wait for uploads, nor one namespace for another.
+func (p *Pass) hasCompetitor() bool {
+	return slices.ContainsFunc(p.gate.window.holders, func(other *Pass) bool {
+		return p.login == other.login && p.call.Writes == other.call.Writes
+	})
+}
+
+func (w *nodeWindow) hasRoom() bool { return w.requests < w.Size() }
+
+// serve gives the room in the node's window to the waiting gates, starting with the one that has the fewest requests.
+func (w *nodeWindow) serve(now time.Time) {
+	for w != nil && len(w.waiting) > 0 && w.hasRoom() {
+		g := slices.MinFunc(w.waiting, func(a, b *gate) int { return cmp.Compare(a.window.requests, b.window.requests) })
+		w.waiting = slices.DeleteFunc(w.waiting, func(other *gate) bool { return other == g })
+		g.window.inLine = false
+		w.turn = g
+		g.scan(now)
+		w.turn = nil
+	}
+}
+
+func (w *nodeWindow) admit(p *Pass, now time.Time) {
+	if w == nil {
+		return
+	}
+	w.turn = nil
+	w.admitted = now
+	if p.isLoan {
+		w.loans++
+	}
+	w.setUsesLink(p, true)
+	p.gate.window.holders = append(p.gate.window.holders, p)
+}
+
+func (w *nodeWindow) release(p *Pass, now time.Time) {
+	if w == nil {
+		return
+	}
+	w.sample(p.gate.all, now)
+	h := &p.gate.window
+	if p.served {
+		h.Complete(h.requests)
+		w.Complete(w.requests)
+	}
+	if p.isLoan {
+		w.loans--
+	}
+	w.setUsesLink(p, false)
+	h.holders = slices.DeleteFunc(h.holders, func(other *Pass) bool { return other == p })
+}
+
+// isCongested reports whether congestion keeps a gate from admitting more requests.
+func (w *nodeWindow) isCongested(g *gate) bool {
+	h := &g.window
+	return w != nil && ((h.inLine && w.Congested()) || (h.requests >= h.Size() && h.Congested()))
+}
