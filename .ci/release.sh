@@ -76,12 +76,12 @@ wheel() {
 }
 
 # charts decodes every object of the Helm chart.
-charts() { (cd deploy/helm/check && go test -timeout 1h ./...); }
+charts() { (cd deploy/helm/check && go_test_verbose -timeout 1h ./...); }
 
 # cluster installs the Helm chart on a Kubernetes API server, and runs a node as its pod describes it.
 cluster() {
 	install_from_conda "${kubernetes_packages[@]}"
-	PATH=$kubernetes_tools:$PATH GODWIT_TEST_LONG=1 go test -tags integration -count 1 -v -run '^TestCluster_Long$' ./deploy/helm
+	PATH=$kubernetes_tools:$PATH long_tier go_test_verbose -tags integration -count 1 -run '^TestCluster_Long$' ./deploy/helm
 }
 
 # image builds the root file system of the image, and runs its program there as its user. It needs no Docker engine.
@@ -91,7 +91,7 @@ image() {
 		return
 	fi
 	(umask 077 && deploy/image.sh context "$work/context")
-	GODWIT_IMAGE_CONTEXT=$work/context go test -tags integration -count 1 -v -run '^TestRootFileSystem$' ./deploy
+	GODWIT_IMAGE_CONTEXT=$work/context go_test_verbose -tags integration -count 1 -run '^TestRootFileSystem$' ./deploy
 }
 
 # deploy runs three nodes in containers, with their state and files in a folder and in S3, and kills one during a transfer.
@@ -117,7 +117,7 @@ bench() {
 		run_bench -against "$last_release" -scale 0.05 \
 			-row one-small,small,local-tree,sync,sftp-tree,sftp-unchanged,webdav-tree,index-ls
 	else
-		printf '\nno comparison with the last release: this clone lacks the commit %s\n' "$last_release"
+		skipped "the comparison with the last release, because this clone lacks the commit $last_release"
 	fi
 }
 

@@ -5,15 +5,17 @@
 
 # tests runs the README's command, and lists the tests that the step integration must repeat.
 tests() {
-	touch "$work/repeat"
-	GODWIT_TEST_REPEAT=$work/repeat go test ./... | tee "$work/tests.log"
+	touch "$work/repeat.partial"
+	GODWIT_TEST_REPEAT=$work/repeat.partial go test ./... | tee "$work/tests.log"
+	mv "$work/repeat.partial" "$work/repeat" # after a failure, the list may be incomplete
 	sed -nE 's/^ok\s+(\S+)\s+([0-9.]+)s$/tests \2 s \1/p' "$work/tests.log" >>"$work/durations"
 }
 
 # integration adds the suites of the whole program, the slower tests, real servers and the browser.
-# If the step tests ran before it, it omits the tests that passed there.
+# If the step tests passed in the same run, it omits the tests that passed there.
 integration() {
 	local selection=(./...)
+	report_missing_rights
 	if [[ -e $work/repeat ]]; then
 		packages_with_tagged_tests >"$work/tagged"
 		mapfile -t selection < <(cut -f 1 "$work/repeat" "$work/tagged" | sort -u)
@@ -46,8 +48,8 @@ demo() {
 
 # chaos runs three nodes under kills, and then under mixed faults.
 chaos() {
-	go run ./chaos/cmd/chaos -scenario kill -duration 30s
-	go run ./chaos/cmd/chaos -scenario torture -duration 30s
+	run_chaos -scenario kill -duration 30s
+	run_chaos -scenario torture -duration 30s
 }
 
 mapfile -t race_packages < <(sed '/^#/d; /^$/d' .ci/race-packages.txt)
@@ -64,6 +66,7 @@ race() { go_test_race -p 3 "${race_packages[@]}"; }
 # servers runs the long tests that mostly wait for real servers. The step long runs the others.
 servers() {
 	local list packages
+	report_missing_rights
 	install_object_stores
 	install_sign_in_proxy
 	list=$(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
@@ -74,9 +77,9 @@ servers() {
 
 # chaos_more runs the fault scenarios that the gate omits.
 chaos_more() {
-	go run ./chaos/cmd/chaos -scenario partition -duration 30s
-	go run ./chaos/cmd/chaos -scenario inbox -duration 25s
-	go run ./chaos/cmd/chaos -scenario postgres -duration 12s -pause 700ms -transfers 10 -size 4194304
+	run_chaos -scenario partition -duration 30s
+	run_chaos -scenario inbox -duration 25s
+	run_chaos -scenario postgres -duration 12s -pause 700ms -transfers 10 -size 4194304
 }
 
 # race_full runs the race detector on all packages, except those that only start processes or have no goroutines.
@@ -90,21 +93,12 @@ race_full() {
 	long_tier go_test_race -tags integration -run '^Test(Quotas|HTTP2Floods|StrictCalls|ShortSilenceIsForgiven)_Long$' ./node ./node/systemtest ./cluster
 }
 
-# random_tests repeats the packages that have random tests with another seed. The seed is derived from the source, so
-# each change gets new cases, and a repeated run gets the same ones.
-random_tests() {
-	local list packages template='{{range .TestImports}}{{$.Dir}} {{println .}}{{end}}{{range .XTestImports}}{{$.Dir}} {{println .}}{{end}}'
-	local -x GODWIT_TEST_SEED=${GODWIT_TEST_SEED:-$(git ls-files --stage '*.go' | cksum | cut -d ' ' -f 1)}
-	echo "GODWIT_TEST_SEED=$GODWIT_TEST_SEED"
-	list=$(go list -tags integration -f "$template" ./... | sed -n '\|/chaos[/ ]|d; s| [^ ]*/internal/seedtest$||p' | sort -u)
-	mapfile -t packages <<<"$list"
-	go_test -tags integration -count 1 -timeout 30m "${packages[@]}" # the test cache ignores the seed
-}
-
 # long runs the remaining long tests, and the long forms of other tests.
 # The property tests run separately, because they use all cores and the nodes of other tests would lose their leases.
 long() {
 	local list packages no_long_form='Simulation|KillNodeMidTransfer|KillGetToFile|BadRequests|BadFraming|TwoLengths|Secrets|ServeRefuses|Mirrors|Redirects'
+	report_missing_rights
+	[[ $(git rev-parse --is-shallow-repository) == false ]] || skipped 'the tests of earlier releases, which need a full clone'
 	install_object_stores
 	list=$(go list -tags integration ./chaos/... | grep -v /protocols)
 	mapfile -t packages <<<"$list"
@@ -123,7 +117,7 @@ long() {
 model() { many_cases -parallel 4 -v -run '^Test((Sync|Move|Feed)Model$|WaitingModel)' ./actors/syncactor; }
 
 # simulation injects 3,000 faults in virtual time.
-simulation() { go run -exec "$(in_memory)" ./chaos/cmd/chaos -simulate -clocks -seeds 30; }
+simulation() { go run -exec "$(in_memory)" ./chaos/cmd/chaos -simulate -clocks -seed "$(seed)" -seeds 30; }
 
 # seeded plants bugs, which the simulation or the property tests must find.
 seeded() { many_cases -v -run BugsAreSeen ./chaos; }
@@ -135,7 +129,7 @@ power_cuts() {
 		return
 	fi
 	install_power_cuts
-	go run ./chaos/cmd/powercut -kernel "$kernel_dir"
+	go run ./chaos/cmd/powercut -kernel "$kernel_dir" -seed "$(seed)"
 }
 
 # airflow runs the example operator under a real scheduler and triggerer.
@@ -146,7 +140,17 @@ airflow() {
 	GODWIT=$work/bin/godwit PYTHONPATH=$PWD/clients/python "$airflow_tools/python3" -B clients/python/tests/airflow_check.py
 }
 
-# fuzz runs each fuzz target for FUZZ_TIME. Its findings are unrelated to the current change, so it is in no tier.
+# The nightly search
+
+# random_tests repeats the packages that have random tests, with the seed of the search.
+random_tests() {
+	local list packages template='{{range .TestImports}}{{$.Dir}} {{println .}}{{end}}{{range .XTestImports}}{{$.Dir}} {{println .}}{{end}}'
+	list=$(go list -tags integration -f "$template" ./... | sed -n '\|/chaos[/ ]|d; s| [^ ]*/internal/seedtest$||p' | sort -u)
+	mapfile -t packages <<<"$list"
+	go_test -tags integration -count 1 -timeout 30m "${packages[@]}" # the test cache ignores the seed
+}
+
+# fuzz runs each fuzz target for FUZZ_TIME.
 fuzz() {
 	local package target
 	for package in $(go list -tags integration ./...); do
@@ -169,6 +173,28 @@ fuzzer_timed_out() { grep -q 'context deadline exceeded' "$work/fuzz.log" && ! g
 
 # Helpers
 
+# seed prints the seed for random tests and faults. It is fixed unless the search or the user chose one, because one of
+# thousands of new cases might fail for a reason that is unrelated to the change.
+seed() { echo "${GODWIT_TEST_SEED:-1}"; }
+
+run_chaos() { go run ./chaos/cmd/chaos -seed "$(seed)" "$@"; }
+
+# report_missing_rights reports the tests that skip themselves because they cannot make mounts and namespaces.
+report_missing_rights() {
+	if ((EUID != 0)) || ! unshare --mount --net true 2>/dev/null; then
+		skipped 'the tests that need root, mounts and network namespaces'
+	fi
+}
+
+# go_test_verbose runs a few tests with -v, and reports those that skip themselves.
+go_test_verbose() {
+	local name
+	go test -v "$@" | tee "$work/verbose.log"
+	sed -nE 's/^ *--- SKIP: (\S+).*/\1/p' "$work/verbose.log" | while read -r name; do
+		skipped "$name"
+	done
+}
+
 # go_test runs go test, and records the duration of each test for the summary. It omits vet, which the step lint runs.
 go_test() {
 	local status=0
@@ -185,10 +211,10 @@ go_test_race() {
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go_test -race -cpu 1 -timeout 30m -skip '^(TestScript|TestReleasedState)' "$@"
 }
 
-# long_tier runs a command with the long tests enabled. The seed is fixed, because one of thousands of new cases might
-# fail for a reason that is unrelated to the change.
+# long_tier runs a command with the long tests enabled. Without a seed, they would draw their own.
 long_tier() {
-	PATH=$azurite_dir/bin:$nodejs_tools:$PATH:$s3_tools:$proxy_tools GODWIT_TEST_LONG=1 GODWIT_TEST_SEED=${GODWIT_TEST_SEED:-1} "$@"
+	local -x GOFLAGS="$GOFLAGS${GODWIT_TEST_SEED:+ -count=1}" # the test cache ignores the seed
+	PATH=$azurite_dir/bin:$nodejs_tools:$PATH:$s3_tools:$proxy_tools GODWIT_TEST_LONG=1 GODWIT_TEST_SEED=$(seed) "$@"
 }
 
 # many_cases runs the long form of tests with thousands of small cases.
