@@ -6,13 +6,13 @@
 #
 #   SOURCE        the URL of a file that all nodes can read, of about 64 MiB
 #   DEST          the URL of a folder that all nodes can write; the drill adds and removes a subfolder
-#   KILL COMMAND  a shell command that kills a node; {} is replaced with the node's name
+#   KILL COMMAND  a shell command that crashes a node; {} is replaced with the node's name
 #
-# Set GODWIT_SERVER to several nodes or a load balancer, and the variables for your token and
+# Set GODWIT_SERVER to several nodes or a load balancer, and the variables for a root token and your
 # certificates. $GODWIT is the program, by default godwit. $DRILL_TIMEOUT is how many seconds the
 # drill waits for progress and for the takeover, by default 120.
 #
-# The exit code is 0 only if every copy is right, and those of the killed node were resumed.
+# The exit code is 0 only if the node died, another node resumed its copies, and every copy is right.
 set -Eeuo pipefail
 
 godwit=${GODWIT:-godwit}
@@ -23,8 +23,10 @@ copies=("$group"-{1..4})
 # interrupted has the epoch of each copy that ran on the killed node, by its number.
 interrupted=()
 
+# die prints a message and exits. If the second argument names a transfer, it also explains the state of that transfer.
 die() {
-	printf 'drill: %s\n' "$*" >&2
+	[[ -z ${2:-} ]] || "$godwit" transfer explain "$2" >&2 || true
+	printf 'drill: %s\n' "$1" >&2
 	exit 1
 }
 
@@ -44,26 +46,27 @@ as_url() {
 
 file_of() { printf '%s/file-%s.bin\n' "$folder" "${1##*-}"; }
 
-# show reads a transfer or a node into $record, with one line such as "progress.bytesDone 5" for each value.
-show() {
-	record=$("$godwit" "$1" show "$2" -o json | awk '
+# query reads the output of a command into $record, with one line such as "progress.bytesDone 5" for each value.
+query() {
+	record=$("$godwit" "$@" -o json | awk '
 		/^  "/ { parent = "" }
 		{ gsub(/^ +|[",]/, ""); sub(/:$/, "", $1) }
 		NF == 2 && $2 ~ /^[{[]$/ && parent == "" { parent = $1 "."; next }
 		NF == 2 { print parent $1, $2 }')
 }
 
+show() { query "$1" show "$2"; }
+
 # field prints the last value of a key in $record, or 0.
 field() { awk -v key="$1" '$1 == key { value = $2 } END { print (value == "" ? 0 : value) }' <<<"$record"; }
 
 mebibytes() { awk -v n="$1" 'BEGIN { printf "%.1f MiB", (n > 0 ? n : 0) / 1048576 }'; }
 
-# await repeats a command until it succeeds, and otherwise fails with a message.
+# await repeats a check until it succeeds, and otherwise fails with a message. The check may take a transfer's ID.
 await() {
-	local message=$1 deadline=$((SECONDS + timeout))
-	shift
-	until "$@"; do
-		((SECONDS < deadline)) || die "$message within $timeout s"
+	local message=$1 check=$2 id=${3:-} deadline=$((SECONDS + timeout))
+	until "$check" "$id"; do
+		((SECONDS < deadline)) || die "$message within $timeout s" "$id"
 		sleep 0.5
 	done
 }
@@ -73,7 +76,7 @@ clean_up() {
 	trap '' INT TERM HUP PIPE
 	set +e
 	# The members of a group can be removed only after it has ended.
-	for id in "${copies[@]}"; do
+	for id in "$reference" "${copies[@]}"; do
 		"$godwit" transfer cancel "$id"
 	done >/dev/null 2>&1
 	{
@@ -97,12 +100,48 @@ remove() {
 	}
 }
 
+# require_two_nodes fails unless two nodes accept jobs, so that one of them can take over from any killed node.
+require_two_nodes() {
+	local usable
+	query node ls
+	usable=$(awk '
+		$1 == "nodes.name" { name = $2 }
+		$1 == "nodes.state" && $2 == "ALIVE" { usable[name] = 1 }
+		$1 == "nodes.impairment" || $1 == "nodes.cordoned" { usable[name] = 0 }
+		END { for (name in usable) count += usable[name]; print count + 0 }' <<<"$record")
+	((usable < 2)) || return 0
+	if (($(grep -c '^nodes\.name ' <<<"$record") == 1)); then
+		die 'no other node could take over: the service has only one node; give all nodes the same --state-store'
+	fi
+	die "no other node could take over: two nodes must be ALIVE, and neither cordoned nor impaired; see 'godwit node ls'"
+}
+
+has_ended() { [[ $(field status) =~ ^(COMPLETED|FAILED|CANCELED)$ ]]; }
+
+# await_end waits for a transfer to end, for as long as it makes progress.
+await_end() {
+	local most_bytes=-1
+	while await "$1 made no progress" has_advanced "$1" && ! has_ended; do
+		sleep 0.5
+	done
+}
+
+has_advanced() {
+	local bytes
+	show transfer "$1" || return 1
+	bytes=$(field progress.bytesInFlight)
+	has_ended || ((bytes > most_bytes)) || return 1
+	most_bytes=$bytes
+}
+
 # start_copies makes one undisturbed copy to learn the checksum, and then starts copies that take a minute.
 start_copies() {
 	local id
 	echo "Copying the source once, to compute its checksum."
-	"$godwit" cp "$source" "$(file_of "$reference")" --id "$reference" --digest=sha256 --no-share --retries 3 --quiet
-	show transfer "$reference"
+	"$godwit" cp "$source" "$(file_of "$reference")" --id "$reference" --digest=sha256 --no-share --retries 3 \
+		--detach --quiet >/dev/null
+	await_end "$reference"
+	[[ $(field status) == COMPLETED ]] || die 'cannot copy SOURCE to DEST' "$reference"
 	size=$(field progress.bytesDone)
 	checksum=$(field checksums.sha256)
 	((size >= 1048576)) || die 'SOURCE must have at least 1 MiB'
@@ -120,16 +159,20 @@ has_stored_data() {
 	case $(field status) in
 	QUEUED) return 1 ;;
 	RUNNING) (($(field progress.bytesDone) > 0)) || return 1 ;;
-	*) die "$1 is $(field status) before it stored a part; try a larger SOURCE" ;;
+	COMPLETED) die "$1 completed before the kill; try a larger SOURCE" ;;
+	*) die "$1 is $(field status) before the kill" "$1" ;;
 	esac
 	[[ $(field response.resumable) == true ]] || die 'copies from SOURCE to DEST cannot resume; choose others'
 }
 
 set_rate() { "$godwit" transfer set "${copies[@]}" --limit-rate "$1" >/dev/null; }
 
+lift_rate_limit() { set_rate 0; }
+
 # kill_owner kills the node that runs the first copy, if the user agrees.
 kill_owner() {
 	local command answer id node_epoch
+	require_two_nodes # a node reports a missing file root only after some seconds
 	show transfer "${copies[0]}"
 	victim=$(field owner.node)
 	[[ $victim =~ ^[A-Za-z0-9][A-Za-z0-9._-]*$ ]] || die "invalid node name: $victim"
@@ -148,22 +191,51 @@ kill_owner() {
 	show node "$victim"
 	node_epoch=$(field epoch)
 	bash -c "$command" || die 'the kill command failed'
-	await "$victim did not die" has_died "$node_epoch"
+	await "$victim did not die" has_died
 	for id in "${!interrupted[@]}"; do
-		await "no node took over file-$id.bin" has_new_owner "$id"
+		await "no other node resumed file-$id.bin" was_taken_over "$group-$id"
 	done
 }
 
-# has_died reports whether the killed node is dead, has left the cluster, or was restarted since the given epoch.
+# has_died reports whether the killed node is dead, has left the cluster, or was restarted since $node_epoch.
 has_died() {
 	if show node "$victim" 2>/dev/null; then
-		[[ $(field state) == DEAD || $(field epoch) -gt $1 ]]
+		[[ $(field state) == DEAD || $(field epoch) -gt $node_epoch ]]
 	else
 		(($? == 4)) # not found
 	fi
 }
 
-has_new_owner() { show transfer "$group-$1" && (($(field owner.epoch) > interrupted[$1])); }
+# was_taken_over reports whether another node continued a copy after the killed node died. It exits if that can no
+# longer happen.
+was_taken_over() {
+	local fate
+	show transfer "$1" || return 1
+	fate=$(fate_of_copy)
+	[[ $fate != resumed ]] || return 0
+	! has_ended || die "$1 is $(field status), and no other node resumed it" "$1"
+	(($(field owner.epoch) > interrupted[${1##*-}])) || return 1
+	if [[ $fate == drained ]]; then
+		die "the kill was a graceful stop: $victim handed its copies over; use a command that crashes it, such as kill -KILL"
+	elif [[ -z $fate || $(field owner.node) == "$victim" ]]; then # no fate: it restarted before its death was detected
+		die "$victim came back before the other nodes took over; keep it down for longer, and try again"
+	elif [[ $fate != died ]]; then
+		die "$1 was moved to balance the load, not because $victim died; try again"
+	fi
+	return 1
+}
+
+# fate_of_copy prints why the transfer in $record left the killed node: died, drained, balanced or nothing. It prints
+# "resumed" instead of "died" once a request of another node was accepted. Some backends record no status for that.
+fate_of_copy() {
+	awk -v victim="$victim" '
+		$1 == "attemptHistory.statusCode" { status = $2; failed = 0 }
+		$1 == "attemptHistory.error" { failed = 1 }
+		$1 == "attemptHistory.node" { node = $2 }
+		$1 == "attemptHistory.node" && node != victim && fate == "died" && !failed && (status > 0 || !has_status) { resumed = 1 }
+		$1 == "attemptHistory.endReason" && node == victim { fate = $2; has_status = status > 0 }
+		END { print (resumed ? "resumed" : fate) }' <<<"$record"
+}
 
 # was_resumed reports whether the transfer in $record continued from stored data.
 was_resumed() { (($(field progress.restarts) == 0 && $(field attemptHistory.offset) + $(field attemptHistory.laterBytes) > 0)); }
@@ -194,7 +266,7 @@ report() {
 		printf 'Wrong: %s\n' "${problems[@]}"
 		return 1
 	fi
-	echo "$victim was killed while it ran ${#interrupted[@]} of the copies. They resumed from the data already stored."
+	echo "$victim was killed while it ran ${#interrupted[@]} of the copies. Other nodes resumed them from the data already stored."
 	echo "All files are identical to their source. Start $victim again, unless it has restarted."
 }
 
@@ -207,6 +279,7 @@ main() {
 	folder=${folder%/}/$group
 	kill_command=$3
 	"$godwit" node ls
+	require_two_nodes
 	trap clean_up EXIT
 	trap 'exit 130' INT
 	trap 'exit 143' TERM HUP
@@ -216,8 +289,10 @@ main() {
 	done
 	set_rate 1K # the copies must outlast the question
 	kill_owner
-	await 'cannot lift the rate limit' set_rate 0
-	"$godwit" completion wait "$group" --timeout 1h --quiet >/dev/null || true # the report names the failures
+	await 'cannot lift the rate limit' lift_rate_limit
+	for id in "${copies[@]}"; do
+		await_end "$id" # the report names the failures
+	done
 	report
 }
 
