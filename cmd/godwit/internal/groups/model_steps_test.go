@@ -226,11 +226,11 @@ func (w *world) enable() {
 
 func (w *world) changeTransfer(verb string, t *transfer) {
 	res := w.godwit("transfer", verb, t.id)
-	switch g := t.group; {
+	switch {
 	case verb != "rm", res.exit == exitNotFound: // the next check reports an early expiry
 		return
 	case w.needs(t):
-		w.require(res.exit == exitConflict || g.mayExpire(), "exit code %d for a member that %s needs", res.exit, g.id)
+		w.require(res.exit == exitConflict || t.group.mayExpire(), "exit code %d for a member that %s needs", res.exit, t.group.id)
 	case t.ended():
 		w.wantExit(res, 0)
 	}
