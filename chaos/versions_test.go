@@ -28,12 +28,12 @@ func TestOldReleasesAreRefused_Long(t *testing.T) {
 			} else if err != nil {
 				t.Fatal(err)
 			}
-			rollBack(t, old)
+			rollBack(t, old, commit == "c3b36fa") // 0.8.0 has all filters that status needs
 		})
 	}
 }
 
-func rollBack(t *testing.T, old string) {
+func rollBack(t *testing.T, old string, servesStatus bool) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	must := func(err error) {
@@ -87,8 +87,8 @@ func rollBack(t *testing.T, old string) {
 		t.Fatalf("this version joined the release with %v, want it to exit and say why", err)
 	}
 	r := godwit(t, env, "status", "--server", n2.URL())
-	if r.code == 0 || !strings.Contains(r.stderr, "node.outdated") {
-		t.Errorf("a command that needs a filter that the release lacks ended with %+v, want node.outdated", r)
+	if (r.code == 0) != servesStatus || strings.Contains(r.stderr, "node.outdated") == servesStatus {
+		t.Errorf("status ended with %+v, want node.outdated: %t", r, !servesStatus)
 	}
 
 	// After a stop of all nodes, the upgrade may skip releases.
