@@ -63,6 +63,7 @@ class Options(FetchOptions, total=False):
     name_later: bool
     notifications: Sequence[Object]
     object_headers: Headers
+    queue_if_unavailable: bool
     random_access: bool
     recoverable_statuses: Sequence[int]
     refuse_page: bool

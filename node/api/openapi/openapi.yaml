@@ -2149,6 +2149,11 @@ paths:
           name: followOutside
           schema:
             type: boolean
+        - description: Applies retries to every temporary error, such as a refused connection. An unknown host name is not retried.
+          in: query
+          name: retryUnavailable
+          schema:
+            type: boolean
       responses:
         "200":
           content:
@@ -3475,6 +3480,9 @@ components:
           description: As in ListEntriesRequest.
           format: int32
           type: integer
+        retryUnavailable:
+          description: As in ListEntriesRequest.
+          type: boolean
         sortFirst:
           description: As in ListEntriesRequest.
           type: boolean
@@ -5017,6 +5025,9 @@ components:
           description: How often in a row to retry while the place is busy; by default the call fails at once. The listing resumes where it has stopped.
           format: int32
           type: integer
+        retryUnavailable:
+          description: Applies retries to every temporary error, such as a refused connection. An unknown host name is not retried.
+          type: boolean
         sortFirst:
           description: Reads a whole S3 listing before the first entry, for servers that do not sort their keys.
           type: boolean
@@ -5819,6 +5830,8 @@ components:
           description: As in ListEntriesRequest.
           format: int32
           type: integer
+        retryUnavailable:
+          type: boolean
         sortFirst:
           description: As in ListEntriesRequest.
           type: boolean
@@ -7449,6 +7462,11 @@ components:
             $ref: '#/components/schemas/Header'
           type: array
           writeOnly: true
+        outages:
+          description: 'Output only: how many consecutive attempts found no network, or a full or unavailable destination. The transfer keeps waiting even if they exceed retries. With retry_for, attempts at an unavailable source count too.'
+          format: int32
+          readOnly: true
+          type: integer
         owner:
           $ref: '#/components/schemas/Owner'
           description: Output only.
@@ -7481,6 +7499,9 @@ components:
           $ref: '#/components/schemas/Progress'
           description: Output only.
           readOnly: true
+        queueIfUnavailable:
+          description: 'In a create call: queue the transfer if its bucket is unavailable, instead of failing with store.unavailable. The default is true if retries is set and positive. Spooled content and a transfer with retry_for are always queued.'
+          type: boolean
         randomAccess:
           description: Gives priority to the ranges that clients are reading while the download runs; see docs/downloads.md.
           type: boolean

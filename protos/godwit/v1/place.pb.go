@@ -108,8 +108,10 @@ type ListEntriesRequest struct {
 	FollowLinks bool `protobuf:"varint,9,opt,name=follow_links,json=followLinks,proto3" json:"follow_links,omitempty"`
 	// With follow_links, also follows the links that lead out of the folder, as FOLLOW_ALL does.
 	FollowOutside bool `protobuf:"varint,10,opt,name=follow_outside,json=followOutside,proto3" json:"follow_outside,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Applies retries to every temporary error, such as a refused connection. An unknown host name is not retried.
+	RetryUnavailable bool `protobuf:"varint,11,opt,name=retry_unavailable,json=retryUnavailable,proto3" json:"retry_unavailable,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ListEntriesRequest) Reset() {
@@ -208,6 +210,13 @@ func (x *ListEntriesRequest) GetFollowLinks() bool {
 func (x *ListEntriesRequest) GetFollowOutside() bool {
 	if x != nil {
 		return x.FollowOutside
+	}
+	return false
+}
+
+func (x *ListEntriesRequest) GetRetryUnavailable() bool {
+	if x != nil {
+		return x.RetryUnavailable
 	}
 	return false
 }
@@ -661,9 +670,11 @@ type ComparePlacesRequest struct {
 	// As in ListEntriesRequest.
 	Retries int32 `protobuf:"varint,9,opt,name=retries,proto3" json:"retries,omitempty"`
 	// Ignores the files and folders that only the destination has.
-	OneWay        bool `protobuf:"varint,10,opt,name=one_way,json=oneWay,proto3" json:"one_way,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OneWay bool `protobuf:"varint,10,opt,name=one_way,json=oneWay,proto3" json:"one_way,omitempty"`
+	// As in ListEntriesRequest.
+	RetryUnavailable bool `protobuf:"varint,11,opt,name=retry_unavailable,json=retryUnavailable,proto3" json:"retry_unavailable,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ComparePlacesRequest) Reset() {
@@ -762,6 +773,13 @@ func (x *ComparePlacesRequest) GetRetries() int32 {
 func (x *ComparePlacesRequest) GetOneWay() bool {
 	if x != nil {
 		return x.OneWay
+	}
+	return false
+}
+
+func (x *ComparePlacesRequest) GetRetryUnavailable() bool {
+	if x != nil {
+		return x.RetryUnavailable
 	}
 	return false
 }
@@ -1028,9 +1046,10 @@ type PlanRemovalRequest struct {
 	// Lowers the number of folders that are read at a time.
 	Connections int32 `protobuf:"varint,6,opt,name=connections,proto3" json:"connections,omitempty"`
 	// As in ListEntriesRequest.
-	Retries       int32 `protobuf:"varint,7,opt,name=retries,proto3" json:"retries,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Retries          int32 `protobuf:"varint,7,opt,name=retries,proto3" json:"retries,omitempty"`
+	RetryUnavailable bool  `protobuf:"varint,8,opt,name=retry_unavailable,json=retryUnavailable,proto3" json:"retry_unavailable,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PlanRemovalRequest) Reset() {
@@ -1110,6 +1129,13 @@ func (x *PlanRemovalRequest) GetRetries() int32 {
 		return x.Retries
 	}
 	return 0
+}
+
+func (x *PlanRemovalRequest) GetRetryUnavailable() bool {
+	if x != nil {
+		return x.RetryUnavailable
+	}
+	return false
 }
 
 type PlanRemovalResponse struct {
@@ -1289,7 +1315,7 @@ var File_godwit_v1_place_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_place_proto_rawDesc = "" +
 	"\n" +
-	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14godwit/v1/sync.proto\x1a\x18godwit/v1/transfer.proto\"\xd3\x02\n" +
+	"\x15godwit/v1/place.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14godwit/v1/sync.proto\x1a\x18godwit/v1/transfer.proto\"\x80\x03\n" +
 	"\x12ListEntriesRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x1c\n" +
@@ -1302,7 +1328,8 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\aretries\x18\b \x01(\x05R\aretries\x12!\n" +
 	"\ffollow_links\x18\t \x01(\bR\vfollowLinks\x12%\n" +
 	"\x0efollow_outside\x18\n" +
-	" \x01(\bR\rfollowOutsideB\v\n" +
+	" \x01(\bR\rfollowOutside\x12+\n" +
+	"\x11retry_unavailable\x18\v \x01(\bR\x10retryUnavailableB\v\n" +
 	"\t_identify\"d\n" +
 	"\tRetryWait\x12&\n" +
 	"\x05cause\x18\x01 \x01(\v2\x10.godwit.v1.ErrorR\x05cause\x12/\n" +
@@ -1343,7 +1370,7 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05other\x18\x03 \x01(\tR\x05other\"*\n" +
 	"\x14CompareNamesResponse\x12\x12\n" +
-	"\x04same\x18\x01 \x01(\bR\x04same\"\x81\x03\n" +
+	"\x04same\x18\x01 \x01(\bR\x04same\"\xae\x03\n" +
 	"\x14ComparePlacesRequest\x12+\n" +
 	"\x06source\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x06source\x125\n" +
 	"\vdestination\x18\x02 \x01(\v2\x13.godwit.v1.EndpointR\vdestination\x12-\n" +
@@ -1356,7 +1383,8 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\vconnections\x18\b \x01(\x05R\vconnections\x12\x18\n" +
 	"\aretries\x18\t \x01(\x05R\aretries\x12\x17\n" +
 	"\aone_way\x18\n" +
-	" \x01(\bR\x06oneWay\"\xfe\x01\n" +
+	" \x01(\bR\x06oneWay\x12+\n" +
+	"\x11retry_unavailable\x18\v \x01(\bR\x10retryUnavailable\"\xfe\x01\n" +
 	"\x15ComparePlacesResponse\x127\n" +
 	"\vdifferences\x18\x01 \x03(\v2\x15.godwit.v1.DifferenceR\vdifferences\x123\n" +
 	"\x06counts\x18\x02 \x01(\v2\x1b.godwit.v1.ComparisonCountsR\x06counts\x12-\n" +
@@ -1387,7 +1415,7 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\x06failed\x18\x06 \x01(\x03R\x06failed\x12\x18\n" +
 	"\askipped\x18\a \x01(\x03R\askipped\x12(\n" +
 	"\rskipped_links\x18\b \x01(\x03H\x00R\fskippedLinks\x88\x01\x01B\x10\n" +
-	"\x0e_skipped_links\"\x9a\x02\n" +
+	"\x0e_skipped_links\"\xc7\x02\n" +
 	"\x12PlanRemovalRequest\x12)\n" +
 	"\x05place\x18\x01 \x01(\v2\x13.godwit.v1.EndpointR\x05place\x12\x1c\n" +
 	"\trecursive\x18\x02 \x01(\bR\trecursive\x12-\n" +
@@ -1396,7 +1424,8 @@ const file_godwit_v1_place_proto_rawDesc = "" +
 	"\n" +
 	"sort_first\x18\x05 \x01(\bR\tsortFirst\x12 \n" +
 	"\vconnections\x18\x06 \x01(\x05R\vconnections\x12\x18\n" +
-	"\aretries\x18\a \x01(\x05R\aretries\"\xba\x01\n" +
+	"\aretries\x18\a \x01(\x05R\aretries\x12+\n" +
+	"\x11retry_unavailable\x18\b \x01(\bR\x10retryUnavailable\"\xba\x01\n" +
 	"\x13PlanRemovalResponse\x12*\n" +
 	"\aentries\x18\x01 \x03(\v2\x10.godwit.v1.EntryR\aentries\x12-\n" +
 	"\x04wait\x18\x02 \x01(\v2\x14.godwit.v1.RetryWaitH\x00R\x04wait\x88\x01\x01\x12+\n" +

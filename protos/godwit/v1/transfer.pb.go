@@ -691,8 +691,14 @@ type Transfer struct {
 	// Output only, and only in the response of a create call: the result is that of an earlier request,
 	// and the source may have changed since. Absent if a declared checksum identifies the content.
 	SourceNotAsked *bool `protobuf:"varint,300,opt,name=source_not_asked,json=sourceNotAsked,proto3,oneof" json:"source_not_asked,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Output only: how many consecutive attempts found no network, or a full or unavailable destination. The transfer
+	// keeps waiting even if they exceed retries. With retry_for, attempts at an unavailable source count too.
+	Outages *int32 `protobuf:"varint,340,opt,name=outages,proto3,oneof" json:"outages,omitempty"`
+	// In a create call: queue the transfer if its bucket is unavailable, instead of failing with store.unavailable.
+	// The default is true if retries is set and positive. Spooled content and a transfer with retry_for are always queued.
+	QueueIfUnavailable *bool `protobuf:"varint,341,opt,name=queue_if_unavailable,json=queueIfUnavailable,proto3,oneof" json:"queue_if_unavailable,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Transfer) Reset() {
@@ -1309,6 +1315,20 @@ func (x *Transfer) GetDeferJoin() bool {
 func (x *Transfer) GetSourceNotAsked() bool {
 	if x != nil && x.SourceNotAsked != nil {
 		return *x.SourceNotAsked
+	}
+	return false
+}
+
+func (x *Transfer) GetOutages() int32 {
+	if x != nil && x.Outages != nil {
+		return *x.Outages
+	}
+	return 0
+}
+
+func (x *Transfer) GetQueueIfUnavailable() bool {
+	if x != nil && x.QueueIfUnavailable != nil {
+		return *x.QueueIfUnavailable
 	}
 	return false
 }
@@ -5493,7 +5513,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8a\"\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x87#\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5598,7 +5618,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x11replace_other_url\x18\x98\x02 \x01(\bH\x11R\x0freplaceOtherUrl\x88\x01\x01\x12#\n" +
 	"\n" +
 	"defer_join\x18\xa2\x02 \x01(\bH\x12R\tdeferJoin\x88\x01\x01\x12.\n" +
-	"\x10source_not_asked\x18\xac\x02 \x01(\bH\x13R\x0esourceNotAsked\x88\x01\x01\x1a9\n" +
+	"\x10source_not_asked\x18\xac\x02 \x01(\bH\x13R\x0esourceNotAsked\x88\x01\x01\x12\x1e\n" +
+	"\aoutages\x18\xd4\x02 \x01(\x05H\x14R\aoutages\x88\x01\x01\x126\n" +
+	"\x14queue_if_unavailable\x18\xd5\x02 \x01(\bH\x15R\x12queueIfUnavailable\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5652,7 +5674,10 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"_displacedB\x14\n" +
 	"\x12_replace_other_urlB\r\n" +
 	"\v_defer_joinB\x13\n" +
-	"\x11_source_not_asked\"\xb8\x04\n" +
+	"\x11_source_not_askedB\n" +
+	"\n" +
+	"\b_outagesB\x17\n" +
+	"\x15_queue_if_unavailable\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
