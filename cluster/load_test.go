@@ -12,7 +12,7 @@ func TestLoadsReachAllMembers(t *testing.T) {
 		nodes := w.startMany(3)
 		w.within(5*time.Second, "all have joined", func() bool { return len(nodes[0].Topology().Members) == 3 })
 		load := placement.Load{
-			Slots: 1, Running: 2, Waiting: 3, WaitingHigh: 4, Speed: 5, Preemptible: 6, Turnover: 7, TurnoverHigh: 8,
+			Slots: 1, Running: 2, Waiting: 3, WaitingHigh: 4, Speed: 5, Server: 1 << 63, Preemptible: 6, Turnover: 7, TurnoverHigh: 8,
 			Remaining: 1 << 40, Rate: 9, Closed: true, Moving: true, SlowSource: true, Helps: "n2", Spare: placement.Spare{Lossless: 12, Lossy: 13},
 		}
 		load.Offers[len(load.Offers)-1] = placement.Offer{Total: 11, Smallest: 10}

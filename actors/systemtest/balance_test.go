@@ -55,7 +55,14 @@ func (g gossip) Loads() map[string]placement.Load {
 // "once" cannot resume. The argument old names a node that does not report its load.
 func inBalanced(t *testing.T, slots int, old string, test func(c *balanced)) {
 	t.Helper()
+	inBalancedWith(t, fileLimits(), slots, old, test)
+}
+
+// inBalancedWith is like inBalanced, for a destination with the given limits.
+func inBalancedWith(t *testing.T, limits backend.Limits, slots int, old string, test func(c *balanced)) {
+	t.Helper()
 	InCluster(t, 8, 0, func(tc *Cluster) {
+		tc.Objects = actorstest.NewObjects(limits)
 		c := &balanced{Cluster: tc, loads: map[string]placement.Load{}}
 		c.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if strings.Contains(req.URL, "quick") {
@@ -96,11 +103,20 @@ func inBalanced(t *testing.T, slots int, old string, test func(c *balanced)) {
 // createOn creates downloads whose shards the hash places on a node.
 func (c *balanced) createOn(node, prefix string, n int, priority request.Priority) (ids []string) {
 	c.Helper()
+	return c.createFrom("origin.example", node, prefix, n, priority)
+}
+
+// createFrom is like createOn, for downloads from the given host.
+func (c *balanced) createFrom(host, node, prefix string, n int, priority request.Priority) (ids []string) {
+	c.Helper()
 	home := placement.Table([]placement.Member{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}, record.Shards)
 	for len(ids) < n {
 		c.ids++
 		if id := fmt.Sprint(prefix, c.ids); home[record.ShardOf(id)] == node {
-			c.Create(c.Any(0), c.Spec(id, OneConnection, func(s *request.Spec) { s.Priority = priority }), true)
+			c.Create(c.Any(0), c.Spec(id, OneConnection, func(s *request.Spec) {
+				s.Source = place.EndAt("https://" + host + "/" + id)
+				s.Priority = priority
+			}), true)
 			ids = append(ids, id)
 		}
 	}
@@ -192,6 +208,22 @@ func TestSlowSourceMovesOnce(t *testing.T) {
 			c.Completed(c.Any(0), c.createOn("n1", prefix, 1, request.PriorityDefault)[0])
 			if got := c.ownerWrites.Load(); got != want {
 				c.Errorf("%s: %d moves, want %d", prefix, got, want)
+			}
+		})
+	}
+}
+
+// A part of the slow download takes 7.5 s, so a move loses it, wherever in the part the download is.
+func TestDownloadToABucketMovesOnlyForTheSameServer(t *testing.T) {
+	speedtest.Slow(t)
+	t.Parallel()
+	for host, want := range map[string]int64{"origin.example": 1, "other.example": 0} {
+		inBalancedWith(t, S3Limits(), 32, "", func(c *balanced) {
+			c.createFrom(host, "n2", "quick", 1, request.PriorityDefault)
+			Settle(10 * time.Second)
+			c.Completed(c.Any(0), c.createOn("n1", "t", 1, request.PriorityDefault)[0])
+			if got := c.ownerWrites.Load(); got != want {
+				c.Errorf("after a fast download from %s: %d moves, want %d", host, got, want)
 			}
 		})
 	}

@@ -69,7 +69,9 @@ func (t *transferActor) reportProgress(ctx actor.Context, responded bool) {
 		// On average, the parts in flight are half complete.
 		p.Resumable = s.Traits.ReadBack || (s.Gen.Ledger.Count() > 0 && timeFor(2*t.run.InFlight()) <= maxPartTime)
 		p.Movable = true
-		if !p.Resumable {
+		// A part that has just begun looks short, but may not end before a move gives up on it.
+		slowParts := !s.Traits.ReadBack && timeFor(min(s.Gen.Plan.PartSize, p.Remaining)) > maxPartTime
+		if !p.Resumable || slowParts {
 			p.Unsaved = max(1, t.run.InFlight())
 		}
 		p.Left = timeFor(p.Remaining)

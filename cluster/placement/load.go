@@ -24,6 +24,8 @@ type Load struct {
 	// is not known. SlowSource is set if the node's work was as slow on another node. See [Speedometer].
 	Speed      int64
 	SlowSource bool
+	// Server is a hash of the server with which Speed was measured, or 0 if there were several or it is unknown.
+	Server uint64
 	// Helps is the node from which this node would take work, or ""; see [Straggler].
 	Helps string
 	// Spare summarizes the shards that the node could give to a helper.

@@ -1,6 +1,9 @@
 package placement
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 const (
 	// A speed is the mean over speedWindow. The first one is known after minMeasured.
@@ -25,14 +28,17 @@ type Speedometer struct {
 	total int64
 	busy  time.Time
 	speed int64
+	// server is the [Load.Server] of speed.
+	server uint64
 	// retest is the last wait before the speed was forgotten, or 0.
 	retest time.Duration
 	trial  trial
 }
 
 type sample struct {
-	at    time.Time
-	total int64
+	at     time.Time
+	total  int64
+	server uint64
 }
 
 // trial has the speeds of this node and of a slower straggler when this node offered its help.
@@ -41,29 +47,31 @@ type trial struct {
 	own, straggler int64
 }
 
-// Measure returns the node's load with Speed and SlowSource. total is the number of bytes that the node has
-// transferred so far, and loads has the loads of all nodes. Call Measure several times per second.
+// Measure returns the node's load with Speed, Server and SlowSource. own.Server describes the running jobs, total is
+// the number of bytes that the node has transferred so far, and loads has the loads of all nodes. Call Measure several
+// times per second.
 func (m *Speedometer) Measure(own Load, total int64, loads map[string]Load, now time.Time) Load {
 	if own.Running > 0 && own.Remaining > 0 { // a job that only verifies its result says nothing
-		m.add(total, now)
+		m.add(total, own.Server, now)
 	} else {
 		m.samples = nil
 	}
 	m.total = total
 	m.reconsider(loads, now)
 	own.Speed = m.speed
+	own.Server = m.server
 	m.followTrial(own, loads, now)
 	own.SlowSource = m.blamesSource(now)
 	return own
 }
 
 // add takes a sample. The wait for the first byte says nothing about the node, and is left out.
-func (m *Speedometer) add(total int64, now time.Time) {
+func (m *Speedometer) add(total int64, server uint64, now time.Time) {
 	m.busy = now
 	if len(m.samples) == 0 && total == m.total {
 		return
 	}
-	m.samples = append(m.samples, sample{now, total})
+	m.samples = append(m.samples, sample{now, total, server})
 	for len(m.samples) > 1 && now.Sub(m.samples[1].at) >= speedWindow {
 		m.samples = m.samples[1:]
 	}
@@ -71,6 +79,10 @@ func (m *Speedometer) add(total int64, now time.Time) {
 	elapsed := now.Sub(first.at)
 	if elapsed >= speedWindow || (elapsed >= minMeasured && total > first.total) {
 		m.speed = max(1, int64(float64(total-first.total)/elapsed.Seconds()))
+		m.server = server
+		if slices.ContainsFunc(m.samples, func(s sample) bool { return s.server != server }) {
+			m.server = 0
+		}
 	}
 }
 
@@ -92,6 +104,7 @@ func (m *Speedometer) reconsider(loads map[string]Load, now time.Time) {
 		m.retest = 0
 	case needed && now.Sub(m.busy) >= wait:
 		m.speed = 0
+		m.server = 0
 		m.retest = wait
 	}
 }

@@ -9,11 +9,12 @@ import (
 
 // measuredNode is a node beside one other.
 type measuredNode struct {
-	meter placement.Speedometer
-	other placement.Load
-	helps string
-	total int64
-	now   time.Time
+	meter  placement.Speedometer
+	other  placement.Load
+	helps  string
+	server uint64
+	total  int64
+	now    time.Time
 }
 
 // run lets the node work at a rate, or be idle if that is 0, and returns its last load.
@@ -21,7 +22,7 @@ func (n *measuredNode) run(seconds int, rate int64) (load placement.Load) {
 	for range seconds {
 		n.now = n.now.Add(time.Second)
 		n.total += rate
-		own := placement.Load{Running: int(min(rate, 1)), Remaining: rate, Helps: n.helps}
+		own := placement.Load{Running: int(min(rate, 1)), Remaining: rate, Helps: n.helps, Server: n.server}
 		load = n.meter.Measure(own, n.total, map[string]placement.Load{"other": n.other}, n.now)
 	}
 	return load
@@ -41,6 +42,26 @@ func TestSlowNodeIsTestedAgainLessAndLessOften(t *testing.T) {
 	n.run(5, 100)
 	if got := n.run(3600, 0).Speed; got != 100 {
 		t.Errorf("an idle fast node has the speed %d, want 100", got)
+	}
+}
+
+func TestSpeedNamesItsServer(t *testing.T) {
+	var n measuredNode
+	for i, step := range []struct {
+		seconds      int
+		rate         int64
+		server, want uint64
+	}{
+		{seconds: 5, rate: 100, server: 1, want: 1},
+		{seconds: 2, rate: 100, server: 2, want: 0}, // the mean still includes the first server
+		{seconds: 5, rate: 100, server: 2, want: 2},
+		{seconds: 60, want: 2},
+		{seconds: 1, rate: 100, server: 1, want: 2}, // too short for a new speed
+	} {
+		n.server = step.server
+		if got := n.run(step.seconds, step.rate).Server; got != step.want {
+			t.Errorf("step %d: server %d, want %d", i, got, step.want)
+		}
 	}
 }
 

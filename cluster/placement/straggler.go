@@ -45,6 +45,9 @@ type helper struct {
 	name string
 	room int
 	idle bool
+	// worthLoss means that a move may repeat bytes. A higher speed from another server proves nothing, so it is
+	// worth that only if jobs are waiting.
+	worthLoss bool
 }
 
 // newHelper returns a node as the helper of a straggler, and reports whether it can be one.
@@ -54,6 +57,7 @@ func newHelper(name string, l, straggler Load) (helper, bool) {
 	}
 	h := helper{backlog: l.backlog(), name: name, room: l.room()}
 	h.speed = float64(expectedSpeed(l, straggler))
+	h.worthLoss = straggler.Waiting > 0 || (l.Server != 0 && l.Server == straggler.Server)
 	sizesKnown := l.Remaining > 0 || l.Waiting == 0
 	h.idle = h.time() <= moveTime
 	if !h.idle && l.Speed > 0 {
@@ -81,7 +85,7 @@ func (h *helper) takes(from backlog, bytes int64, lossy bool) bool {
 	switch {
 	case bytes <= 0 || gain <= moveTime:
 		return false
-	case lossy && (!h.idle || h.speed <= from.speed):
+	case lossy && (!h.worthLoss || !h.idle || h.speed <= from.speed):
 		return false
 	case h.idle:
 		return gain > minGain*from.time()

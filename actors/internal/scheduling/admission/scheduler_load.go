@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cespare/xxhash/v2"
+
 	"godwit/cluster/placement"
 )
 
@@ -70,10 +72,23 @@ func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []p
 	maps.DeleteFunc(work, func(shard int, w placement.Work) bool {
 		return pinned[shard] || s.migrating[shard] != nil || !mayMove(w)
 	})
+	l.Server = s.onlyServer()
 	movable := slices.Collect(maps.Values(work))
 	l.Offers = placement.Offers(movable)
 	l.Spare = placement.SpareOf(movable)
 	return l, movable
+}
+
+// onlyServer returns a hash of the host that all running jobs use, or 0 if there is no such host.
+func (s *scheduler) onlyServer() (server uint64) {
+	for _, g := range s.running {
+		hash := xxhash.Sum64String(g.Host)
+		if server != 0 && hash != server {
+			return 0
+		}
+		server = hash
+	}
+	return server
 }
 
 // runningByShard returns the IDs of the running jobs, grouped by shard.

@@ -352,6 +352,8 @@ type Load struct {
 	// The bytes in the smallest shard that can move without, and with, repeating bytes.
 	SpareLossless int64 `protobuf:"varint,19,opt,name=spare_lossless,json=spareLossless,proto3" json:"spare_lossless,omitempty"`
 	SpareLossy    int64 `protobuf:"varint,20,opt,name=spare_lossy,json=spareLossy,proto3" json:"spare_lossy,omitempty"`
+	// A hash of the server with which speed was measured, or 0 if there were several or it is unknown.
+	Server        uint64 `protobuf:"fixed64,21,opt,name=server,proto3" json:"server,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -519,6 +521,13 @@ func (x *Load) GetSpareLossy() int64 {
 	return 0
 }
 
+func (x *Load) GetServer() uint64 {
+	if x != nil {
+		return x.Server
+	}
+	return 0
+}
+
 // State is sent when two nodes exchange their full gossip state.
 type State struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -654,7 +663,7 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\x04Note\x12\x1a\n" +
 	"\aleaving\x18\x01 \x01(\tH\x00R\aleaving\x12-\n" +
 	"\x04load\x18\x02 \x01(\v2\x17.godwit.cluster.v1.LoadH\x00R\x04loadB\x06\n" +
-	"\x04kind\"\xf9\x04\n" +
+	"\x04kind\"\x91\x05\n" +
 	"\x04Load\x12\x16\n" +
 	"\x06sender\x18\x01 \x01(\tR\x06sender\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x14\n" +
@@ -677,7 +686,8 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\x05helps\x18\x12 \x01(\tR\x05helps\x12%\n" +
 	"\x0espare_lossless\x18\x13 \x01(\x03R\rspareLossless\x12\x1f\n" +
 	"\vspare_lossy\x18\x14 \x01(\x03R\n" +
-	"spareLossy\x1a9\n" +
+	"spareLossy\x12\x16\n" +
+	"\x06server\x18\x15 \x01(\x06R\x06server\x1a9\n" +
 	"\x05Offer\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x03R\x05total\x12\x1a\n" +
 	"\bsmallest\x18\x02 \x01(\x03R\bsmallestJ\x04\b\a\x10\b\"\x1b\n" +
