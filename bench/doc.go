@@ -1,5 +1,5 @@
 // Command bench benchmarks godwit against curl, wget2, aria2, rclone and rsync, or against an earlier
-// version of godwit. Each tool runs as a separate process against servers on the loopback interface.
+// version of godwit. Each tool runs as a separate process against servers on this machine.
 //
 //	go run ./bench                    every row of the speed scenario
 //	go run ./bench -row disk,rtt      some rows

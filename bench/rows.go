@@ -225,6 +225,14 @@ func treeRows() []row {
 			gauge: &connections,
 		},
 		{
+			name:  "s3-slow-link",
+			title: "Files of 500 KiB to versitygw over a link of 2 Mbit/s",
+			files: manyFiles(100, 500*kib),
+			from:  local,
+			to:    slowBucket,
+			tools: []tool{godwitSync, rcloneSyncWith(4)}, // rclone's default
+		},
+		{
 			name:  "s3-files",
 			title: "Files of 20 MiB to versitygw",
 			files: manyFiles(200, 20*mib),

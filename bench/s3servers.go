@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -58,6 +59,15 @@ func s3Discard(ctx context.Context, s *stage, _ string) (*site, error) {
 
 // startVersity runs versitygw with an empty bucket in the folder root.
 func startVersity(ctx context.Context, s *stage, root string, flags ...string) (*site, error) {
+	addr, err := freeAddr()
+	if err != nil {
+		return nil, err
+	}
+	return startVersityAt(ctx, s, root, addr, nil, flags...)
+}
+
+// startVersityAt is startVersity on a given address. The command line begins with wrapper.
+func startVersityAt(ctx context.Context, s *stage, root, addr string, wrapper []string, flags ...string) (*site, error) {
 	if err := s.programs.require("versitygw"); err != nil {
 		return nil, err
 	}
@@ -65,11 +75,7 @@ func startVersity(ctx context.Context, s *stage, root string, flags ...string) (
 	if err := makeEmpty(folder); err != nil {
 		return nil, fmt.Errorf("start versitygw: %w", err)
 	}
-	addr, err := freeAddr()
-	if err != nil {
-		return nil, err
-	}
-	argv := append([]string{s.programs["versitygw"], "--port", addr, "--quiet", "--keep-alive"}, flags...)
+	argv := slices.Concat(wrapper, []string{s.programs["versitygw"], "--port", addr, "--quiet", "--keep-alive"}, flags)
 	return s3Site(folder, addr), s.serve(ctx, "versitygw", addr, command{
 		argv: append(argv, "posix", root),
 		env:  []string{"ROOT_ACCESS_KEY=" + accessKey, "ROOT_SECRET_KEY=" + secretKey},

@@ -73,7 +73,7 @@ func (r row) run(ctx context.Context, o options, parent *stage, entrants []*entr
 	s := parent.sub(r.name)
 	defer s.close()
 	work, err := r.prepare(ctx, s, o.scale)
-	if err != nil && !errors.Is(err, errNotInstalled) {
+	if err != nil && !errors.Is(err, errNotInstalled) && !errors.Is(err, errSkipped) {
 		return tree{}, err
 	}
 	work.shared = parent.files
