@@ -26,7 +26,8 @@ func slowBucket(ctx context.Context, s *stage, folder string) (*site, error) {
 		return nil, fmt.Errorf("%w: a slow link needs root", errSkipped)
 	}
 	name := fmt.Sprint("gwb", os.Getpid())
-	router, server := name+"router", name+"server"
+	router := name + "router"
+	server := name + "server"
 	for _, namespace := range []string{router, server} {
 		if err := s.configureNetwork(ctx, "ip netns add "+namespace); err != nil {
 			return nil, fmt.Errorf("%w: %w", errSkipped, err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/outflow"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
@@ -27,7 +28,9 @@ func (f *UploadServer) Send(ctx context.Context, u *upload.Upload, from int64, p
 
 // take reads size bytes of the upload's content, starting at offset from, and passes them to the
 // callback got. It returns the failure of the request, or nil.
-func (f *UploadServer) take(ctx context.Context, u *upload.Upload, fault ServerFault, from, size int64, got func([]byte)) *upload.Failure {
+func (f *UploadServer) take(ctx context.Context, u *upload.Upload, fault ServerFault, from, size int64, got func([]byte)) (failure *upload.Failure) {
+	flow := outflow.Begin(ctx, size)
+	defer func() { flow.End(failure == nil) }()
 	body, err := u.Open(ctx, from, size)
 	if err != nil {
 		fail := contentUnreadable(err)
@@ -50,6 +53,7 @@ func (f *UploadServer) take(ctx context.Context, u *upload.Upload, fault ServerF
 		f.mu.Unlock()
 		got(buf[:k])
 		n += int64(k)
+		flow.Add(int64(k))
 		if err != nil && !(errors.Is(err, io.EOF) && n == size) {
 			return contentUnreadable(err)
 		}

@@ -173,7 +173,7 @@ func (a *batchActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, 
 	default:
 		// Capture the status now, so that it does not show an end whose write is queued behind the
 		// response.
-		status := encodeStatus(a.state.Status(a.slot.bytesRead()))
+		status := encodeStatus(a.status())
 		a.Answer(to, func() proto.Message { return status })
 	}
 	return nil
@@ -217,7 +217,7 @@ func (a *batchActor) HandleResult(ctx actor.Context, msg any) {
 	case *connectionsTaken:
 		a.onAdmission(ctx, msg)
 	case batch.SmallDone:
-		a.onSmallDone(ctx)
+		a.onSmallDone(ctx, msg.Index)
 		a.report(msg)
 	case batch.PlanRead:
 		msg.Restriction = a.restriction()

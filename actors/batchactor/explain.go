@@ -10,7 +10,7 @@ import (
 )
 
 func (a *batchActor) onExplanation(why *admission.Explanation) {
-	status := encodeStatus(a.state.Status(a.slot.bytesRead()))
+	status := encodeStatus(a.status())
 	status.Limits = a.limits(why.Text)
 	for _, to := range a.explainers {
 		a.Answer(to, func() proto.Message { return status })

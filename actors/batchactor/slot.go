@@ -8,6 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/scheduling/admission"
+	"godwit/internal/outflow"
 	"godwit/syncs/batch"
 	"godwit/transfer/hostlimit"
 	"godwit/transfer/request"
@@ -24,6 +25,8 @@ type slot struct {
 	path *admission.Path
 	// read counts the bytes that were read, and blocked the files that wait for a connection.
 	read, blocked atomic.Int64
+	// outflow has the meters of the unfinished entries by index. It is nil unless local files are sent.
+	outflow map[int]*outflow.Meter
 	// unshared means that each file needs a session of its own, because an SFTP server is not recognized.
 	unshared atomic.Bool
 	// hold is that of the actor. open counts the connections of files, and used is set when a file has closed one.
@@ -134,11 +137,12 @@ func (a *batchActor) requestSlot(ctx actor.Context, e batch.RequestSlot) {
 }
 
 // onSmallDone leaves to other jobs the connections that the last files cannot use. It reports them in steps of an eighth.
-func (a *batchActor) onSmallDone(ctx actor.Context) {
+func (a *batchActor) onSmallDone(ctx actor.Context, index int) {
 	s := a.slot
 	if s == nil {
 		return
 	}
+	delete(s.outflow, index)
 	s.unfinished--
 	if s.unfinished > 0 && s.unfinished <= s.usable*7/8 {
 		s.usable = s.unfinished

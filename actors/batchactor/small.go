@@ -3,17 +3,20 @@ package batchactor
 import (
 	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/base/owner"
+	"godwit/internal/outflow"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/syncs/batch"
 	"godwit/syncs/plan"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
+	"godwit/transfer/link"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
@@ -29,6 +32,7 @@ func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
 		Connection:  a.slot.connect,
 		Memory:      a.cfg.Memory.Share(a.state.Spec.Name),
 		Transferred: a.pacer(a.slot),
+		Outflow:     a.measureOutflow(e.Indexes),
 		Unshared:    a.slot.noteUnshared,
 		Done: func(i int, entry plan.Entry) {
 			report(batch.SmallDone{Index: e.Indexes[i], Entry: entry})
@@ -65,6 +69,33 @@ func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
 		stop()
 		time.AfterFunc(owner.PublishGrace, panics.Guard(grace, endGrace))
 	}
+}
+
+// measureOutflow returns a meter for each of the entries, or nil if their progress counts received bytes.
+func (a *batchActor) measureOutflow(indexes []int) []outflow.Meter {
+	if !a.state.Spec.Template.SendsLocalFiles() {
+		return nil
+	}
+	meters := make([]outflow.Meter, len(indexes))
+	a.slot.outflow = make(map[int]*outflow.Meter, len(indexes))
+	for i, index := range indexes {
+		a.slot.outflow[index] = &meters[i]
+	}
+	return meters
+}
+
+// status returns the status of the batch. Its progress counts only the sent bytes of local files, unless a rate limit
+// slows their reads: loading a file may then take minutes, in which nothing is sent.
+func (a *batchActor) status() batch.Status {
+	s := a.slot
+	if s == nil || s.outflow == nil || s.path.Limited() || link.OwnRate(&a.state.Spec.Template, a.cfg.Links.Now()) > 0 {
+		return a.state.Status(s.bytesRead(), math.MaxInt64)
+	}
+	var sent int64
+	for _, meter := range s.outflow {
+		sent += meter.Sent()
+	}
+	return a.state.Status(s.bytesRead(), sent)
 }
 
 // pacer returns the function that counts the bytes of a slot and applies all rate limits.

@@ -375,6 +375,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 		t.copyParts(ctx)
 		return
 	}
+	t.run.Outflow.Reset(t.state.Done())
 	if t.state.Gen.Upload == (transfer.UploadRef{}) {
 		t.receive(ctx)
 		return

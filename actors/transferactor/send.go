@@ -51,6 +51,8 @@ func (t *transferActor) carryOutSending(ctx actor.Context, e any) bool {
 	case transfer.FindSession:
 		t.sending(ctx, (*send.Sender).Find)
 	case transfer.Send:
+		t.run.Outflow.Reset(t.state.Done())
+		t.reporting.sendingRun = t.run
 		newer := t.newerCheck()
 		t.sending(ctx, func(s *send.Sender, c context.Context) transfer.Event {
 			if err := newer.destination(c, s.Size(), s.CRC64); err != nil {

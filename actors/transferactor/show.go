@@ -6,10 +6,12 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/internal/copying/fetch"
 	"godwit/actors/internal/copying/tracing"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
 	"godwit/transfer"
+	"godwit/transfer/parts"
 	"godwit/transfer/request"
 )
 
@@ -24,6 +26,7 @@ const (
 type reporting struct {
 	lastReported outline       // the last report to the shard
 	shown        shownPosition // the progress in the last view
+	sendingRun   *fetch.Run    // the last run of an upload that began to send; before that, it may read its source
 	published    time.Time     // when progress was last published
 	nextTick     *time.Timer   // publishes progress next; may be nil
 	suspended    bool          // the lease was late at the last tick, so the transfer is shown as waiting for the state store
@@ -201,14 +204,24 @@ func (t *transferActor) view() *record.View {
 		Epoch:    t.stored.epoch,
 		Sequence: t.stored.rec.Envelope.GetSequence(),
 		ETag:     t.etag(),
-		InFlight: t.shownInFlight(known),
 		OnWire:   known.OnWire + t.run.OnWire(),
 	}
 	s.State.Gen.Ledger = known.Gen.Ledger.Clone()
+	if t.putting() && t.showsOutflow() {
+		s.State.Gen.Ledger = parts.Ledger{} // its only part is still in memory
+	}
+	s.InFlight = t.shownInFlight(&s.State)
 	if t.reporting.suspended && known.Phase.Status() == string(transfer.PhaseRunning) {
 		s.State.WaitReason = "waiting for the state store to become available"
 	}
 	return s
+}
+
+// showsOutflow reports whether progress counts sent bytes rather than read ones. A rate limit slows the reads, so
+// filling a buffer may take minutes, in which nothing is sent.
+func (t *transferActor) showsOutflow() bool {
+	sends := t.reporting.sendingRun == t.run || (!t.uploads() && t.state.Spec.SendsLocalFiles())
+	return sends && !t.run.Limited()
 }
 
 // shownPosition is how many bytes an attempt was last shown to have transferred.
@@ -221,6 +234,10 @@ type shownPosition struct {
 // they are stored, so without the last position, progress would fall back in between, for a small file to 0.
 func (t *transferActor) shownInFlight(s *transfer.State) int64 {
 	inFlight := t.run.InFlight()
+	if t.showsOutflow() {
+		read := t.visibleState().Done() + inFlight
+		inFlight = max(0, min(read, t.run.Outflow.Sent())-s.Done())
+	}
 	sameAttempt := s.Phase.Status() == string(transfer.PhaseRunning) && t.reporting.shown.attempts == s.Attempts && t.reporting.shown.restarts == s.Restarts
 	// An upload may pass over its content twice in one attempt, as after a redirect.
 	if sameAttempt && (!t.uploads() || inFlight == 0) {

@@ -57,3 +57,6 @@ func (x *Exchange) markOpenEnded(body io.ReadCloser) io.ReadCloser {
 	}
 	return openEnded{body, conn}
 }
+
+// NetConn returns the wrapped connection.
+func (c *underTLS) NetConn() net.Conn { return c.Conn }

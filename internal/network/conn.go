@@ -104,6 +104,9 @@ func (c *endConn) Close() error {
 	return c.Conn.Close()
 }
 
+// NetConn returns the wrapped connection.
+func (c *endConn) NetConn() net.Conn { return c.Conn }
+
 // Socket returns the connection below all layers of c. Closing it sends no TLS alert and takes no lock.
 func Socket(c net.Conn) net.Conn {
 	if socket := innermost(c); socket != nil {
@@ -119,10 +122,6 @@ func innermost(c net.Conn) *endConn {
 		switch x := c.(type) {
 		case *endConn:
 			return x
-		case *httpConn:
-			c = x.Conn
-		case *underTLS:
-			c = x.Conn
 		case interface{ NetConn() net.Conn }:
 			c = x.NetConn()
 		default:

@@ -2,9 +2,11 @@ package network
 
 import (
 	"net/http"
+	"net/http/httptrace"
 	"time"
 
 	"godwit/internal/hostgate"
+	"godwit/internal/outflow"
 )
 
 // revalidate is the Cache-Control that lets a cache use its copy only after it has asked the server.
@@ -19,8 +21,10 @@ func RoundTrip(pass *hostgate.Pass, transport http.RoundTripper, r *http.Request
 	if _, given := r.Header["Cache-Control"]; !given && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
 		r.Header["Cache-Control"] = revalidate
 	}
+	r, flow := followBody(r)
 	var response *http.Response
 	defer func() {
+		flow.End(response != nil && acceptsBody(response.StatusCode))
 		if response == nil {
 			pass.Leave()
 		}
@@ -32,3 +36,19 @@ func RoundTrip(pass *hostgate.Pass, transport http.RoundTripper, r *http.Request
 	pass.Respond(r.Context(), response, hostPause(response.StatusCode, response.Header, time.Now()))
 	return response, nil
 }
+
+// followBody returns a request whose body counts in the outflow meter of its context. The flow may be nil.
+func followBody(r *http.Request) (*http.Request, *outflow.Flow) {
+	if r.ContentLength <= 0 {
+		return r, nil
+	}
+	flow := outflow.Begin(r.Context(), r.ContentLength)
+	if flow == nil {
+		return r, nil
+	}
+	trace := &httptrace.ClientTrace{GotConn: func(info httptrace.GotConnInfo) { flow.Follow(info.Conn) }}
+	return r.WithContext(httptrace.WithClientTrace(r.Context(), trace)), flow
+}
+
+// acceptsBody reports whether a status means that the server kept the body. Google confirms a chunk with 308.
+func acceptsBody(status int) bool { return status/100 == 2 || status == http.StatusPermanentRedirect }

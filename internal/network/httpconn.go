@@ -108,6 +108,9 @@ type httpConn struct {
 	counted   *hostgate.Conn
 }
 
+// NetConn returns the wrapped connection.
+func (c *httpConn) NetConn() net.Conn { return c.Conn }
+
 // expect announces a request.
 func (c *httpConn) expect(pass *hostgate.Pass, isHEAD bool) {
 	c.responses.Expect(isHEAD)

@@ -121,7 +121,7 @@ func TestStatusNamesAFileThatIsBeingCopied(t *testing.T) {
 	w := copyingBatch(t, 2)
 	want := func(index int) {
 		t.Helper()
-		if got := w.state.Status(0).Current; got != w.state.entries[index].Path {
+		if got := w.state.Status(0, 0).Current; got != w.state.entries[index].Path {
 			t.Errorf("the current file is %q, want entry %d", got, index)
 		}
 	}
@@ -136,7 +136,7 @@ func TestRestrictionFreesTheSlot(t *testing.T) {
 	w := copyingBatch(t, 2)
 	w.tick(time.Second, "the link is closed")
 	w.drain()
-	if status := w.state.Status(0); w.slot != "" || status.Counts.Pending.Files != 2 || status.Reason != "the link is closed" {
+	if status := w.state.Status(0, 0); w.slot != "" || status.Counts.Pending.Files != 2 || status.Reason != "the link is closed" {
 		t.Errorf("slot %q, status %+v", w.slot, status)
 	}
 }

@@ -112,7 +112,7 @@ func (w *simulation) checkRest() {
 	if idle && busy {
 		w.t.Fatalf("the batch is idle while it works")
 	}
-	status := w.state.Status(0)
+	status := w.state.Status(0, 0)
 	if busy || (!status.Paused && status.Result == nil) {
 		return
 	}
@@ -147,7 +147,7 @@ func TestBatchEndsWhenFaultsStop(t *testing.T) {
 			w.drain()
 		}
 		if w.stored == nil || w.stored.Result == nil {
-			t.Fatalf("the batch has not ended: %+v", w.state.Status(0))
+			t.Fatalf("the batch has not ended: %+v", w.state.Status(0, 0))
 		}
 		w.checkRest()
 		w.wantGone()
@@ -160,7 +160,7 @@ func TestCanceledBatchEndsWithoutWaiting(t *testing.T) {
 		w.apply(Cancel{})
 		w.drain()
 		if w.stored != nil && w.stored.Result == nil {
-			t.Fatalf("the batch has not ended: %+v", w.state.Status(0))
+			t.Fatalf("the batch has not ended: %+v", w.state.Status(0, 0))
 		}
 		w.checkRest()
 		w.wantGone()

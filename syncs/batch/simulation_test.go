@@ -137,8 +137,8 @@ func (w *simulation) apply(ev Event) *errcode.Error {
 	w.state = state
 	w.pending = append(w.pending, effects...)
 	w.executePending()
-	if s := &w.state; s.entries != nil && s.Status(0).Counts != count(s.entries) {
-		w.t.Fatalf("the status has the counts %+v, but the entries have %+v", s.Status(0).Counts, count(s.entries))
+	if s := &w.state; s.entries != nil && s.Status(0, 0).Counts != count(s.entries) {
+		w.t.Fatalf("the status has the counts %+v, but the entries have %+v", s.Status(0, 0).Counts, count(s.entries))
 	}
 	return err
 }

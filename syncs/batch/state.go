@@ -160,8 +160,9 @@ func (s *State) current() string {
 	return ""
 }
 
-// Status returns the status of a batch that exists. The argument is [Context.Read].
-func (s *State) Status(read int64) Status {
+// Status returns the status of a batch that exists. The argument read is [Context.Read]. At most sent bytes of the
+// pending small files count as in flight.
+func (s *State) Status(read, sent int64) Status {
 	if s.ended() {
 		return Status{Counts: s.counts, Delayed: s.Spec.Submission.Delayed, Result: s.Result, Err: s.Err}
 	}
@@ -171,7 +172,7 @@ func (s *State) Status(read int64) Status {
 	}
 	status.Failing = s.problem.err != nil || s.small.retrying != ""
 	working := s.small.running()
-	inFlight := s.small.inFlight(read)
+	inFlight := min(s.small.inFlight(read), sent)
 	for _, f := range s.large {
 		inFlight += f.done
 		status.Failing = status.Failing || (f.running && f.failing)

@@ -3,6 +3,7 @@ package syncio
 import (
 	"context"
 
+	"godwit/internal/outflow"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
@@ -31,6 +32,8 @@ type Hooks struct {
 	Guard Guard
 	// Transferred is called concurrently after each read of content. It may block to limit the rate.
 	Transferred func(ctx context.Context, n int) error
+	// Outflow has a meter for each entry, which counts the bytes that are sent.
+	Outflow []outflow.Meter
 	// Waiting is called before the page waits to retry entries, with one of them.
 	Waiting WaitFunc
 	// Unshared is [filework.Work.Unshared].
@@ -80,6 +83,9 @@ func (s *Syncer) execute(
 	work.Attempt = func(ctx context.Context, it *filework.Item) error {
 		one := all[it.Index]
 		one.attempt.item = it
+		if hooks.Outflow != nil {
+			ctx = outflow.WithMeter(ctx, &hooks.Outflow[one.index])
+		}
 		err := one.action(ctx)
 		if err == nil || filework.IsStop(err) {
 			return err

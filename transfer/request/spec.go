@@ -221,6 +221,11 @@ func (s *Spec) HasHostLimits() bool {
 	return s.Source.HostLimits != place.HostLimits{} || s.Destination.HostLimits != place.HostLimits{}
 }
 
+// SendsLocalFiles reports whether the source is a local disk and the destination is a server or a bucket.
+func (s *Spec) SendsLocalFiles() bool {
+	return s.Source.Scheme().IsLocal() && !s.Destination.Scheme().IsLocal()
+}
+
 // HasRateLimit reports whether the user set a per-transfer or shared rate limit. If so, the transfer must use its own connections
 // so that the limit can be enforced.
 func (s *Spec) HasRateLimit() bool { return s.HasOwnRate() || s.TotalRate != "" }

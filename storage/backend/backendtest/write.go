@@ -14,6 +14,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/outflow"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
@@ -23,7 +24,8 @@ import (
 // testPartWriter checks that the backend reads the files that it has written. Package storagetest
 // has the full contract of the store.
 func (p Place) testPartWriter(t *testing.T) {
-	ctx := t.Context()
+	var meter outflow.Meter
+	ctx := outflow.WithMeter(t.Context(), &meter)
 	store := p.Backend.(backend.PartWriter)
 	for i, name := range p.oddNames() {
 		name := "parts/" + name
@@ -63,6 +65,9 @@ func (p Place) testPartWriter(t *testing.T) {
 	must(t, err)
 	if _, got, err := p.read(t, p.at(name).Request()); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("read %d of %d bytes, %v", len(got), size, err)
+	}
+	if p.Root.Scheme().HasBuckets() && meter.Sent() < size {
+		t.Errorf("progress counts %d of %d bytes", meter.Sent(), size)
 	}
 }
 
@@ -156,8 +161,12 @@ func (p Place) testStreamWriter(t *testing.T) {
 		files["stream/"+name] = []byte(name)
 	}
 	for name, want := range files {
-		if e := p.sending(name, want).attempt(t.Context()); e != nil {
+		var meter outflow.Meter
+		if e := p.sending(name, want).attempt(outflow.WithMeter(t.Context(), &meter)); e != nil {
 			t.Fatalf("uploading %q failed: %v", name, e)
+		}
+		if meter.Sent() < int64(len(want)) {
+			t.Errorf("progress of %q counts %d of %d bytes", name, meter.Sent(), len(want))
 		}
 		p.expectFile(t, name, want)
 	}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"godwit/internal/outflow"
 	"godwit/internal/panics"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
@@ -122,6 +123,7 @@ func (w *writer) store(content io.Reader) (refused bool, err error) {
 		command = "APPE"
 		offset = 0
 	}
+	flow := outflow.Begin(w.ctx, w.upload.Size-w.from)
 	err = w.call(func() error {
 		if e := upload.MayChange(w.ctx); e != nil {
 			return e
@@ -133,6 +135,7 @@ func (w *writer) store(content io.Reader) (refused bool, err error) {
 			return err
 		}
 		w.begun = true
+		flow.Follow(data.Conn)
 		broken, err := w.feed(data, content)
 		if err != nil {
 			w.conn.abort(data)
@@ -148,6 +151,7 @@ func (w *writer) store(content io.Reader) (refused bool, err error) {
 		}
 		return err
 	})
+	flow.End(err == nil)
 	return refused, err
 }
 

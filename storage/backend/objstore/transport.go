@@ -73,6 +73,9 @@ func Direct(dial Dialer) Dialer {
 // deadlineConn sets a deadline for every write, and sends a body in memory without copying it.
 type deadlineConn struct{ net.Conn }
 
+// NetConn returns the wrapped connection.
+func (c *deadlineConn) NetConn() net.Conn { return c.Conn }
+
 // Write sends p in pieces, each with its own deadline, so that a slow but steady connection does
 // not time out.
 func (c *deadlineConn) Write(p []byte) (n int, err error) {

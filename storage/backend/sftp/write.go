@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"godwit/internal/outflow"
 	"godwit/storage/backend/fileserver"
 	"godwit/storage/backend/upload"
 )
@@ -148,6 +149,7 @@ type writer struct {
 	widened, closeFailed atomic.Bool
 	// pending are the writes that are not acknowledged yet, in order.
 	pending []pendingWrite
+	flow    *outflow.Flow
 }
 
 type pendingWrite struct {
@@ -265,7 +267,9 @@ func (w *writer) write(content io.Reader) error {
 	defer cancel()
 	w.streams = []*stream{{user: w.user, file: w.file}}
 	defer w.widen(ctx)()
+	w.flow = outflow.Begin(ctx, w.upload.Size-w.Offset)
 	err := w.fill(content)
+	w.flow.End(err == nil)
 	last := err
 	for i := 0; i < len(w.pending) && !errors.Is(last, errStalled); i++ {
 		last = w.pending[i].user.status(w.pending[i].call) // the attempt has failed already
@@ -365,6 +369,7 @@ func (w *writer) await(most int) error {
 			return err
 		}
 		w.at += p.size
+		w.flow.Add(p.size)
 	}
 	return nil
 }

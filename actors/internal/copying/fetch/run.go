@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"godwit/internal/outflow"
 	"godwit/storage/backend"
 )
 
@@ -15,6 +16,8 @@ import (
 type Run struct {
 	ctx    context.Context
 	cancel context.CancelFunc
+	// Outflow counts the content that the requests of the run have sent.
+	Outflow outflow.Meter
 
 	mu      sync.Mutex // guards what follows, up to the next blank line
 	stopped bool
@@ -65,6 +68,8 @@ type Path interface {
 	Wait(ctx context.Context, n int) error
 	// ChunkSize returns how many of n bytes to move at once.
 	ChunkSize(n int) int
+	// Limited reports whether a rate limit applies.
+	Limited() bool
 }
 
 // minBurst is the smallest burst of a rate limit. It is small because a change of the limit does
@@ -77,8 +82,9 @@ const restShare = 8
 
 // NewRun returns a run that ends with the parent context at the latest.
 func NewRun(parent context.Context) *Run {
-	ctx, cancel := context.WithCancel(parent)
-	return &Run{ctx: ctx, cancel: cancel}
+	r := &Run{}
+	r.ctx, r.cancel = context.WithCancel(outflow.WithMeter(parent, &r.Outflow))
+	return r
 }
 
 // Context returns the context of the run.
@@ -229,6 +235,9 @@ func (r *Run) limited() bool {
 	l := r.limiter.Load()
 	return l != nil && l.Limit() != rate.Inf
 }
+
+// Limited reports whether a rate limit of the run or of its path applies.
+func (r *Run) Limited() bool { return r.limited() || (r.path != nil && r.path.Limited()) }
 
 // OnWire is like TakeOnWire, but does not reset the count.
 func (r *Run) OnWire() int64 { return r.wire.Load() }

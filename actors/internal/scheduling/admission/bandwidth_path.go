@@ -2,6 +2,7 @@ package admission
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -74,6 +75,13 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 // Throttled reports whether the transfer was throttled within the last second.
 func (p *Path) Throttled() bool {
 	return time.Since(time.Unix(0, p.throttledUntil.Load())) < time.Second
+}
+
+// Limited reports whether a rate limit applies to the path.
+func (p *Path) Limited() bool {
+	return slices.ContainsFunc(p.limitingLinks(p.links.current.Load()), func(pipe *linkState) bool {
+		return pipe.rateAt(time.Now(), p.direction) < link.Unlimited
+	})
 }
 
 // DescribeLink returns a user-facing description of the bandwidth limit with the given name.

@@ -1,0 +1,133 @@
+// Package outflow counts the bytes of uploads that have left this machine.
+//
+// Reads of the source are no measure of that: parts in memory and socket buffers can hold minutes of a slow link. A job
+// puts a [Meter] into its context, and the backends report each request with content as a [Flow]. The meter asks the
+// kernel only when it is read, so sending costs nothing extra.
+package outflow
+
+import (
+	"context"
+	"net"
+	"sync"
+	"syscall"
+)
+
+// Meter adds up the flows of one file. The zero value is ready to use and safe for concurrent use.
+type Meter struct {
+	mu sync.Mutex // also guards the flows
+	// arrived is the size of the flows that ended successfully.
+	arrived int64
+	open    map[*Flow]struct{}
+}
+
+type meterKey struct{}
+
+// WithMeter returns a context whose flows count in m.
+func WithMeter(ctx context.Context, m *Meter) context.Context {
+	return context.WithValue(ctx, meterKey{}, m)
+}
+
+// Reset forgets all flows, and continues to count from n bytes.
+func (m *Meter) Reset(n int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.arrived = n
+	m.open = nil
+}
+
+// Sent returns the number of bytes that were sent, without those of failed flows.
+func (m *Meter) Sent() int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	sum := m.arrived
+	for f := range m.open {
+		if total, ok := bytesSent(f.socket); ok {
+			f.sent = total - f.start
+		}
+		sum += min(f.sent, f.size) // a socket also counts headers and TLS records
+	}
+	return sum
+}
+
+// Flow is content on its way to a server. The methods of a nil Flow do nothing.
+type Flow struct {
+	meter      *Meter
+	size, sent int64
+	// socket is nil unless the flow follows one. start is what it had sent before.
+	socket syscall.Conn
+	start  int64
+}
+
+// Begin starts a flow of size bytes, which the caller must end. It returns nil if ctx has no meter.
+func Begin(ctx context.Context, size int64) *Flow {
+	m, _ := ctx.Value(meterKey{}).(*Meter)
+	if m == nil {
+		return nil
+	}
+	f := &Flow{meter: m, size: size}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.open == nil {
+		m.open = map[*Flow]struct{}{}
+	}
+	m.open[f] = struct{}{}
+	return f
+}
+
+// Follow counts what conn sends from now on. A wrapped connection needs the method NetConn, like a TLS connection.
+// If the kernel has no count for conn, the whole flow counts as sent.
+func (f *Flow) Follow(conn net.Conn) {
+	if f == nil {
+		return
+	}
+	f.meter.mu.Lock()
+	defer f.meter.mu.Unlock()
+	f.socket = socketOf(conn)
+	var ok bool
+	if f.start, ok = bytesSent(f.socket); !ok {
+		f.sent = f.size
+	}
+}
+
+// Add counts n bytes that the server acknowledged. It is for flows that share their connection.
+func (f *Flow) Add(n int64) {
+	if f == nil {
+		return
+	}
+	f.meter.mu.Lock()
+	defer f.meter.mu.Unlock()
+	f.sent += n
+}
+
+// End ends the flow. Its bytes keep counting only if they arrived.
+func (f *Flow) End(arrived bool) {
+	if f == nil {
+		return
+	}
+	f.meter.mu.Lock()
+	defer f.meter.mu.Unlock()
+	if _, open := f.meter.open[f]; open && arrived {
+		f.meter.arrived += f.size
+	}
+	delete(f.meter.open, f)
+}
+
+// socketOf returns the socket below all wrappers of conn, or nil.
+func socketOf(conn net.Conn) syscall.Conn {
+	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		return socketOf(wrapper.NetConn())
+	}
+	socket, _ := conn.(syscall.Conn)
+	return socket
+}
+
+// bytesSent returns the kernel's count for a socket, which may be nil or closed.
+func bytesSent(socket syscall.Conn) (n int64, ok bool) {
+	if socket == nil {
+		return 0, false
+	}
+	if raw, err := socket.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { n, ok = kernelCount(int(fd)) }) // ok stays false after an error
+	}
+	return n, ok
+}
