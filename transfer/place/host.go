@@ -76,8 +76,11 @@ func normalizeHost(host, field string) (string, *errcode.Error) {
 	}
 	if strings.HasPrefix(host, "[") {
 		addr, err := netip.ParseAddr(strings.Trim(host, "[]"))
-		if err != nil || !addr.Is6() || addr.Zone() != "" {
+		if err != nil || !addr.Is6() {
 			return bad("is not a valid IPv6 address")
+		}
+		if addr.Zone() != "" {
+			return bad("has an IPv6 zone, which is not supported")
 		}
 		return "[" + addr.String() + "]", nil
 	}

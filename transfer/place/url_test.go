@@ -117,6 +117,15 @@ func TestNormalizeURL(t *testing.T) {
 	}
 }
 
+func TestOnlyAnAddressWithAZoneIsRejectedForItsZone(t *testing.T) {
+	for host, want := range map[string]bool{"[fe80::1%25eth0]": true, "[fe80::1%eth0]": true, "[fe80:::1]": false, "[1.2.3.4%25a]": false} {
+		_, err := NormalizeURL("http://"+host+"/", "source")
+		if err == nil || err.Code != errcode.URLHost || strings.Contains(err.Message, "zone") != want {
+			t.Errorf("%s: got %v, want an invalid host whose message names the zone: %t", host, err, want)
+		}
+	}
+}
+
 func FuzzNormalizeURL(f *testing.F) {
 	for _, s := range []string{
 		"http://h/", "HTTPS://Example.COM:443/a?b#c", "http://user:pass@h/", "http://bücher.example/%0d",

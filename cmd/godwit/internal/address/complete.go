@@ -50,8 +50,8 @@ func CompleteExact(arg string) string {
 // followed by a path, or any name with a port.
 var hostPrefix = lazyregexp.New(`^([[:alnum:]-]+(\.[[:alnum:]-]+)+|localhost)/|^[[:alnum:].-]+:\d+(/|$)`)
 
-// scpAddress matches NAME@HOST:PATH, the scp syntax for a file.
-var scpAddress = lazyregexp.New(`^([^/:@\s]+@[[:alnum:].-]+):(/?)([^/].*|)$`)
+// scpAddress matches NAME@HOST:PATH, the scp syntax for a file. HOST may be an IPv6 address in brackets.
+var scpAddress = lazyregexp.New(`^([^/:@\s]+@(?:[[:alnum:].-]+|\[(?:[[:xdigit:]]*:){2}[^/\]\s]*\])):(/?)([^/].*|)$`)
 
 // IsFile reports whether path is a regular file on this machine.
 func IsFile(path string) bool {
