@@ -70,7 +70,7 @@ type Config struct {
 	ConnectTimeout time.Duration // for one address, default 30 s
 	TLSTimeout     time.Duration // for the handshake, default 15 s
 	HeaderTimeout  time.Duration // from the request, with all that it sends, to its answer's header, default 15 min
-	StallTimeout   time.Duration // without a byte of the body, default 60 s
+	StallTimeout   time.Duration // without a byte of the body or an acknowledgment, default 60 s
 	IdleTimeout    time.Duration // of a kept connection, default 90 s
 
 	// MinRate is in bytes per second, measured over RateWindow of reading. The default is 1 KiB/s
@@ -102,6 +102,8 @@ type Config struct {
 
 	// proxyLogins tracks the logins at proxies. Copies of a Config share it, so that it covers all protocols.
 	proxyLogins *Logins
+	// failed is shared by the copies of a Config too.
+	failed *failedAddresses
 }
 
 // ResponseTimeout returns how long to wait for the start of a response. brief marks a request that can be
@@ -130,6 +132,9 @@ func (c Config) withDefaults() Config {
 	c.UserAgent = cmp.Or(c.UserAgent, "godwit")
 	if c.proxyLogins == nil {
 		c.proxyLogins = new(Logins)
+	}
+	if c.failed == nil {
+		c.failed = new(failedAddresses)
 	}
 	if c.Lookup == nil {
 		c.Lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {

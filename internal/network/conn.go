@@ -1,11 +1,14 @@
 package network
 
 import (
+	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"godwit/transfer/errcode"
@@ -26,17 +29,42 @@ type endConn struct {
 	over             chan struct{} // closed when nothing more can be read
 	once             sync.Once
 	ahead            readAhead
+
+	// address is the server's, and is added to failed if the connection times out.
+	address netip.Addr
+	failed  *failedAddresses
+	opened  time.Time
+	// ctx is the context of the dial or of the last HTTP request, whose cause tells Close about a timeout.
+	ctx atomic.Pointer[context.Context]
+	// awaitsResponse is set from an HTTP request to its response header. unavailableSince is nil unless the
+	// last responses had the status 503.
+	awaitsResponse   atomic.Bool
+	unavailableSince atomic.Pointer[time.Time]
+	// ackTimer is nil unless the connection is a socket.
+	ackTimer *time.Timer
 }
 
-func newEndConn(conn net.Conn, stallAfter time.Duration) *endConn {
-	return &endConn{Conn: conn, stallAfter: stallAfter, over: make(chan struct{})}
+func newEndConn(conn net.Conn, address netip.Addr, config *Config) *endConn {
+	return &endConn{
+		Conn:       conn,
+		stallAfter: config.StallTimeout,
+		over:       make(chan struct{}),
+		address:    address,
+		failed:     config.failed,
+		opened:     time.Now(),
+	}
 }
+
+func (c *endConn) setContext(ctx context.Context) { c.ctx.Store(&ctx) }
 
 // Read implements io.Reader.
 func (c *endConn) Read(p []byte) (int, error) {
 	n, err := c.ahead.read(c.Conn, p)
 	if err != nil {
 		c.end()
+	}
+	if errors.Is(err, syscall.ETIMEDOUT) { // callers also use deadlines to cancel a read
+		ReportError(c, err)
 	}
 	return n, err
 }
@@ -49,6 +77,7 @@ func (c *endConn) Write(p []byte) (int, error) {
 	n, err := c.write(p)
 	if err != nil {
 		c.broken.Store(true)
+		ReportError(c, err)
 	}
 	return n, err
 }
@@ -101,6 +130,12 @@ func (c *endConn) SetWriteDeadline(t time.Time) error {
 // Close implements net.Conn.
 func (c *endConn) Close() error {
 	c.end()
+	if ctx := c.ctx.Load(); ctx != nil {
+		ReportError(c, context.Cause(*ctx))
+	}
+	if c.ackTimer != nil {
+		c.ackTimer.Stop()
+	}
 	return c.Conn.Close()
 }
 

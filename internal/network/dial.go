@@ -52,7 +52,18 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 			return nil, err
 		}
 	}
-	return d.race(ctx, network, alternate(targets[:min(len(targets), maxAddresses)]))
+	targets = alternate(targets)
+	d.config.failed.moveToEnd(targets)
+	conn, err := d.race(ctx, network, targets[:min(len(targets), maxAddresses)])
+	if err != nil {
+		return nil, err
+	}
+	conn.setContext(ctx)
+	conn.watchAcks(ctx)
+	if t, ok := ctx.Value(connTrackerKey{}).(*connTracker); ok {
+		t.dialed.Store(conn)
+	}
+	return conn, nil
 }
 
 func (d *dialer) resolve(ctx context.Context, host string) ([]netip.Addr, error) {
@@ -98,7 +109,7 @@ func alternate(all []netip.AddrPort) []netip.AddrPort {
 }
 
 // connect opens one connection. It checks the policy again, against the socket's actual address.
-func (d *dialer) connect(ctx context.Context, network string, target netip.AddrPort) (net.Conn, error) {
+func (d *dialer) connect(ctx context.Context, network string, target netip.AddrPort) (*endConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.config.ConnectTimeout)
 	defer cancel()
 	dialed := hostgate.TrackDial(ctx)
@@ -107,7 +118,7 @@ func (d *dialer) connect(ctx context.Context, network string, target netip.AddrP
 	if err != nil {
 		return nil, err
 	}
-	return newEndConn(conn, d.config.StallTimeout), nil
+	return newEndConn(conn, target.Addr(), &d.config), nil
 }
 
 func (d *dialer) open(ctx context.Context, network, address string) (net.Conn, error) {

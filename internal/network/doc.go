@@ -15,5 +15,8 @@
 //
 // Dialing, the TLS handshake and the response header have separate timeouts. Reading a body fails
 // if it stalls (body.go). Time between the caller's reads does not count, and a download has no
-// overall timeout.
+// overall timeout. A connection also fails if the server acknowledges nothing for the stall timeout (acktimeout.go).
+//
+// If a connection times out or keeps getting the status 503, its address counts as failed (addresses.go). New
+// connections try that address last, and the kept HTTP connections to it are replaced (conn_tracker.go).
 package network

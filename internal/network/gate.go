@@ -18,7 +18,7 @@ var revalidate = []string{"max-age=0"}
 // RoundTrip adds Cache-Control to a read, unless the user has set or removed that header. A proxy would otherwise
 // repeat an old file or listing for days, which would pass for unchanged. In a write, a bucket would store the header.
 func RoundTrip(pass *hostgate.Pass, transport http.RoundTripper, r *http.Request) (*http.Response, error) {
-	if _, given := r.Header["Cache-Control"]; !given && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
+	if _, given := r.Header["Cache-Control"]; !given && isRead(r) {
 		r.Header["Cache-Control"] = revalidate
 	}
 	r, flow := followBody(r)
@@ -29,7 +29,9 @@ func RoundTrip(pass *hostgate.Pass, transport http.RoundTripper, r *http.Request
 			pass.Leave()
 		}
 	}()
-	response, err := transport.RoundTrip(r)
+	conns := trackConns(r)
+	response, err := transport.RoundTrip(conns.request)
+	conns.finish(response)
 	if err != nil {
 		return nil, err
 	}
@@ -52,3 +54,5 @@ func followBody(r *http.Request) (*http.Request, *outflow.Flow) {
 
 // acceptsBody reports whether a status means that the server kept the body. Google confirms a chunk with 308.
 func acceptsBody(status int) bool { return status/100 == 2 || status == http.StatusPermanentRedirect }
+
+func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }

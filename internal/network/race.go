@@ -2,7 +2,6 @@ package network
 
 import (
 	"context"
-	"net"
 	"net/netip"
 	"time"
 
@@ -11,14 +10,14 @@ import (
 
 // dialed is the outcome of one attempt.
 type dialed struct {
-	conn net.Conn
+	conn *endConn
 	err  error
 }
 
 // race connects to the first address that responds. The next address is tried when an attempt
 // fails, or in parallel when an attempt takes longer than fallbackDelay (RFC 8305, section 5). If
 // all fail, race returns the first error.
-func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrPort) (net.Conn, error) {
+func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrPort) (*endConn, error) {
 	if len(targets) == 1 {
 		return d.connect(ctx, network, targets[0])
 	}
@@ -34,7 +33,7 @@ func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrP
 			if started < len(targets) {
 				target := targets[started]
 				panics.Go(ctx, func() {
-					var conn net.Conn
+					var conn *endConn
 					err := panics.Call(ctx, func() (err error) {
 						conn, err = d.connect(ctx, network, target)
 						return err

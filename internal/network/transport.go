@@ -140,7 +140,7 @@ func (t *Transport) Login(home string, headers []place.Header, u *url.URL) (name
 // has no effect after Close.
 type Stream interface {
 	io.ReadCloser
-	Abort()
+	Abort(cause error)
 }
 
 // Watch returns a response body that has length bytes and ends with ctx. The body is monitored like
@@ -148,7 +148,7 @@ type Stream interface {
 func (t *Transport) Watch(ctx context.Context, host string, length int64, s Stream) io.ReadCloser {
 	x := NewExchange(ctx, host, "")
 	x.Response = &http.Response{Body: hostgate.Latest(ctx).Watch(s)}
-	context.AfterFunc(x.Context, panics.Guard(ctx, s.Abort))
+	context.AfterFunc(x.Context, panics.Guard(ctx, func() { s.Abort(context.Cause(x.Context)) }))
 	return x.Body(length, t.config)
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
@@ -198,8 +199,9 @@ func (b *body) Close() error {
 }
 
 // Abort implements network.Stream.
-func (b *body) Abort() {
+func (b *body) Abort(cause error) {
 	if b.data != nil {
+		network.ReportError(b.conn.wire, cause)
 		_ = b.data.SetDeadline(time.Unix(1, 0)) // it fails where there is nothing to end
 	}
 }

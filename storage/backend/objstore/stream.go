@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"godwit/internal/hostgate"
+	"godwit/internal/network"
 	"godwit/storage"
 	"godwit/storage/backend"
 )
@@ -18,7 +19,7 @@ import (
 // readStall is how long a stream may return nothing.
 const readStall = time.Minute
 
-var errStalled = errors.New("no data received for one minute")
+var errStalled = fmt.Errorf("%w for one minute", network.ErrStall)
 
 // Get sends a GET request for the named object with send, and returns the body. Waiting for the response counts
 // as a stall. The caller calls [Stream.Position] before it reads.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 
+	"godwit/internal/network"
 	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 )
@@ -17,6 +19,8 @@ type body struct {
 	// ctx is the context of the request. abort ends that of the reader.
 	ctx   context.Context
 	abort context.CancelFunc
+	// socket is the connection, for Abort, which must not use fields that Read changes.
+	socket net.Conn
 	// retain makes Close keep the file open for further ranges.
 	retain bool
 	// anySize means that the caller does not rely on the reported size.
@@ -144,4 +148,7 @@ func (b *body) Close() error {
 }
 
 // Abort implements network.Stream.
-func (b *body) Abort() { b.abort() }
+func (b *body) Abort(cause error) {
+	network.ReportError(b.socket, cause)
+	b.abort()
+}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/crypto/cryptobyte"
 
+	"godwit/internal/network"
 	"godwit/transfer/errcode"
 )
 
@@ -52,6 +53,8 @@ func (r caller) startClose(handle string) *call {
 func (r caller) wait(c *call, want byte) (cryptobyte.String, error) {
 	err := r.await(r.ctx, c, r.timeout)
 	switch {
+	case errors.Is(err, errStalled):
+		network.ReportError(r.conn.client.socket, err)
 	case err != nil:
 	case c.response == packetStatus:
 		err = statusOf(c, want)

@@ -51,7 +51,13 @@ type download struct {
 func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
 	reading, abort := context.WithCancel(ctx)
 	r := caller{sessionLease: h.lease, ctx: reading, timeout: h.lease.conn.account.timeout()}
-	b := &body{reader: newReader(r, h.file, 0, max(size, 0), size >= 0), handle: h, ctx: ctx, abort: abort}
+	b := &body{
+		reader: newReader(r, h.file, 0, max(size, 0), size >= 0),
+		handle: h,
+		ctx:    ctx,
+		abort:  abort,
+		socket: r.conn.client.socket,
+	}
 	if !r.keepsFiles && !h.needsFstat {
 		b.info = h.described
 		return b, nil

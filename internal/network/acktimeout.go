@@ -1,0 +1,32 @@
+package network
+
+import (
+	"context"
+	"syscall"
+	"time"
+
+	"godwit/internal/panics"
+)
+
+// ackChecks is how often within the stall timeout a socket's timeout is updated.
+const ackChecks = 4
+
+// watchAcks makes the kernel close the connection if the server does not acknowledge a request or its content within
+// the stall timeout. Otherwise TCP retransmits for about 15 minutes, and sends no keepalive probes meanwhile.
+func (c *endConn) watchAcks(ctx context.Context) {
+	socket, ok := c.Conn.(syscall.Conn)
+	if !ok {
+		return
+	}
+	raw, err := socket.SyscallConn()
+	if err != nil {
+		return
+	}
+	interval := c.stallAfter / ackChecks
+	c.ackTimer = time.AfterFunc(time.Hour, panics.Guard(ctx, func() {
+		if raw.Control(func(fd uintptr) { setAckTimeout(int(fd), c.stallAfter, c.awaitsResponse.Load()) }) == nil {
+			c.ackTimer.Reset(interval)
+		}
+	}))
+	c.ackTimer.Reset(interval) // only now, because the function reads c.ackTimer
+}

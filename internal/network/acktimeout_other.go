@@ -1,0 +1,7 @@
+//go:build !linux && !darwin
+
+package network
+
+import "time"
+
+func setAckTimeout(int, time.Duration, bool) {}

@@ -1,0 +1,72 @@
+package network
+
+import (
+	"context"
+	"crypto/tls"
+	"net/http"
+	"net/http/httptrace"
+	"sync/atomic"
+	"time"
+)
+
+// maxUnavailable is how long a connection may get only the status 503 before its address counts as failed. DNS may
+// point to another server by then, which requests on a kept connection would never reach.
+const maxUnavailable = 10 * time.Second
+
+// connTracker follows the connections of one HTTP request, to find out whether their address works.
+type connTracker struct {
+	request *http.Request
+	// dialed is the last connection that was opened for the request. used is the one that carries it, which is
+	// another if that became idle first.
+	dialed, used atomic.Pointer[endConn]
+}
+
+type connTrackerKey struct{}
+
+// trackConns returns a tracker for r. The caller sends the tracker's copy of r, and then calls finish.
+func trackConns(r *http.Request) *connTracker {
+	t := new(connTracker)
+	trace := &httptrace.ClientTrace{GotConn: t.gotConn, TLSHandshakeDone: t.handshakeDone}
+	t.request = r.WithContext(httptrace.WithClientTrace(context.WithValue(r.Context(), connTrackerKey{}, t), trace))
+	return t
+}
+
+func (t *connTracker) handshakeDone(_ tls.ConnectionState, err error) {
+	ReportError(t.dialed.Load(), err)
+}
+
+func (t *connTracker) gotConn(info httptrace.GotConnInfo) {
+	c := innermost(info.Conn)
+	if c == nil {
+		return
+	}
+	t.used.Store(c)
+	c.setContext(t.request.Context())
+	c.awaitsResponse.Store(true)
+	if !info.Reused || !c.failed.lastFailure(c.address).After(c.opened) {
+		return
+	}
+	// The address has failed since the connection was opened. Package net/http sends a read again on another
+	// connection, but not every write, so a write uses the connection one last time.
+	if isRead(t.request) {
+		_ = c.Close()
+	} else {
+		t.request.Header.Set("Connection", "close")
+	}
+}
+
+// finish records the response, which is nil if the request failed.
+func (t *connTracker) finish(response *http.Response) {
+	c := t.used.Load()
+	if c == nil || response == nil {
+		return
+	}
+	c.awaitsResponse.Store(false)
+	if response.StatusCode != http.StatusServiceUnavailable {
+		c.unavailableSince.Store(nil)
+	} else if since := c.unavailableSince.Load(); since == nil {
+		c.unavailableSince.Store(new(time.Now()))
+	} else if time.Since(*since) >= maxUnavailable {
+		c.failed.add(c.address)
+	}
+}
