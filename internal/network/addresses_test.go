@@ -25,6 +25,7 @@ var (
 
 const (
 	okResponse          = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
+	timeoutResponse     = "HTTP/1.1 408 Timeout\r\nContent-Length: 0\r\n\r\n"
 	unavailableResponse = "HTTP/1.1 503 Unavailable\r\nContent-Length: 0\r\n\r\n"
 )
 
@@ -92,6 +93,13 @@ func respondAfter(delay time.Duration, responses ...string) func(net.Conn) {
 	}
 }
 
+func closeAfter(delay time.Duration) func(net.Conn) {
+	return func(conn net.Conn) {
+		_ = conn.SetReadDeadline(time.Now().Add(delay))
+		staySilent(conn)
+	}
+}
+
 func staySilent(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }
 
 // send sends a request and reads its response. It returns the status, or 0 after an error.
@@ -144,13 +152,16 @@ func TestWhichFailuresChangeTheAddress(t *testing.T) {
 		"silent after the request":    {serve: staySilent, url: plain, changes: true},
 		"silent in the body":          {serve: respond(strings.TrimSuffix(okResponse, "k")), url: plain, changes: true},
 		"never reads":                 {serve: func(net.Conn) { time.Sleep(2 * time.Minute) }, url: plain, changes: true},
+		"server times out":            {serve: closeAfter(time.Minute), url: plain, changes: true},
+		"408 after a minute":          {serve: respondAfter(time.Minute, timeoutResponse), url: plain, changes: true},
 		"503 for ten seconds":         {serve: respond(unavailableResponse), url: plain, repeats: 2, pause: 5 * time.Second, changes: true},
 
 		"works":                   {serve: respond(okResponse), url: plain, repeats: 5, pause: 5 * time.Second},
 		"idle connection expires": {serve: respond(okResponse), url: plain, pause: 2 * defaultIdleTimeout},
 		"responds late":           {serve: respondAfter(10*time.Minute, okResponse), url: plain},
 		"user cancels":            {serve: staySilent, url: plain, cancelAfter: 5 * time.Minute},
-		"closes the connection":   {serve: func(net.Conn) {}, url: plain},
+		"closes the connection":   {serve: closeAfter(time.Second), url: plain},
+		"408 at once":             {serve: respond(timeoutResponse), url: plain},
 		"fails the TLS handshake": {serve: func(net.Conn) {}, url: secure},
 		"503 briefly":             {serve: respond(unavailableResponse), url: plain, repeats: 9, pause: time.Second},
 		"503 now and then":        {serve: respond(unavailableResponse, okResponse), url: plain, repeats: 9, pause: 20 * time.Second},

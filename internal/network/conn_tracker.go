@@ -9,13 +9,19 @@ import (
 	"time"
 )
 
-// maxUnavailable is how long a connection may get only the status 503 before its address counts as failed. DNS may
-// point to another server by then, which requests on a kept connection would never reach.
-const maxUnavailable = 10 * time.Second
+const (
+	// maxUnavailable is how long a connection may get only the status 503 before its address counts as failed. DNS
+	// may point to another server by then, which requests on a kept connection would never reach.
+	maxUnavailable = 10 * time.Second
+	// minServerTimeout is the age from which a request that the server gives up counts as timed out. On a path that
+	// drops large packets, the server's timeout often expires before ours.
+	minServerTimeout = 10 * time.Second
+)
 
 // connTracker follows the connections of one HTTP request, to find out whether their address works.
 type connTracker struct {
 	request *http.Request
+	began   time.Time
 	// dialed is the last connection that was opened for the request. used is the one that carries it, which is
 	// another if that became idle first.
 	dialed, used atomic.Pointer[endConn]
@@ -25,7 +31,7 @@ type connTrackerKey struct{}
 
 // trackConns returns a tracker for r. The caller sends the tracker's copy of r, and then calls finish.
 func trackConns(r *http.Request) *connTracker {
-	t := new(connTracker)
+	t := &connTracker{began: time.Now()}
 	trace := &httptrace.ClientTrace{GotConn: t.gotConn, TLSHandshakeDone: t.handshakeDone}
 	t.request = r.WithContext(httptrace.WithClientTrace(context.WithValue(r.Context(), connTrackerKey{}, t), trace))
 	return t
@@ -58,15 +64,21 @@ func (t *connTracker) gotConn(info httptrace.GotConnInfo) {
 // finish records the response, which is nil if the request failed.
 func (t *connTracker) finish(response *http.Response) {
 	c := t.used.Load()
-	if c == nil || response == nil {
+	if c == nil {
 		return
 	}
 	c.awaitsResponse.Store(false)
-	if response.StatusCode != http.StatusServiceUnavailable {
+	since := c.unavailableSince.Load()
+	switch {
+	case response == nil || response.StatusCode == http.StatusRequestTimeout:
+		if t.request.Context().Err() == nil && time.Since(t.began) >= minServerTimeout {
+			c.failed.add(c.address)
+		}
+	case response.StatusCode != http.StatusServiceUnavailable:
 		c.unavailableSince.Store(nil)
-	} else if since := c.unavailableSince.Load(); since == nil {
+	case since == nil:
 		c.unavailableSince.Store(new(time.Now()))
-	} else if time.Since(*since) >= maxUnavailable {
+	case time.Since(*since) >= maxUnavailable:
 		c.failed.add(c.address)
 	}
 }
