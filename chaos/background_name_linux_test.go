@@ -168,3 +168,47 @@ func TestWaitingCommandDoesNotGuessTheName(t *testing.T) {
 	}
 	l.hasOnly("report.bin", "1")
 }
+
+func TestDetachedListIsNamedLater(t *testing.T) {
+	const writeList = `printf '%s\n' "$SITE/download?id=1" "$SITE/download?id=2" >list; `
+	for name, c := range map[string]struct{ mood, command string }{
+		"a silent server": {silent, writeList + "godwit get -i list to/"},
+		"skip":            {busy, writeList + "godwit get -i list to/ --if-exists skip"},
+		"arguments":       {cutOff, `godwit get "$SITE/download?id=1" "$SITE/download?id=2" to/`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLaptop(t)
+			setMood := l.withNamingServer(c.mood)
+			first := l.detach(c.command)
+			if again := l.detach(c.command); again != first {
+				t.Errorf("the repeated command printed %s, want %s", again, first)
+			}
+			setMood(answering)
+			l.awaitQuiet()
+			if got := l.run("cat to/report.bin to/report-*.bin"); got != "12" && got != "21" {
+				t.Errorf("the files have %q, want one for each URL", got)
+			}
+		})
+	}
+}
+
+func TestDetachedListThatOverwritesNeedsItsNames(t *testing.T) {
+	l := newLaptop(t)
+	l.withNamingServer(cutOff)
+	l.says(l.run(`echo "$SITE/download?id=1" >list; ! godwit get -i list to/ --if-exists overwrite --retries 0 --detach`), "specify the names")
+}
+
+func TestChosenIDIsNamedLater(t *testing.T) {
+	l := newLaptop(t)
+	setMood := l.withNamingServer(busy)
+	const command = getNameless + " --id report"
+	l.detach(command)
+	l.detach(command)
+	setMood(answering)
+	l.awaitQuiet()
+	l.wantStatus("report", pb.Transfer_COMPLETED)
+	l.run(command)
+	setMood(silent)
+	l.detach(command)
+	l.hasOnly("report.bin", "1")
+}

@@ -30,6 +30,7 @@ func Difference(a, b *request.Spec) string {
 	there.ParentDelayed = a.ParentDelayed
 	there.ParentScheduled = a.ParentScheduled
 	there.ListedSize = a.ListedSize
+	there.KeepOtherURL = a.KeepOtherURL
 	there.ReplaceOtherURL = a.ReplaceOtherURL
 	there.RetryFor = a.RetryFor   // a command without --detach may join background work
 	there.CreatedBy = a.CreatedBy // a colleague may repeat the request

@@ -95,6 +95,7 @@ var anySpec = rapid.Custom(func(t *rapid.T) request.Spec {
 		ListedSize:   rapid.Int64Min(0).Draw(t, "listed size"),
 		SourceUUID:   anyWord.Draw(t, "source disk"),
 		NameLater:    rapid.Bool().Draw(t, "name later"),
+		KeepOtherURL: rapid.Bool().Draw(t, "keep other URL"),
 		AttentionTTL: anyWait.Draw(t, "attention"),
 		Notifications: rapid.SliceOfN(rapid.Custom(func(t *rapid.T) request.Notification {
 			return request.Notification{

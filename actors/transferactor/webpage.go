@@ -3,7 +3,6 @@ package transferactor
 import (
 	"context"
 	"errors"
-	"path"
 	"time"
 
 	"godwit/actors/internal/copying/fetch"
@@ -45,8 +44,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 		if name == "" || webpage.JudgeName(p.spec.Source, resp.Redacted) != webpage.Accept {
 			name = p.spec.Source.NameInFolder()
 		}
-		folder, _ := path.Split(p.spec.Destination.URL())
-		p.spec.Destination.Place = place.Of(folder).Below(name)
+		p.spec.Destination.Place = p.spec.Destination.WithName(name)
 	}
 	var storeErr error
 	check := filecopy.PageCheck{

@@ -44,6 +44,12 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 // create is like createOrFind, and also adds an existing transfer to its completion group.
 func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (*record.View, error) {
 	view, err := s.createOrFind(ctx, w, start, replace)
+	if errcode.Has(err, errcode.IDConflict) && w.NameLater {
+		// The existing transfer may have received its name during this call.
+		if found, _ := s.reuseName(ctx, w); found {
+			view, err = s.createOrFind(ctx, w, start, replace)
+		}
+	}
 	if err != nil || !view.NotJoined || w.deferJoin {
 		return view, err
 	}
@@ -124,6 +130,8 @@ type wanted struct {
 	firstSent time.Time
 	// readUntil is when the call stops reading an earlier result.
 	readUntil time.Time
+	// nameUntil is when the call stops waiting for a file name from the source.
+	nameUntil time.Time
 	// autoName means that the name of the file comes from its source. folder is zero unless the node chooses that name.
 	autoName bool
 	folder   place.Place
@@ -160,6 +168,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		spec.Source.Place = place.Of(url)
 	}
 	w.readUntil = time.Now().Add(maxResultRead)
+	w.nameUntil = time.Now().Add(maxNameWait)
 	w.nameAfterSource(spec)
 	id := caller.Qualify(ctx, spec.ID)
 	if spec.Resolver.URL != "" && spec.Resolver.Secret == "" {
@@ -172,8 +181,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	if e = request.NormalizeInPlace(spec); e != nil {
 		return nil, translate.WithField(e, "transfer.")
 	}
-	isPlain := spec.Direction == request.Download && spec.ContinueFrom.IsZero() && len(spec.Mirrors) == 0 && !spec.RemoveSource
-	spec.NameLater = t.GetNameLater() && isPlain && spec.Source.Scheme().TakesHTTPOptions()
+	spec.NameLater = t.GetNameLater() && spec.CanNameLater()
 	w.Spec = spec.In(caller.Namespace(ctx))
 	return w, nil
 }

@@ -117,7 +117,7 @@ func (s *service) allWanted(ctx context.Context, req *pb.CreateTransfersRequest,
 	errs := make([]*errcode.Error, len(asked))
 	var unnamed []int
 	for i, t := range asked {
-		if all[i], errs[i] = s.wanted(ctx, t, header); errs[i] == nil && !all[i].folder.IsZero() {
+		if all[i], errs[i] = s.wanted(ctx, t, header); errs[i] == nil && all[i].needsName() {
 			unnamed = append(unnamed, i)
 		}
 	}

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"path"
+	"time"
 
 	"godwit/storage/backend"
+	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -13,6 +15,9 @@ import (
 
 // A transfer into a folder is validated with the name in the URL of its source. It gets its final name afterwards,
 // because that may take a request to the source.
+
+// maxNameWait is how long a create call waits for file names from its sources. The transfers of a batch share it.
+const maxNameWait = 5 * time.Second
 
 // nameAfterSource adds the name of the source to a destination that is a folder. It leaves invalid URLs to
 // [request.Normalize].
@@ -30,10 +35,13 @@ func (w *wanted) nameAfterSource(spec *request.Spec) {
 	}
 }
 
-// chooseName gives a transfer into a folder its final destination.
+// chooseName sets the destination of a transfer whose file name comes from its source.
 func (s *service) chooseName(ctx context.Context, w *wanted) *errcode.Error {
-	if w.folder.IsZero() {
+	if !w.needsName() {
 		return nil
+	}
+	if found, e := s.reuseName(ctx, w); found || e != nil || w.folder.IsZero() {
+		return e
 	}
 	name, e := s.nameOf(ctx, w)
 	if e == nil {
@@ -42,19 +50,47 @@ func (s *service) chooseName(ctx context.Context, w *wanted) *errcode.Error {
 	return e
 }
 
-func (s *service) nameOf(ctx context.Context, w *wanted) (string, *errcode.Error) {
-	// A repeated call keeps its name, because the server may now give another one, or none.
-	switch view, err := s.engine.Get(ctx, w.ID); {
-	case err == nil:
-		return path.Base(view.State.Spec.Destination.Path()), nil
-	case !errcode.Has(err, errcode.NotFound):
-		return "", backend.AsError(err)
+// needsName reports whether the request leaves the file name to the source.
+func (w *wanted) needsName() bool { return !w.folder.IsZero() || w.NameLater }
+
+// reuseName gives a repeated request the current file name of its transfer, and reports whether it did. The source is
+// not asked again, because it may now offer another name, or none.
+func (s *service) reuseName(ctx context.Context, w *wanted) (found bool, e *errcode.Error) {
+	view, err := s.engine.Get(ctx, w.ID)
+	if errcode.Has(err, errcode.NotFound) {
+		return false, nil
+	} else if err != nil {
+		return false, backend.AsError(err)
 	}
+	existing := &view.State
+	// A command that derives its ID relies on id.conflict to move on from a transfer that has stopped.
+	stopped := existing.Phase.Terminal() || existing.Phase == transfer.PhasePaused || existing.Phase == transfer.PhaseIdle
+	if w.HasDerivedID() && w.folder.IsZero() && stopped {
+		return false, nil
+	}
+	w.NameLater = existing.Spec.NameLater
+	w.Destination.Place, e = place.Parse(w.Destination.WithName(path.Base(existing.Spec.Destination.Path())).URL(), "destination")
+	return true, e
+}
+
+// nameOf returns the file name that the source offers. If the source is slow or unavailable, it returns a temporary
+// name and sets NameLater.
+func (s *service) nameOf(ctx context.Context, w *wanted) (string, *errcode.Error) {
 	own := w.Source.NameInFolder()
 	if !w.Source.Scheme().TakesHTTPOptions() || !place.Nameless(w.Source.URL()) {
 		return own, nil
 	}
+	if w.CanNameLater() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, w.nameUntil)
+		defer cancel()
+	}
 	offered, err := s.engine.AskName(ctx, w.Spec)
+	if err != nil && w.CanNameLater() && (!time.Now().Before(w.nameUntil) || sourceMayRecover(backend.AsError(err))) {
+		w.NameLater = true
+		w.KeepOtherURL = !w.ReplaceOtherURL
+		return place.HashedName(own, w.ID), nil
+	}
 	mayRecover := len(w.Mirrors)+len(w.Recoverable) > 0 || !w.Start.IsZero()
 	if err != nil && !mayRecover {
 		e := *backend.AsError(err)
@@ -63,6 +99,9 @@ func (s *service) nameOf(ctx context.Context, w *wanted) (string, *errcode.Error
 	}
 	return cmp.Or(offered, own), nil
 }
+
+// sourceMayRecover reports whether a lookup failed with a temporary error that another node would get too.
+func sourceMayRecover(e *errcode.Error) bool { return e.Code.Retryable() && !needsOtherNode(e) }
 
 // checkName refuses a transfer whose name is that of another source, unless the call only repeats an earlier one.
 func (s *service) checkName(ctx context.Context, w *wanted, replace bool) error {

@@ -2,6 +2,8 @@ package place
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -10,6 +12,12 @@ import (
 )
 
 const fallbackName = "download"
+
+// WithName returns the place with the given name in the same folder as p.
+func (p Place) WithName(name string) Place {
+	folder := p.url[:strings.LastIndexByte(p.url, '/')+1]
+	return Of(folder).Below(name)
+}
 
 // FileName returns a file name for a URL: the last segment of its path, or "download". The
 // result is that of [SafeName].
@@ -37,6 +45,21 @@ func FileName(rawURL string) string {
 		segment = decoded
 	}
 	return SafeName(segment)
+}
+
+// maxHashedStem limits the stem of a hashed name, in bytes, so that the hash and an extension still fit.
+const maxHashedStem = 200
+
+// HashedName returns a file name with a hash of key before its extension.
+func HashedName(name, key string) string {
+	stem := name
+	extension := ""
+	if dot := strings.LastIndexByte(name, '.'); dot > 0 && len(name)-dot <= len(".parquet") {
+		stem = strings.TrimSuffix(name[:dot], ".tar")
+		extension = name[len(stem):]
+	}
+	sum := sha256.Sum256([]byte(key))
+	return fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxHashedStem), sum[:6], extension)
 }
 
 // NameInFolder returns the name that the copy of a file gets in a folder, or "" if the file has none. Only a

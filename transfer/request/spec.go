@@ -65,6 +65,8 @@ type Spec struct {
 	Destination place.End
 	// NameLater indicates that the destination file name is a placeholder until the server provides the real name.
 	NameLater bool `record:"name_later"`
+	// KeepOtherURL makes a download with NameLater fail rather than overwrite the file of a different URL.
+	KeepOtherURL bool `record:"keep_other_url"`
 	// ReplaceOtherURL allows overwriting a file that was downloaded from a different URL when the server chooses the file name. A
 	// warning is reported in that case.
 	ReplaceOtherURL bool `option:"replace_other_url"`
@@ -270,6 +272,12 @@ func (s *Spec) appendPlaces(places []place.Place) []place.Place {
 		places = append(places, part.Source)
 	}
 	return places
+}
+
+// CanNameLater reports whether the transfer supports [Spec.NameLater].
+func (s *Spec) CanNameLater() bool {
+	isPlain := s.Direction == Download && s.ContinueFrom.IsZero() && len(s.Mirrors) == 0 && !s.RemoveSource
+	return isPlain && s.Source.Scheme().TakesHTTPOptions()
 }
 
 // MayGrow reports whether the source is allowed to grow while it is being read.

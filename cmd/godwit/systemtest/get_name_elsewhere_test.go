@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"connectrpc.com/connect"
@@ -56,5 +57,23 @@ func TestGetKeepsTheNameThatTheNodeCannotLookUp_Long(t *testing.T) {
 				t.Errorf("exit %d with the files %q, want %q:\n%s", code, got, tc.want, out)
 			}
 		})
+	}
+}
+
+func TestServiceNamesTheFileAfterAFailedLookup(t *testing.T) {
+	t.Parallel()
+	var requests atomic.Int32
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) <= 2 { // the lookup sends HEAD and GET
+			panic(http.ErrAbortHandler)
+		}
+		w.Header().Set("Content-Disposition", "attachment; filename=real.bin")
+		io.WriteString(w, "content")
+	}))
+	defer origin.Close()
+	root := t.TempDir()
+	code, out := get(t, origin.URL+"/download?id=1", "--server", serveHere(t, root), root+"/")
+	if got, err := os.ReadFile(filepath.Join(root, "real.bin")); code != 0 || string(got) != "content" {
+		t.Errorf("exit %d, and real.bin has %q (%v):\n%s", code, got, err, out)
 	}
 }

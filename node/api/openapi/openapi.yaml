@@ -7434,9 +7434,8 @@ components:
             $ref: '#/components/schemas/Endpoint'
           type: array
         nameLater:
-          description: 'Input only, for a download from a web server without mirrors, continue_from or remove_source: the name in the destination is temporary. When the source responds, the transfer takes the name that the server offers, or else the name in the URL. It may then fail with name.collision, or because that file exists.'
+          description: 'For a download from a web server without mirrors, continue_from or remove_source: the name in the destination is temporary. When the source responds, the transfer takes the name that the server offers, or else the name in the URL. It may then fail with name.collision, or because that file exists. Responses have this field while the name is temporary. The server sets it if the destination is a folder, and the source is unavailable or offers no name within 5 s.'
           type: boolean
-          writeOnly: true
         namespace:
           description: Output only, and only in a list of all namespaces.
           readOnly: true

@@ -62,6 +62,7 @@ func fillOptional(m *pb.Transfer, view *record.View) {
 	ns := namespace.Of(spec.ID)
 	m.Group = namespace.Plain(spec.Group)
 	m.CompletionGroup = namespace.Plain(spec.CompletionGroup)
+	m.NameLater = nonzero(spec.NameLater)
 	m.CanceledBy = namespace.PlainText(ns, st.CanceledBy)
 	m.CanceledByUser = nonzero(st.CanceledByUser)
 	m.CancelReason = namespace.PlainText(ns, st.CancelReason)

@@ -671,10 +671,11 @@ type Transfer struct {
 	// name.collision if another URL has that file. A destination that is a folder implies it, except
 	// on a web server, whose URL gets a name only with this field. Servers up to 0.6.0 ignore it.
 	AutoName *bool `protobuf:"varint,190,opt,name=auto_name,json=autoName,proto3,oneof" json:"auto_name,omitempty"`
-	// Input only, for a download from a web server without mirrors, continue_from or remove_source:
+	// For a download from a web server without mirrors, continue_from or remove_source:
 	// the name in the destination is temporary. When the source responds, the transfer takes the name
 	// that the server offers, or else the name in the URL. It may then fail with name.collision, or
-	// because that file exists.
+	// because that file exists. Responses have this field while the name is temporary. The server sets
+	// it if the destination is a folder, and the source is unavailable or offers no name within 5 s.
 	NameLater *bool `protobuf:"varint,230,opt,name=name_later,json=nameLater,proto3,oneof" json:"name_later,omitempty"`
 	// Output only: the unfinished transfer has made no progress since a failure or an interruption. A
 	// new transfer that overwrites its destination cancels it.

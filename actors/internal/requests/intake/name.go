@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -79,11 +80,34 @@ func (in *Intake) LockName(destination string) (unlock func()) {
 	}
 }
 
-// Name gives a running download the destination of spec, after the checks that a new download would get.
-// The argument ordered is the time of its [transfer.State.Order].
+// Name gives a running download the destination of spec, after the checks that a new download would get. If another
+// URL of the same list has that name, it adds a hash. The argument ordered is the time of its [transfer.State.Order].
 func (in *Intake) Name(ctx context.Context, spec request.Spec, ordered time.Time) error {
+	err := in.claimName(ctx, spec, ordered)
+	if !errcode.Has(err, errcode.NameCollision) || spec.ListID == "" {
+		return err
+	}
+	sibling, listErr := in.first(ctx, sameDestination(&transfer.State{Spec: spec}), func(s *transfer.State) bool {
+		return s.Spec.ID != spec.ID && s.Spec.ListID == spec.ListID
+	})
+	if sibling == nil {
+		return cmp.Or(listErr, err)
+	}
+	spec.Destination.Place = spec.Destination.WithName(place.HashedName(spec.Destination.NameInFolder(), spec.Source.URL()))
+	return in.claimName(ctx, spec, ordered)
+}
+
+// claimName is like [Intake.Name], but tries only one name.
+func (in *Intake) claimName(ctx context.Context, spec request.Spec, ordered time.Time) error {
 	defer in.LockName(spec.Destination.Qualified())()
-	if err := in.CheckName(ctx, spec); err != nil && (!spec.Replaces() || !errcode.Has(err, errcode.NameCollision)) {
+	checkName := func() error {
+		err := in.CheckName(ctx, spec)
+		if errcode.Has(err, errcode.NameCollision) && spec.Replaces() && !spec.KeepOtherURL {
+			return nil
+		}
+		return err
+	}
+	if err := checkName(); err != nil {
 		return err
 	}
 	t := &transfer.State{Spec: spec, Phase: transfer.PhaseRunning, Created: time.Now(), SubmittedAt: ordered}
@@ -98,10 +122,14 @@ func (in *Intake) Name(ctx context.Context, spec request.Spec, ordered time.Time
 		there, exists := in.Inspector.Destination(ctx, &spec)
 		t.Skipped = exists && !there.Hidden
 	}
-	if err == nil {
-		_, err = in.Router.Command(ctx, spec.ID, transfer.Named{As: t}, "")
+	if err != nil {
+		return err
 	}
-	return err
+	if _, err := in.Router.Command(ctx, spec.ID, transfer.Named{As: t}, ""); err != nil {
+		return err
+	}
+	// The lock covers only this node. If two nodes claim a name at once, at least one of them sees the other now.
+	return checkName()
 }
 
 // sameSource reports whether two transfers ask for the same file, although it may have changed between them.

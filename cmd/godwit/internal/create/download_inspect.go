@@ -2,6 +2,7 @@ package create
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -50,9 +51,8 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 
 // nameAll names the downloads whose names are left to their servers. One that cannot be named is marked as failed.
 // The files of a slow host are named while the list runs, unless the command needs all names first.
-func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) (err error) {
-	mayNameLater := len(all) == 1 && dl.mayNameLater(all[0])
-	if mayNameLater && dl.local() {
+func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) error {
+	if len(all) == 1 && dl.input == "" && dl.mayNameLater(all[0]) {
 		return dl.nameNowOrLater(ctx, s, all[0])
 	}
 	byHost := map[string][]*file{}
@@ -72,6 +72,10 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 	mayQueue := dl.transfer.GetGroup() != "" || dl.Target.Slots == 1 // a late name would change the order
 	needsAll := dl.input == "" || dl.sums != "" || dl.InOrder || dl.Detached() || dl.sync.GetDryRun() || mayQueue
 	asker := dl.NewNameAsker(s, !needsAll, dl.retryPrinter())
+	mayNameLater := dl.mayNameAllLater(all)
+	if mayNameLater {
+		asker.IdleTimeout = detachedNameTimeout
+	}
 	namings := map[string]*submit.Naming{}
 	for host, files := range byHost {
 		namings[host] = asker.Start(ctx, requestsOf(files))
@@ -91,10 +95,15 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 			for _, f := range files {
 				f.note().Naming = naming
 			}
-		case mayNameLater && needsOtherNode(naming.Answers[0].Err): // the download will move to such a node
-			all[0].request, err = dl.withTemporaryName(all[0])
-			return err
+		case mayNameLater:
+			if err := dl.useAnswersOrNameLater(files, naming.Answers); err != nil {
+				return err
+			}
 		default:
+			if dl.Detached() && slices.ContainsFunc(naming.Answers, func(a submit.Answer) bool { return a.Unavailable() }) {
+				dl.warn("some file names are unknown, and these options need them before the downloads are queued; " +
+					"specify the names, or run the command again later")
+			}
 			dl.useAnswers(files, naming.Answers)
 		}
 	}
@@ -103,74 +112,6 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 
 // needsOtherNode reports whether a lookup has failed because of the node, and so says nothing about the server.
 func needsOtherNode(err error) bool { return client.CodeOf(err) == string(errcode.ShuttingDown) }
-
-// mayNameLater reports whether a single download can be created without its name, which some options need first.
-func (dl *downloader) mayNameLater(f *file) bool {
-	needsName := dl.input != "" || dl.sums != "" || dl.partial != "" || dl.ContinueFile || dl.OnlyNewer || dl.sync.GetDryRun()
-	isPlain := f.request.Options.GetMethod() == "" && len(f.request.Options.GetMirrors()) == 0 && !dl.CustomID
-	return f.nameless && place.SchemeOf(f.request.Source).TakesHTTPOptions() && isPlain && !needsName
-}
-
-// withTemporaryName returns the request for a download that the node names.
-func (dl *downloader) withTemporaryName(f *file) (*submit.Request, error) {
-	t := f.request.Message()
-	t.NameLater = new(true)
-	later := dl.requests.Pack(t)
-	err := dl.setName(later, f.hashedName())
-	dl.LaterID = later.ID()
-	return later, err
-}
-
-// nameNowOrLater names a single download. Without an answer from the server, which --detach awaits for only a
-// second, the download joins unfinished work for its URL, or gets a temporary name that the node replaces.
-func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f *file) error {
-	later, err := dl.withTemporaryName(f)
-	if err != nil {
-		return err
-	}
-	earlier, err := dl.unfinishedName(ctx, s, f)
-	if err != nil {
-		return err
-	}
-	if earlier == f.hashedName() { // an answer would now lead to a second transfer
-		f.request = later
-		return nil
-	}
-	if dl.Detached() {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Second)
-		defer cancel()
-	}
-	naming := dl.NewNameAsker(s, false, dl.retryPrinter()).Start(ctx, []*submit.Request{f.request})
-	naming.Await(context.WithoutCancel(ctx))
-	a := &naming.Answers[0]
-	isAway := a.Err != nil && !submit.IsBusy(a.Err) && errcode.Code(cli.Describe(a.Err).GetCode()).Retryable()
-	if isAway || (dl.Detached() && (a.Err != nil || a.Diverted)) {
-		if earlier == "" {
-			f.request = later
-			return nil
-		}
-		*a = submit.Answer{Name: earlier}
-	}
-	dl.useAnswers([]*file{f}, naming.Answers)
-	return nil
-}
-
-// unfinishedName returns the file name of an unfinished download of the file's URL into its folder, or "".
-func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f *file) (string, error) {
-	unfinished := []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
-	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Search: place.RedactURL(f.request.Source), Statuses: unfinished}) {
-		if err != nil {
-			return "", err
-		}
-		name := place.Of(t.GetDestination().GetUrl()).NameInFolder()
-		named := *f.request
-		if dl.setName(&named, name) == nil && (strings.HasPrefix(t.GetId(), named.ID()) || strings.HasPrefix(t.GetId(), dl.LaterID)) {
-			return name, nil
-		}
-	}
-	return "", nil
-}
 
 // lateNames names files while their list runs. It is safe for concurrent use.
 type lateNames struct {

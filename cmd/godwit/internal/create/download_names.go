@@ -1,25 +1,18 @@
 package create
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"hash/maphash"
 	"path"
 	"slices"
-	"strings"
 
 	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/submit"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/chars"
 	"godwit/transfer/content"
 	"godwit/transfer/place"
 )
-
-// maxNumberedStem limits the stem of a file name, in bytes, so that a suffix and an extension still
-// fit.
-const maxNumberedStem = 200
 
 // asksServerForName reports whether a download without an explicit name gets its file name from the
 // server.
@@ -93,17 +86,7 @@ func (dl *downloader) addHash(f *file) error {
 }
 
 // hashedName returns the name of the file with a hash of its URL.
-func (f *file) hashedName() string {
-	name := f.name()
-	stem := name
-	extension := ""
-	if dot := strings.LastIndexByte(name, '.'); dot > 0 && len(name)-dot <= len(".parquet") {
-		stem = strings.TrimSuffix(name[:dot], ".tar")
-		extension = name[len(stem):]
-	}
-	sum := sha256.Sum256([]byte(f.request.Source))
-	return fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension)
-}
+func (f *file) hashedName() string { return place.HashedName(f.name(), f.request.Source) }
 
 // nameHint returns a function that produces a hint for a completed download that was named after
 // its URL. The hint gives the file name that the server offered, and is "" if that name is the

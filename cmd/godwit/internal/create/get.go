@@ -270,6 +270,9 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 			Checksums: sums,
 		})
 	}
+	if len(entries) > 1 && c.Detached() { // files that are named later get distinct names only within a list
+		c.transfer.ListId = listID(entries[0].URL)
+	}
 	return entries, nil
 }
 

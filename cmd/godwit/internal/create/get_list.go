@@ -308,12 +308,16 @@ func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
 	return all, nil
 }
 
+// listID names a list after its first URL, so that it finds its files again when it is repeated, also with more lines.
+func listID(firstURL string) *string {
+	return new(fmt.Sprintf("%.16x", sha256.Sum256([]byte(firstURL))))
+}
+
 // entryRequest makes the download of an entry.
 func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *file, err error) {
 	e.URL = strings.Clone(e.URL) // the rest of its line can then be freed
-	// A list is named after its first URL, so that it finds its files again when it is repeated, also with more lines.
 	if r.input != "" && r.transfer.ListId == nil {
-		r.transfer.ListId = new(fmt.Sprintf("%.16x", sha256.Sum256([]byte(e.URL))))
+		r.transfer.ListId = listID(e.URL)
 	}
 	r.current = operands{entry: e}
 	f = &file{operands: &r.current, absolute: r.folderGiven || destinationOf(e, r.folder) == destinationOf(e, "")}

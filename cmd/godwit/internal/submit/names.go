@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -31,6 +32,9 @@ const (
 
 // NameAsker looks up file names by querying servers.
 type NameAsker struct {
+	// IdleTimeout, if positive, ends the lookups for a host with a timeout once it has served none for this long.
+	IdleTimeout time.Duration
+
 	session   *session.Session
 	longRetry bool
 	perHost   int
@@ -57,6 +61,11 @@ type Answer struct {
 	// Diverted is true if the request was redirected to an unexpected HTML page, whose name should not be used.
 	Diverted bool
 	Err      error
+}
+
+// Unavailable reports whether the lookup failed with a temporary error.
+func (a *Answer) Unavailable() bool {
+	return a.Err != nil && errcode.Code(cli.Describe(a.Err).GetCode()).Retryable()
 }
 
 // Naming tracks the file name lookups for one host.
@@ -92,11 +101,19 @@ func (a *NameAsker) Start(ctx context.Context, all []*Request) *Naming {
 	n := &Naming{Answers: make([]Answer, len(all)), done: make(chan struct{})}
 	go func() {
 		defer close(n.done)
+		ctx, cancel := context.WithCancelCause(ctx)
+		defer cancel(nil)
+		timeout := cmp.Or(a.IdleTimeout, math.MaxInt64)
+		idle := time.AfterFunc(timeout, func() { cancel(errcode.Errorf(errcode.Timeout, "timed out waiting for the file name")) })
+		defer idle.Stop()
 		var g errgroup.Group
 		g.SetLimit(a.perHost)
 		for i, r := range all {
 			g.Go(func() error {
 				n.Answers[i] = a.ask(ctx, n, r.Message())
+				if !n.Answers[i].Unavailable() {
+					idle.Reset(timeout)
+				}
 				return nil
 			})
 		}

@@ -1,0 +1,131 @@
+package create
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// If a server is slow or unavailable, a download is queued under a temporary name, which the node replaces later.
+
+const (
+	// detachedNameTimeout is how long --detach waits for the next file name from a host. A single download on this
+	// machine waits for localNameTimeout instead.
+	detachedNameTimeout = 5 * time.Second
+	localNameTimeout    = time.Second
+)
+
+// mayNameLater reports whether a download can be created without its name, which some options need first.
+func (dl *downloader) mayNameLater(f *file) bool {
+	needsName := dl.sums != "" || dl.partial != "" || dl.ContinueFile || dl.OnlyNewer || dl.sync.GetDryRun()
+	isPlain := f.request.Options.GetMethod() == "" && len(f.request.Options.GetMirrors()) == 0
+	return f.nameless && place.SchemeOf(f.request.Source).TakesHTTPOptions() && isPlain && !needsName
+}
+
+// mayNameAllLater reports whether several downloads can be queued without their names. Those that overwrite cannot,
+// because one could replace the file of another.
+func (dl *downloader) mayNameAllLater(all []*file) bool {
+	needsName := func(f *file) bool { return f.nameless && !dl.mayNameLater(f) }
+	return dl.Detached() && !dl.replacesAnyFile() && !slices.ContainsFunc(all, needsName)
+}
+
+// withTemporaryName returns the request for a download that the node names.
+func (dl *downloader) withTemporaryName(f *file) (*submit.Request, error) {
+	t := f.request.Message()
+	t.NameLater = new(true)
+	later := dl.requests.Pack(t)
+	return later, dl.setName(later, f.hashedName())
+}
+
+// useAnswersOrNameLater is like useAnswers, but gives a temporary name to each file whose lookup failed temporarily.
+func (dl *downloader) useAnswersOrNameLater(files []*file, answers []submit.Answer) (err error) {
+	for i, f := range files {
+		if !answers[i].Unavailable() {
+			continue
+		}
+		if f.request, err = dl.withTemporaryName(f); err != nil {
+			return err
+		}
+		answers[i] = submit.Answer{}
+	}
+	dl.useAnswers(files, answers)
+	return nil
+}
+
+// nameNowOrLater names a single download. Without an answer from the server, which --detach awaits only briefly, the
+// download joins an unfinished transfer of its URL, or gets a temporary name.
+func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f *file) error {
+	later, err := dl.withTemporaryName(f)
+	if err != nil {
+		return err
+	}
+	dl.LaterID = later.ID()
+	earlier, err := dl.earlierName(ctx, s, f)
+	if err != nil {
+		return err
+	}
+	if earlier == f.hashedName() { // an answer would now lead to a second transfer
+		f.request = later
+		return nil
+	}
+	asker := dl.NewNameAsker(s, false, dl.retryPrinter())
+	switch {
+	case dl.Detached() && dl.local():
+		asker.IdleTimeout = localNameTimeout
+	case dl.Detached():
+		asker.IdleTimeout = detachedNameTimeout
+	}
+	naming := asker.Start(ctx, []*submit.Request{f.request})
+	naming.Await(context.WithoutCancel(ctx))
+	a := &naming.Answers[0]
+	// A local background job outlasts even a portal or an unknown host name. A service may not.
+	inBackground := dl.Detached() && dl.local() && (a.Err != nil || a.Diverted)
+	if inBackground || (a.Unavailable() && (dl.Detached() || !submit.IsBusy(a.Err))) {
+		if earlier == "" {
+			f.request = later
+			return nil
+		}
+		*a = submit.Answer{Name: earlier}
+	}
+	dl.useAnswers([]*file{f}, naming.Answers)
+	return nil
+}
+
+// earlierName returns the file name of the transfer that the download would continue, or "".
+func (dl *downloader) earlierName(ctx context.Context, s *session.Session, f *file) (string, error) {
+	if !dl.CustomID {
+		return dl.unfinishedName(ctx, s, f)
+	}
+	t, err := s.Get(ctx, f.request.ID())
+	switch {
+	case client.CodeOf(err) == string(errcode.NotFound):
+		return "", nil
+	case t.GetNameLater(): // the temporary name differs if the URL has a new signature
+		return f.hashedName(), nil
+	}
+	return place.Of(t.GetDestination().GetUrl()).NameInFolder(), err
+}
+
+// unfinishedName returns the file name of an unfinished download of the file's URL into its folder, or "".
+func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f *file) (string, error) {
+	unfinished := []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
+	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Search: place.RedactURL(f.request.Source), Statuses: unfinished}) {
+		if err != nil {
+			return "", err
+		}
+		name := place.Of(t.GetDestination().GetUrl()).NameInFolder()
+		named := *f.request
+		if dl.setName(&named, name) == nil && (strings.HasPrefix(t.GetId(), named.ID()) || strings.HasPrefix(t.GetId(), dl.LaterID)) {
+			return name, nil
+		}
+	}
+	return "", nil
+}
