@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"path/filepath"
 	"syscall"
 
 	"godwit/storage"
@@ -15,7 +16,30 @@ func Error(op, name string, fallback storage.Kind, err error) error {
 	if e, ok := errors.AsType[*storage.Error](err); ok && e.Op == op && e.Name == name {
 		return e
 	}
+	if isFromDamagedDisk(name, err) {
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrDenied, Err: damagedError{}}
+	}
 	return &storage.Error{Op: op, Name: name, Kind: KindOf(err, fallback), Err: err}
+}
+
+// damagedError replaces the errors of a disk for which [NeedsFsck] is true.
+type damagedError struct{}
+
+func (damagedError) Error() string {
+	return "file system is damaged and has become read-only; unmount it, run fsck, and try again"
+}
+
+func (damagedError) Is(target error) bool { return target == syscall.EROFS }
+
+// isFromDamagedDisk reports whether err is the result of damage. name is a path, or else the key of a record.
+func isFromDamagedDisk(name string, err error) bool {
+	if !errors.Is(err, syscall.EROFS) && !errors.Is(err, syscall.EIO) {
+		return false
+	}
+	if call, ok := errors.AsType[*fs.PathError](err); ok && !filepath.IsAbs(name) {
+		name = call.Path
+	}
+	return filepath.IsAbs(name) && NeedsFsck(name)
 }
 
 // Invalid returns a storage.ErrInvalid with a reason.

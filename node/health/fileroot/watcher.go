@@ -17,6 +17,7 @@ import (
 	"godwit/node/config"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
+	"godwit/storage/disk"
 )
 
 const (
@@ -169,7 +170,8 @@ func (w *Watcher) examine(path string, s *state, test writeTest) fault {
 	default:
 		err = cmp.Or(f.verify(s.ID), fs.ErrNotExist)
 	}
-	if err == nil && test != nil && test(f, s.ID) {
+	// A damaged disk does not recover by itself, so writes to it must fail instead of waiting.
+	if err == nil && test != nil && test(f, s.ID) && !disk.NeedsFsck(string(f)) {
 		err = syscall.EROFS
 	}
 	return faultOf(path, s.ID, err)

@@ -50,6 +50,8 @@ type Backend struct {
 	// noXattr makes the store behave as on a file system without extended
 	// attributes; for tests.
 	noXattr bool
+	// bootTag is currentBootTag, except in tests.
+	bootTag func() string
 }
 
 var _ backend.FileSystem = (*Backend)(nil)
@@ -90,6 +92,7 @@ func New(cfg Config) (*Backend, error) {
 		umask:     mask,
 		ownUmask:  mask,
 		group:     OwnGroup,
+		bootTag:   currentBootTag,
 	}, nil
 }
 
@@ -142,6 +145,9 @@ func (o *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 		return backend.Upload{}, notFile(op, name)
 	}
 	up := backend.Upload{Name: name, ID: partialName(p.base, opts.Token)}
+	if opts.Size <= preferredPart {
+		up.ID = o.growingName(p, opts.Token)
+	}
 	if opts.Retry {
 		if err := p.removeUpload(up.ID); err != nil {
 			return backend.Upload{}, o.fail(op, name, err)
@@ -167,7 +173,12 @@ func (o *Backend) createUpload(p *objectFolder, id string, size int64) error {
 		return nil
 	}
 	var journal *os.File
-	if err = reserve(partial, size); err == nil {
+	err = reserve(partial, size)
+	if err == nil && o.syncs.isFAT(p.handle) {
+		// The first sync writes the allocation table, and the second the entry that points into it.
+		err = errors.Join(p.handle.Sync(), partial.Sync())
+	}
+	if err == nil {
 		o.markDurable(partial, 0)
 		journal, err = p.createFile(journalName(id))
 	}
@@ -327,7 +338,8 @@ func (o *Backend) openNamed(ctx context.Context, op, name string, create bool) (
 	return p, nil
 }
 
-// openUpload checks a handle and opens its folder. Without the folder, the upload does not exist.
+// openUpload checks a handle and opens its folder. Without the folder, the upload does not exist. Neither does
+// an upload that a power cut may have damaged.
 func (o *Backend) openUpload(ctx context.Context, op string, up backend.Upload) (*objectFolder, error) {
 	if err := checkUpload(op, up); err != nil {
 		return nil, err
@@ -335,6 +347,10 @@ func (o *Backend) openUpload(ctx context.Context, op string, up backend.Upload) 
 	p, err := o.openNamed(ctx, op, up.Name, false)
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder) {
 		return nil, noUpload(op, up, err)
+	}
+	if err == nil && o.mayBeDamaged(p, up) {
+		_ = p.Close()
+		return nil, noUpload(op, up, fs.ErrNotExist)
 	}
 	return p, err
 }

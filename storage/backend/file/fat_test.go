@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -148,5 +149,70 @@ func TestJournalIsRemovedBeforeTheLastSync(t *testing.T) {
 	must(t, complete())
 	if !slices.Equal(synced, []string{"file"}) {
 		t.Errorf("the last sync saw %q", synced)
+	}
+}
+
+// afterBoot returns a backend as it is during one boot, which is a number.
+func afterBoot(t *testing.T, fat bool, boot int) *Backend {
+	o, err := New(Config{})
+	must(t, err)
+	o.syncs.isFAT = func(*os.File) bool { return fat }
+	o.bootTag = func() string { return fmt.Sprintf("~%08x", boot) }
+	return o
+}
+
+func TestPartialFileThatGrewOnFATIsLeftAloneAfterReboot(t *testing.T) {
+	const large = preferredPart + 1
+	for _, tc := range []struct {
+		name, base        string
+		fat, reboot, lost bool
+		size              int64
+	}{
+		{"small", "file", true, true, true, 100},
+		{"unknown size", "file", true, true, true, -1},
+		{"long name", strings.Repeat("n", maxName), true, true, true, 100},
+
+		{"small, same boot", "file", true, false, false, 100},
+		{"unknown size, same boot", "file", true, false, false, -1},
+		{"reserved", "file", true, true, false, large},
+		{"reserved, name like a tag", "file~00000001" + partSuffix, true, true, false, large},
+		{"not FAT", "file", false, true, false, 100},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			folder := t.TempDir()
+			at := storagetest.At(filepath.Join(folder, tc.base))
+			opts := backend.BeginOptions{Token: "tok", Size: tc.size, Retry: true}
+			up, err := afterBoot(t, tc.fat, 1).Begin(t.Context(), at, opts)
+			must(t, err)
+			next := afterBoot(t, tc.fat, 1)
+			if tc.reboot {
+				next = afterBoot(t, tc.fat, 2)
+			}
+			if _, err := next.ListParts(t.Context(), up); errors.Is(err, backend.ErrNoUpload) != tc.lost {
+				t.Errorf("ListParts = %v, want lost: %t", err, tc.lost)
+			}
+			must(t, next.Abort(t.Context(), up))
+			again, err := next.Begin(t.Context(), at, opts)
+			must(t, err)
+			must(t, next.Abort(t.Context(), again))
+			if names := namesIn(t, folder); slices.Contains(names, up.ID) != tc.lost {
+				t.Errorf("the folder has %q, want %s kept: %t", names, up.ID, tc.lost)
+			}
+		})
+	}
+}
+
+func TestPutOnFATRemovesOnlyPartialFilesOfThisBoot(t *testing.T) {
+	folder := t.TempDir()
+	earlier := taggedPartialName("file", "tok", "~00000001")
+	for _, name := range []string{earlier, taggedPartialName("file", "tok", "~00000002")} {
+		must(t, os.WriteFile(filepath.Join(folder, name), []byte("half"), 0o600))
+	}
+	content := []byte("content")
+	opts := backend.CompleteOptions{Token: "tok", Size: int64(len(content)), CRC64: crc64nvme.Checksum(content)}
+	_, err := afterBoot(t, true, 2).Put(t.Context(), storagetest.At(filepath.Join(folder, "file")), content, opts)
+	must(t, err)
+	if names := namesIn(t, folder); !slices.Equal(names, []string{earlier, "file"}) {
+		t.Errorf("the folder has %q", names)
 	}
 }

@@ -114,7 +114,7 @@ func (o *Backend) Chtimes(ctx context.Context, at backend.Location, modified tim
 // DiscardPut implements [backend.FileSystem].
 func (o *Backend) DiscardPut(ctx context.Context, at backend.Location, token string) error {
 	err := o.inFolder(ctx, step{op: "discard", use: backend.CleanUp}, at, func(_ context.Context, p *objectFolder) error {
-		return p.remove(partialName(p.base, token))
+		return p.remove(o.growingName(p, token))
 	})
 	return ignoreMissing(err)
 }

@@ -36,6 +36,9 @@ type folder struct {
 	isView func() bool
 	// defaultACL returns the ACL that new entries inherit, or nil.
 	defaultACL func() []byte
+	// bootTag is set by [Backend.growingName].
+	bootTag     string
+	findBootTag sync.Once
 	// The following fields are guarded by folders.mu. The last user closes the folder, unless
 	// uploads in it are expected to continue soon.
 	users   int

@@ -27,15 +27,18 @@ const (
 
 // partialName returns the name of the partial file of base: ".<base>.<token>" and a suffix. If that
 // name would be too long, base is truncated and a hash of base and token replaces the token.
-func partialName(base, token string) string {
+func partialName(base, token string) string { return taggedPartialName(base, token, "") }
+
+// taggedPartialName is like partialName, with a tag before the suffix.
+func taggedPartialName(base, token, tag string) string {
 	// The journal's suffix is the longer one, and both names must fit.
-	const room = maxName - len(journalSuffix) - len("..")
+	room := maxName - len(journalSuffix) - len("..") - len(tag)
 	if len(base)+len(token) > room {
 		hash := xxhash.Sum64String(base + "\x00" + token)
 		token = fmt.Sprintf("%016x", hash)
 		base = chars.Cut(base, room-len(token))
 	}
-	return "." + base + "." + token + partSuffix
+	return "." + base + "." + token + tag + partSuffix
 }
 
 // journalName is the name of the journal that belongs to a partial file.

@@ -30,7 +30,7 @@ func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	}
 	defer p.Close()
 	p.expectPut()
-	up := backend.Upload{Name: name, ID: partialName(p.base, opts.Token)}
+	up := backend.Upload{Name: name, ID: o.growingName(p, opts.Token)}
 	c := &publisher{o: o, objectFolder: p, op: op, up: up, opts: opts}
 	defer c.close()
 	return c.put(ctx, content)

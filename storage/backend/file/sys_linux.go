@@ -145,9 +145,15 @@ func mountOf(f *os.File) string {
 	if err != nil || stat.Mask&unix.STATX_MNT_ID_UNIQUE == 0 {
 		return ""
 	}
-	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
+	boot := bootID()
+	if boot == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s/%x", bytes.TrimSpace(boot), stat.Mnt_id)
+	return fmt.Sprintf("%s/%x", boot, stat.Mnt_id)
+}
+
+// bootID returns a UUID that changes with each boot, or "" if it cannot be read.
+func bootID() string {
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	return string(bytes.TrimSpace(id))
 }

@@ -54,3 +54,5 @@ func cloneOwnerAndAttrs(*os.File, string, fs.FileInfo) {}
 
 // mountOf returns "", because this platform does not identify mounts.
 func mountOf(*os.File) string { return "" }
+
+func bootID() string { return "" }

@@ -35,6 +35,7 @@ func (o *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 		return nil, noUpload(op, up, err)
 	}
 	defer f.Close()
+	o.trimClusters(p, up.ID)
 	known, err := o.readJournal(p, f, up.ID)
 	if err != nil {
 		return nil, noUpload(op, up, err)

@@ -38,6 +38,7 @@ type Log struct {
 	lock       *os.File
 	notes      notes
 	sys        systemCalls
+	onFAT      bool
 	// minGarbage equals the constant minGarbage, except in tests, which lower it.
 	minGarbage int64
 
@@ -119,6 +120,7 @@ func (l *Log) open(own bool) error {
 	if l.lock, err = os.OpenFile(filepath.Join(l.root, lockName), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
+	l.onFAT = disk.IsFAT(l.lock)
 	if l.notes, err = openNotes(l.lock); err != nil {
 		return err
 	}

@@ -111,6 +111,11 @@ func (l *Log) prepare() error {
 			return err
 		}
 	}
+	if l.onFAT {
+		if err := disk.TrimClusters(l.view.f); err != nil {
+			return err
+		}
+	}
 	info, err := l.view.f.Stat()
 	if err != nil || info.Size() <= l.view.end || l.view.damage.tail {
 		return err
@@ -392,7 +397,15 @@ func (l *Log) makeDurable(batch []*op) {
 // synced again, because the system may have dropped the unwritten data and report success next
 // time.
 func (l *Log) sync(v *view, upto uint64) error {
-	err := l.sys.sync(v.f)
+	var err error
+	if l.onFAT {
+		// Linux syncs the size of a file before the allocation table, so a power cut could leave the log longer than its
+		// clusters, and unreadable. The sync of any other file writes the table first.
+		err = l.sys.sync(l.lock)
+	}
+	if err == nil {
+		err = l.sys.sync(v.f)
+	}
 	durable, failedGeneration := l.notes.read()
 	if err == nil && failedGeneration == v.header.generation {
 		err = errSyncFailed
