@@ -8,11 +8,12 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 )
 
-// fatDebris matches what a cut can leave on FAT and godwit cannot identify as its own: the clusters that fsck has
-// recovered, and the short name of a partial file whose long name was lost.
-var fatDebris = regexp.MustCompile(`^/card/(FSCK\d+\.REC|.*~\d+\.GOD)$`)
+// fatDebris matches what a cut can leave on FAT and godwit must not remove: the clusters that fsck has recovered, the
+// short name of a partial file whose long name was lost, and the files with the tag of an earlier boot.
+var fatDebris = regexp.MustCompile(`^/card/(FSCK\d+\.REC|.*~\d+\.GOD|.*~[0-9a-f]{8}\.godwit-(part|journal))$`)
 
 // listing has the fingerprint of each file by its path.
 type listing map[string]string
@@ -47,6 +48,10 @@ func (c *cut) problems(found listing) (problems []string) {
 		return isKnown && found[path] != before[path] && found[path] != after[path]
 	})
 	switch {
+	case c.repeated && c.failure != "":
+		if !strings.Contains(c.report.Failure, c.failure) {
+			problems = append(problems, fmt.Sprintf("the command must fail and name %s: %q", c.failure, c.report.Failure))
+		}
 	case c.report.Failure != "":
 		problems = append(problems, "the command failed: "+c.report.Failure)
 	case c.report.Ended:

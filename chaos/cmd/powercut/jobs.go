@@ -67,6 +67,14 @@ type job struct {
 	name string
 	// control marks the job that must lose data.
 	control bool
+	// unattended means that the job continues by itself after a reboot, so nobody runs fsck.
+	unattended bool
+	// midway means that command returns while the job is running, and the power is cut then. Such jobs run only on FAT.
+	midway bool
+	// damage frees the first cluster of each partial file after the cut.
+	damage bool
+	// failure, if not "", is a part of the error with which the repeat must fail.
+	failure string
 	// These are shell scripts. No cut comes during setup. repeat continues after a cut; the default is command.
 	setup, command, repeat string
 	// origin has the files of the web server at $ORIGIN.
@@ -88,11 +96,33 @@ func control() *job {
 	}
 }
 
-// startService starts a service whose record log is on the file system under test.
-const startService = `mkdir -p /card/out
-godwit serve --state-store dir:///card/` + stateFolder + ` --file-root /card/out --egress-allow 127.0.0.1/32 >/tmp/service.log 2>&1 &
-until grep -qs ^http /tmp/service.log; do kill -0 $! || { cat /tmp/service.log; exit 1; }; sleep 0.2; done
+const (
+	// service is the flag with which a command uses the service.
+	service = " --server http://127.0.0.1:7480"
+	// orShowLog follows a command that may fail because the service did.
+	orShowLog = " || { cat /tmp/service.log; exit 1; }"
+)
+
+// startService returns a script that starts a service whose record log is on a disk.
+func startService(stateDisk, flags string) string {
+	return `mkdir -p /card/out
+godwit serve --state-store dir://` + stateDisk + "/" + stateFolder + flags + ` --file-root /card/out --egress-allow 127.0.0.1/32 >/tmp/service.log 2>&1 &
+until grep -qs ^http /tmp/service.log; do kill -0 $!` + orShowLog + `; sleep 0.2; done
 `
+}
+
+// midDownload completes j as a job whose service loses power while a partial file of a download is on the disk.
+func midDownload(j job, stateDisk string, size int) *job {
+	j.unattended = true
+	j.midway = true
+	j.origin = tree{"file.bin": {Size: size}}
+	j.after = j.origin.under("/card/out")
+	j.setup = startService(stateDisk, " --limit-rate 100K")
+	j.command = "godwit get $ORIGIN/file.bin /card/out/ --id file --connections 1 --detach" + service +
+		"\nuntil [ -s /card/out/.*-journal ]; do sleep 0.2; done; busybox sync"
+	j.repeat = startService(stateDisk, "") + "godwit transfer watch file" + service
+	return &j
+}
 
 func jobs() []*job {
 	flat := photos(1)
@@ -107,7 +137,6 @@ func jobs() []*job {
 	}
 	list := tree{"/home/list": {Text: urls.String()}}
 	listed := merge(list, flat.under("/card/out"))
-	const service = " --server http://127.0.0.1:7480"
 
 	return []*job{
 		{
@@ -169,16 +198,22 @@ func jobs() []*job {
 			after:   listed,
 		},
 		{
-			name: "serve",
-			setup: startService + "godwit completion create group" + service +
+			name:       "serve",
+			unattended: true,
+			setup: startService("/card", "") + "godwit completion create group" + service +
 				"\ngodwit get -i /home/list /card/out/ --completion-group group --detach" + service +
 				"\ngodwit completion enable group" + service,
 			command: "godwit completion wait group" + service,
-			repeat:  startService + "godwit completion wait group" + service + " || { cat /tmp/service.log; exit 1; }",
+			repeat:  startService("/card", "") + "godwit completion wait group" + service + orShowLog,
 			origin:  flat,
 			before:  list,
 			after:   listed,
 		},
+		// The clusters of a large file are reserved, so after the cut it has more than its size needs.
+		midDownload(job{name: "reserved"}, "/card", 5<<20),
+		midDownload(job{name: "damaged", damage: true}, "/card", 3<<20),
+		// A cut cannot free reserved clusters, but a failing disk can.
+		midDownload(job{name: "ruined", damage: true, failure: "fsck"}, "/home", 5<<20),
 	}
 }
 

@@ -133,8 +133,7 @@ func (m *machine) newDisks(ctx context.Context, system string) (disks []disk, er
 	return disks, nil
 }
 
-// repairFAT runs fsck, as the manual requires after a cut. FAT has no journal, so a file may be longer than its chain
-// of clusters, and the kernel would make the disk read-only when godwit continues that file.
+// repairFAT runs fsck, as the manual tells users to do before they repeat a command.
 func repairFAT(ctx context.Context, image string) error {
 	err := call(ctx, "fsck.vfat", "-a", image)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 1 { // errors were corrected

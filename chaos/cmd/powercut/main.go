@@ -87,6 +87,9 @@ func selectTargets(systems, names []string) (targets []*target, err error) {
 	}
 	for _, j := range append([]*job{control()}, jobs()...) {
 		for _, system := range systems {
+			if j.midway && system != "vfat" {
+				continue
+			}
 			if j.control || slices.Contains(names, j.name) {
 				targets = append(targets, &target{job: j, system: system})
 			}

@@ -46,10 +46,14 @@ func (s *series) run(ctx context.Context, targets []*target, cuts int, seed uint
 			}
 			t.writes = s.last.report.Writes
 		}
-		if t.control {
+		if t.control || (t.midway && i < len(targets)) {
 			continue
 		}
-		if err := s.trial(ctx, t, 1+random.IntN(max(t.writes, 1))); err != nil {
+		writes := 1 + random.IntN(max(t.writes, 1))
+		if t.midway {
+			writes = 0
+		}
+		if err := s.trial(ctx, t, writes); err != nil {
 			return err
 		}
 	}
@@ -67,7 +71,12 @@ func (s *series) trial(ctx context.Context, t *target, writes int) error {
 	if err := s.boot(ctx, &cut{target: t, disks: disks}, first); err != nil || s.last.report.Ended {
 		return err
 	}
-	if t.system == "vfat" {
+	if t.damage {
+		if err := damagePartialFiles(disks[1].image); err != nil {
+			return err
+		}
+	}
+	if t.system == "vfat" && !t.unattended {
 		if err := s.boot(ctx, nil, order{}); err != nil { // judge the disks as the cut left them
 			return err
 		}
@@ -94,6 +103,9 @@ func (s *series) boot(ctx context.Context, next *cut, o order) error {
 	s.last = next
 	if next != nil {
 		next.report = r
+		if next.midway && !next.repeated && r.Failure == "" {
+			next.report.Ended = false
+		}
 		if !next.control {
 			s.cuts++
 		}
