@@ -22,6 +22,7 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 
 	"godwit/chaos/nodes"
+	"godwit/internal/faulttest"
 	"godwit/internal/seedtest"
 	"godwit/internal/speedtest"
 	pb "godwit/protos/godwit/v1"
@@ -241,6 +242,7 @@ func TestWorkWaitsForItsAgent(t *testing.T) {
 	server := sftptest.New(t, l.path("served"), public)
 	server.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
 		if r.Type == "read" {
+			faulttest.Hit(t)
 			l.file("a").holding.Add(1)
 			<-l.released
 		}

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/internal/faulttest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/s3/s3test"
 )
@@ -51,7 +52,7 @@ func (l *laptop) startUnsteadyServers() *unsteadyServers {
 		l.crash()
 		site.Close()
 	})
-	s.store.SetFaults(func(c s3test.Call) s3test.Fault {
+	s.store.SetFaults(faulttest.Optional(l.t, func(c s3test.Call) s3test.Fault {
 		switch {
 		case c.Op != "PutObject" && c.Op != "CompleteMultipartUpload":
 		case s.hangs.Load():
@@ -62,7 +63,7 @@ func (l *laptop) startUnsteadyServers() *unsteadyServers {
 			return s3test.Fault{Status: http.StatusServiceUnavailable, Code: "ServiceUnavailable"}
 		}
 		return s3test.Fault{}
-	})
+	}))
 	l.env = append(l.env, "SITE="+site.URL, "AWS_ENDPOINT_URL="+s.store.Endpoint, "AWS_REGION=us-east-1",
 		"AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey)
 	return s

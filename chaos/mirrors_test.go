@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"godwit/client"
+	"godwit/internal/faulttest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -35,7 +36,8 @@ func TestMirrors(t *testing.T) {
 		return webtest.New(t, webtest.Options{Size: contentSize, Seed: seed})
 	}
 	// dies stops an origin when half of its content has been served.
-	dies := func(o *webtest.Origin) {
+	dies := func(t *testing.T, o *webtest.Origin) {
+		faulttest.AllowMisses(t) // with several connections, either fault may stop the download first
 		o.Set(func(b *webtest.Behavior) {
 			b.CutAt = contentSize / 2
 			b.CutTimes = webtest.Always
@@ -72,7 +74,7 @@ func TestMirrors(t *testing.T) {
 			first := origin(t, 1)
 			second := origin(t, 1)
 			dest := make(t)
-			dies(first)
+			dies(t, first)
 			judge(t, fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f")), "")
 			dest.holds(t, second.Content())
 			if served := first.BytesServed() + second.BytesServed(); served > contentSize+inFlight {
@@ -84,7 +86,7 @@ func TestMirrors(t *testing.T) {
 			first := origin(t, 1)
 			second := origin(t, 2)
 			dest := make(t)
-			dies(first)
+			dies(t, first)
 			got := fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f"), "--retries", "2")
 			if got.code == 0 { // nothing was stored yet, so all of it is the mirror's
 				dest.holds(t, second.Content())
@@ -101,7 +103,7 @@ func TestMirrors(t *testing.T) {
 			second := origin(t, 1)
 			dest := make(t)
 			first.Set(func(b *webtest.Behavior) { b.ETag = webtest.ETagWeak })
-			dies(first)
+			dies(t, first)
 			judge(t, fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f"), "--checksum", "sha256:"+second.SHA256()), "")
 			dest.holds(t, second.Content())
 			if served := first.BytesServed() + second.BytesServed(); served > contentSize+inFlight {
@@ -113,7 +115,7 @@ func TestMirrors(t *testing.T) {
 			first := origin(t, 1)
 			second := origin(t, 2)
 			dest := make(t)
-			dies(first)
+			dies(t, first)
 			got := fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f"), "--retries", "4", "--checksum", "sha256:"+first.SHA256())
 			judge(t, got, "checksum.mismatch")
 			dest.empty(t)

@@ -225,7 +225,7 @@ func (m *mix) openServer() (endpoint string, err error) {
 		}
 		m.opts.Logf("the state is kept in memory: %v", err)
 	}
-	server := s3test.NewServer()
+	server := s3test.NewServer(nil)
 	if m.opts.Scenario.rollsBack() {
 		m.replica = &mixReplica{store: server}
 	}

@@ -58,7 +58,7 @@ type process struct {
 // At the end it stops all nodes and lets pending deadlines expire.
 func inBubble(t *testing.T, seed uint64, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, network: clustertest.NewNetwork(seed), nodes: make(map[string]*process)}
+		w := &world{t: t, network: clustertest.NewNetwork(t, seed), nodes: make(map[string]*process)}
 		defer func() {
 			for _, p := range w.nodes {
 				w.crash(p)

@@ -457,7 +457,7 @@ func TestWorkWaitsForUnservedRecords(t *testing.T) {
 		if _, err := s.Nodes[ip].remotes.In("default").Current(ctx, "x"); !errcode.Has(err, errcode.StoreUnavailable) {
 			s.Errorf("transfers do not wait for the remote: %v", err)
 		}
-		s.refuseReads()
+		s.Store.SetFaults(nil)
 		time.Sleep(6 * time.Minute)
 		s.Check(errorOnly(os.Stat(filepath.Join(s.Shared.Root, "copy-new", "a"))))
 		if group, err := c.CompletionGroup(ctx, "x"); err != nil || group.GetTask() == nil || s.Get(c, "x").GetStatus() != pb.Transfer_COMPLETED {

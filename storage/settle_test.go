@@ -69,7 +69,7 @@ func TestSettle(t *testing.T) {
 
 // If the read fails too, the outcome stays unknown.
 func TestSettleWithoutARead(t *testing.T) {
-	faults := &storagetest.Faults{Hook: storagetest.FailOps(storagetest.Refused(), storagetest.OpGet)}
+	faults := storagetest.NewFaults(t, storagetest.FailOps(storagetest.Refused(), storagetest.OpGet))
 	records := faults.Records(storagetest.NewMemory())
 	_, err := storage.Settle(t.Context(), records, "k", nil, "", &storage.Error{Kind: storage.ErrUnknown})
 	if storage.KindOf(err) != storage.ErrUnknown {
@@ -94,7 +94,7 @@ func TestSettleAtEveryFault(t *testing.T) {
 		"conflict": {Kind: storage.ErrConflict}, "forged mismatch": {Kind: storage.ErrMismatch, Executed: true},
 	} {
 		for k := 1; ; k++ {
-			faults := &storagetest.Faults{Hook: storagetest.FailAt(k, fault)}
+			faults := storagetest.NewFaults(t, storagetest.FailAt(k, fault))
 			memory := storagetest.NewMemory()
 			writeAll(t, faults.Records(memory))
 			rec, err := memory.Get(t.Context(), "k")

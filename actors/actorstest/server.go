@@ -7,8 +7,10 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -69,6 +71,7 @@ type UploadServer struct {
 	Chunk  int64
 	Answer string
 
+	hits     *faulttest.Counter
 	mu       sync.Mutex
 	calls    []ServerCall
 	serial   int
@@ -87,9 +90,10 @@ type serverSession struct {
 	done   bool
 }
 
-// NewUploadServer returns a server for a protocol and a chunk size in bytes.
-func NewUploadServer(speaks outgoing.Protocol, chunk int64) *UploadServer {
-	return &UploadServer{
+// NewUploadServer returns a server for a protocol and a chunk size in bytes. The test fails if a Script never returns
+// a fault.
+func NewUploadServer(t testing.TB, speaks outgoing.Protocol, chunk int64) *UploadServer {
+	f := &UploadServer{
 		Speaks:   speaks,
 		Chunk:    chunk,
 		Answer:   "taken",
@@ -97,6 +101,8 @@ func NewUploadServer(speaks outgoing.Protocol, chunk int64) *UploadServer {
 		arrived:  map[string][][]byte{},
 		keys:     map[string]bool{},
 	}
+	f.hits = faulttest.ExpectField(t, &f.Script)
+	return f
 }
 
 // Calls returns all requests so far.
@@ -152,6 +158,7 @@ func (f *UploadServer) begin(ctx context.Context, u *upload.Upload, op ServerOp,
 	var fault ServerFault
 	if f.Script != nil {
 		fault = f.Script(call)
+		f.hits.Count(f.Script, fault)
 	}
 	if fault.Forget {
 		delete(f.sessions, f.key(u))

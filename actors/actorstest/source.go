@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer/content"
@@ -46,6 +48,7 @@ type Source struct {
 	// all requests are treated alike. Script must not be changed after the first request.
 	Script func(index int, req backend.Request) Answer
 
+	hits         *faulttest.Counter
 	mu           sync.Mutex
 	content      webtest.Content
 	requests     []backend.Request
@@ -53,9 +56,11 @@ type Source struct {
 	served       int64
 }
 
-// NewSource returns a source of size bytes.
-func NewSource(size int64) *Source {
-	return &Source{content: webtest.Content{Seed: 1, Generation: 1, Size: size}}
+// NewSource returns a source of size bytes. The test fails if a Script returns only zero values.
+func NewSource(t testing.TB, size int64) *Source {
+	s := &Source{content: webtest.Content{Seed: 1, Generation: 1, Size: size}}
+	s.hits = faulttest.ExpectField(t, &s.Script)
+	return s
 }
 
 // Content is what the source serves at present.
@@ -120,7 +125,9 @@ func (s *Source) count(req backend.Request) Answer {
 	if s.Script == nil {
 		return Answer{}
 	}
-	return s.Script(len(s.requests), req)
+	answer := s.Script(len(s.requests), req)
+	s.hits.Count(s.Script, answer)
+	return answer
 }
 
 func (s *Source) respond(ctx context.Context, req backend.Request, a Answer, c webtest.Content, tag string) *backend.Response {

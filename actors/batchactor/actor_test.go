@@ -9,6 +9,7 @@ import (
 	"godwit/actors/internal/base/entity/entitytest"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -25,6 +26,7 @@ func TestBatchOfSmallFilesCostsFourWrites(t *testing.T) {
 		var writes atomic.Int32
 		f.hook = func(c storagetest.Call) storagetest.Fault {
 			if isBatchWrite(c) {
+				faulttest.Hit(t)
 				writes.Add(1)
 			}
 			return storagetest.Fault{}
@@ -44,6 +46,7 @@ func TestBatchOfSmallFilesCostsFourWrites(t *testing.T) {
 // The node is killed during each write in turn, both before and after the write takes effect.
 func TestBatchSurvivesCrashAtEveryWrite(t *testing.T) {
 	speedtest.Slow(t)
+	faulttest.Total(t)
 	for crashed, n := true, 0; crashed; n++ {
 		inBubble(t, 1024, func(f *fixture) {
 			var writes int

@@ -70,7 +70,7 @@ func inBubble(t *testing.T, rate int64, test func(f *fixture)) {
 			records:     storagetest.NewMemory(),
 			prefix:      pages.Prefix("s", time.Now()),
 			connections: 32,
-			engine:      childrentest.NewEngine(),
+			engine:      childrentest.NewEngine(t),
 		}
 		f.store = pages.Open(f.records, f.prefix)
 		files, err := file.New(file.Config{Buffers: backend.NewBufferPool(64 << 20)})
@@ -101,7 +101,7 @@ func inBubble(t *testing.T, rate int64, test func(f *fixture)) {
 // start starts the node, or another one after it was killed.
 func (f *fixture) start() {
 	f.lives++
-	records := (&storagetest.Faults{Hook: f.hook}).Records(f.records)
+	records := storagetest.NewFaults(f.T, f.hook).Records(f.records)
 	f.host = entitytest.NewHost(f.T, records, fmt.Sprint("life-", f.lives))
 	cfg := &batchactor.Config{
 		RolledBack:  func() bool { return false },

@@ -13,6 +13,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
 	"godwit/actors/systemtest"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/storagetest"
@@ -27,7 +28,7 @@ func TestCompletionJoinsTogether(t *testing.T) {
 	t.Parallel()
 	const members = 2500
 	systemtest.InCluster(t, 1, 0, func(c *systemtest.Cluster) {
-		c.Source = actorstest.NewSource(100)
+		c.Source = actorstest.NewSource(t, 100)
 		r := c.WithReceiver()
 		count := c.Hook
 		c.Hook = func(call storagetest.Call) storagetest.Fault {
@@ -115,6 +116,7 @@ func TestCompletionOfAnOlderVersion(t *testing.T) {
 			mu.Lock()
 			defer mu.Unlock()
 			if call.Op == storagetest.OpList && call.Name == "members/g/" {
+				faulttest.Hit(t)
 				lists++
 			}
 			return count(call)

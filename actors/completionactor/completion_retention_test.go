@@ -125,12 +125,12 @@ func TestRetryDoesNotWaitForCompletedMembers(t *testing.T) {
 	t.Parallel()
 	const members = 400
 	var slow atomic.Bool
-	faults := storagetest.Faults{Hook: func(call storagetest.Call) storagetest.Fault {
+	faults := storagetest.NewFaults(t, func(call storagetest.Call) storagetest.Fault {
 		if slow.Load() && strings.Contains(call.Name, "/t/") && !strings.Contains(call.Name, "g-3") {
 			return storagetest.Fault{Delay: time.Second}
 		}
 		return storagetest.Fault{}
-	}}
+	})
 	systemtest.InNodes(t, 1, 1, func(c *systemtest.Cluster, r *systemtest.Receiver) {
 		repair := breakSources(c, "g-3") // the last hundred
 		c.Fired("g", members, allSucceeded)

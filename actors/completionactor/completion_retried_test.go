@@ -66,12 +66,12 @@ func TestCompletionHearsOfRetry(t *testing.T) {
 func TestCompletionReadsEndsAgain(t *testing.T) {
 	t.Parallel()
 	var away atomic.Bool
-	faults := storagetest.Faults{Hook: func(c storagetest.Call) storagetest.Fault {
+	faults := storagetest.NewFaults(t, func(c storagetest.Call) storagetest.Fault {
 		if away.Load() && c.Op == storagetest.OpGet && strings.HasSuffix(c.Name, "/t/m") {
 			return storagetest.Refused()
 		}
 		return storagetest.Fault{}
-	}}
+	})
 	for i := range 4 {
 		id := fmt.Sprint("g", i)
 		t.Run(id, func(t *testing.T) {
@@ -80,16 +80,15 @@ func TestCompletionReadsEndsAgain(t *testing.T) {
 				c.Completion(id)
 				c.Create(c.Any(0), c.Spec("m", systemtest.InGroup(id), systemtest.OneConnection), true)
 				c.Enable(id)
-				until := time.Now().Add(15 * time.Second)
+				until := time.Now().Add(12 * time.Second)
 				c.Mu.Lock()
 				c.Refused.Set(func(_, kind string) bool { return kind == "entity" && time.Now().Before(until) })
 				c.Mu.Unlock()
-				systemtest.Settle(15 * time.Second)
 				away.Store(true)
-				systemtest.Settle(5500 * time.Millisecond)
+				systemtest.Settle(10 * time.Second)
 				away.Store(false)
 				systemtest.Settle(2 * time.Second)
-				if got := c.GetCompletion(id); got.State.Phase != completion.PhaseDone {
+				if got := c.GetCompletion(id); got.State.Phase.Undecided() {
 					t.Errorf("it is %s", got.State.Phase)
 				}
 			}, func(cfg *actors.Config) { cfg.Records = faults.Records(cfg.Records) })

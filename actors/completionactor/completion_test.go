@@ -12,6 +12,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/systemtest"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/internal/webhook"
 	"godwit/storage"
@@ -175,6 +176,7 @@ func TestCompletionWaitsForPaused(t *testing.T) {
 func TestCompletionKilledAtEachPoint(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
+	faulttest.Total(t)
 	for _, point := range firingPoints {
 		t.Run(point, func(t *testing.T) {
 			systemtest.InCluster(t, 2, 0, func(c *systemtest.Cluster) {

@@ -303,7 +303,7 @@ func TestGet(t *testing.T) {
 		if res := w.ask(&message.Get{ID: "b"}); res.Err != nil || res.View.State.Spec.ID != "b" {
 			t.Errorf("Get of another node's transfer = %+v, want the snapshot of b", res)
 		}
-		w.records.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault { return storagetest.Refused() }}).Records(w.records.Records)
+		w.records.Records = storagetest.NewFaults(t, func(storagetest.Call) storagetest.Fault { return storagetest.Refused() }).Records(w.records.Records)
 		if res := w.ask(&message.Get{ID: "c"}); !errors.Is(res.Err, &errcode.Error{Code: errcode.StoreUnavailable}) {
 			t.Errorf("denied without the store: %+v", res)
 		}

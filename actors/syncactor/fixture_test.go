@@ -89,7 +89,7 @@ func inBubble(t *testing.T, test func(f *fixture)) {
 // start starts the node, or another one after it was killed.
 func (f *fixture) start() {
 	f.lives++
-	records := (&storagetest.Faults{Hook: f.hook}).Records(f.records)
+	records := storagetest.NewFaults(f.T, f.hook).Records(f.records)
 	host := entitytest.NewHost(f.T, records, fmt.Sprint("life-", f.lives))
 	stores := ends.Stores{Backends: f.backends}
 	batches := &batchactor.Config{

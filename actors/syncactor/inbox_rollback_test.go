@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"godwit/actors/systemtest"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/storagetest"
 	"godwit/syncs"
@@ -54,6 +55,7 @@ func TestRollbackLosesNoEvent(t *testing.T) {
 						restore = in.Records.Snapshot()
 					case restore != nil && c.Op == storagetest.OpSwap:
 						if writes == 0 {
+							faulttest.Hit(t)
 							restore()
 						}
 						writes--
@@ -110,6 +112,7 @@ func TestRollbackDuringARecovery(t *testing.T) {
 			case strings.HasSuffix(c.Name, "/s/s") && recovering.Swap(false):
 				restored.Store(true)
 			case c.Name == systemtest.OwnLease && restored.Swap(false):
+				faulttest.Hit(t)
 				restore()
 			}
 			return storagetest.Fault{}

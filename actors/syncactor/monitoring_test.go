@@ -304,8 +304,10 @@ func TestLimitsOfAServerAreNamed(t *testing.T) {
 	} {
 		t.Run(want, func(t *testing.T) {
 			systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
-				server := folderServer{actorstest.NewSource(256 << 10)}
-				server.Script = func(int, backend.Request) actorstest.Answer { return c.answer }
+				server := folderServer{actorstest.NewSource(t, 256<<10)}
+				if c.linkRate == "" {
+					server.Script = func(int, backend.Request) actorstest.Answer { return c.answer }
+				}
 				f := newBatchFixture(b, 0)
 				f.settings.Template.Source = place.EndAt("ftp://origin.example/folder/")
 				actorstest.UseSource(f.backends, server)

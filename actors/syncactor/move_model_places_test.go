@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"testing"
 	"time"
 
 	"godwit/storage"
@@ -74,8 +75,8 @@ func (s hookedStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // hookedS3 returns the server of all buckets.
-func hookedS3(hooks placeHooks) *s3test.Fake {
-	fake := s3test.NewServer()
+func hookedS3(t testing.TB, hooks placeHooks) *s3test.Fake {
+	fake := s3test.NewServer(t)
 	fake.SetFaults(func(call s3test.Call) s3test.Fault {
 		_, name, _ := strings.Cut(call.Name, "/")
 		switch {

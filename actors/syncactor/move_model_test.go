@@ -175,7 +175,7 @@ func newMoveCase(r *randomCase) *moveCase {
 	hooks := placeHooks{refuses: c.refuses, writing: func(name string) { c.written = name }}
 	hooks.storing = c.damage
 	hooks.looking = func(name string) { c.looked = name }
-	fake := hookedS3(hooks)
+	fake := hookedS3(c.T, hooks)
 	c.from = c.choosePlace("from", fake, hooks)
 	c.to = c.choosePlace("to", fake, hooks)
 	c.chooseSettings()

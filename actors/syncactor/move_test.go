@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/entity/entitytest"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/storagetest"
 	"godwit/syncs"
@@ -228,6 +229,7 @@ func TestInboxTakesAFileInTheSecondPollAndIdlesCheaply(t *testing.T) {
 		var costly atomic.Int64
 		f.hook = func(c storagetest.Call) (none storagetest.Fault) {
 			if c.Op != storagetest.OpGet {
+				faulttest.Hit(t)
 				costly.Add(1)
 			}
 			return none

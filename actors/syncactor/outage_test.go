@@ -27,7 +27,7 @@ func TestFullDestinationEndsTheRunAfterTheRetries(t *testing.T) {
 		systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 			f := newBatchFixture(b, 0)
 			f.write(f.from, "f", 1, size)
-			bucket := bucketPlace{b.T, s3test.NewServer(), "bucket-to/", &sourceFaults{}}
+			bucket := bucketPlace{b.T, s3test.NewServer(t), "bucket-to/", &sourceFaults{}}
 			bucket.fake.SetFaults(func(c s3test.Call) s3test.Fault {
 				if c.Op == "PutObject" || c.Op == "CreateMultipartUpload" {
 					return s3test.Fault{Status: http.StatusInsufficientStorage, Code: "XMinioStorageFull"}
@@ -75,7 +75,7 @@ func TestDeletionsMakeRoomOnAFullDestination(t *testing.T) {
 		systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 			f := newBatchFixture(b, 0)
 			f.write(f.from, "old", 1, 10)
-			bucket := bucketPlace{b.T, s3test.NewServer(), "bucket-to/", &sourceFaults{}}
+			bucket := bucketPlace{b.T, s3test.NewServer(t), "bucket-to/", &sourceFaults{}}
 			l := &life{}
 			l.steps.Store(1 << 60)
 			store := bucket.backend(l)

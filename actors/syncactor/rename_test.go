@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/entity/entitytest"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/storagetest"
@@ -26,6 +27,7 @@ func (f *fixture) startRename() {
 
 func TestRenameSurvivesCrashAtEveryWrite(t *testing.T) {
 	speedtest.Slow(t)
+	faulttest.Total(t)
 	for name, files := range map[string]int64{"new destination": 0, "existing destination": 1} {
 		for crashed, n := true, 0; crashed && !t.Failed(); n++ {
 			inBubble(t, func(f *fixture) {

@@ -14,6 +14,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/systemtest"
+	"godwit/internal/faulttest"
 	"godwit/internal/seedtest"
 	"godwit/internal/speedtest"
 	"godwit/storage"
@@ -79,16 +80,20 @@ func model(o modelOptions, source, destination files, owners map[string]authorsh
 // TestSyncModel runs random commands on random trees, while nodes die and sources fail.
 func TestSyncModel(t *testing.T) {
 	t.Parallel()
-	var commands, successes atomic.Int64
+	var commands, successes, restarts atomic.Int64
 	cases := playCases(t, func(r *randomCase) {
 		c := newModelCase(r)
 		c.play()
 		commands.Add(c.commands)
 		successes.Add(c.successes)
+		restarts.Add(int64(c.Lives - 1))
 	})
 	t.Logf("%d cases with %d commands, of which %d succeeded", cases, commands.Load(), successes.Load())
 	if !t.Failed() && 3*successes.Load() < commands.Load() {
 		t.Error("too few commands have succeeded to test anything")
+	}
+	if !t.Failed() && restarts.Load() < int64(cases/50) {
+		t.Error("too few crashes to test anything")
 	}
 }
 
@@ -128,6 +133,7 @@ func playCases(t *testing.T, play func(*randomCase)) int {
 
 func playSeed(t *testing.T, seed uint64, play func(*randomCase)) {
 	systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
+		faulttest.AllowMisses(b.T)                       // one case need not have every fault, so the tests with many cases check their totals
 		b.Cleanup(func() { systemtest.Pass(time.Hour) }) // a late dead letter starts a timer of the actor library
 		play(&randomCase{Bubble: b, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), stores: rand.New(rand.NewPCG(seed, 1))})
 	})
@@ -197,7 +203,7 @@ func newModelCase(b *randomCase) *modelCase {
 	if c.local, err = file.New(file.Config{Buffers: backend.NewBufferPool(64 << 20)}); err != nil {
 		b.Fatal(err)
 	}
-	fake := s3test.NewServer()
+	fake := s3test.NewServer(b.T)
 	place := func(kind, name string, faults *sourceFaults) modelPlace {
 		switch kind {
 		case "file":

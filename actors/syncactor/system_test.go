@@ -13,6 +13,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/systemtest"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -91,6 +92,7 @@ func (f *batchFixture) wantNoTrace(sys *actors.System) {
 func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
+	faulttest.Total(t)
 	for crashed, n := true, 0; crashed && !t.Failed(); n++ {
 		systemtest.InBubble(t, 1, func(b *systemtest.Bubble) {
 			f := newBatchFixture(b, 0)
@@ -219,12 +221,12 @@ func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
 func TestSlowRemovalOfASyncSaysSo(t *testing.T) {
 	t.Parallel()
 	systemtest.InCluster(t, 1, 0, func(c *systemtest.Cluster) {
-		slowPages := &storagetest.Faults{Hook: func(call storagetest.Call) storagetest.Fault {
+		slowPages := storagetest.NewFaults(t, func(call storagetest.Call) storagetest.Fault {
 			if call.Op == storagetest.OpDelete && strings.HasPrefix(call.Name, "pages/") {
 				return storagetest.Fault{Delay: time.Minute}
 			}
 			return storagetest.Fault{}
-		}}
+		})
 		f := newBatchFixture(c.Bubble, 1024)
 		c.Config = func(cfg *actors.Config) {
 			cfg.Backends = f.backends
@@ -297,6 +299,7 @@ func TestCostOfASyncRun(t *testing.T) {
 		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			free := c.Op == storagetest.OpDelete
 			if !free && !strings.HasPrefix(c.Name, ownership.LeasePrefix) {
+				faulttest.Hit(t)
 				requests.Add(1)
 			}
 			return storagetest.Fault{}

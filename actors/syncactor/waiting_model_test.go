@@ -38,10 +38,11 @@ func TestWaitingModelWithRewrittenLargeSource(t *testing.T) {
 }
 
 func playWaitingCases(t *testing.T, cases int, large bool) {
-	var waited, disturbed int
+	var waited, disturbed, restarts int
 	play := func(r *randomCase) {
 		c := newWaitingCase(r, large)
 		c.play()
+		restarts += c.Lives - 1
 		if c.waited {
 			waited++
 		}
@@ -53,7 +54,7 @@ func playWaitingCases(t *testing.T, cases int, large bool) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { playSeed(t, seed, play) })
 	}
 	t.Logf("%d cases, of which %d have waited, %d of them while a user made changes", cases, waited, disturbed)
-	if !t.Failed() && disturbed < cases/4 {
+	if !t.Failed() && (disturbed < cases/4 || restarts < cases/50) {
 		t.Error("too little has happened to test anything")
 	}
 }
@@ -98,7 +99,7 @@ func newWaitingCase(r *randomCase, large bool) *waitingCase {
 	c.onDemand = c.cause != byOutage || c.chance(2)
 	c.latency = pick(c, time.Millisecond, 300*time.Millisecond)
 	moves := c.chance(3)
-	fake := s3test.NewServer()
+	fake := s3test.NewServer(r.T)
 	c.from = c.choosePlace("from", fake)
 	c.to = c.choosePlace("to", fake)
 	// The status times of local files are real, and so decades ahead of the virtual clock. That leaves only the

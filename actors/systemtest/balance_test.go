@@ -14,6 +14,7 @@ import (
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -80,12 +81,12 @@ func inBalancedWith(t *testing.T, limits backend.Limits, slots int, old string, 
 			c.Config = func(cfg *actors.Config) {
 				if name == "n3" {
 					cfg.Constrained = c.constrained.Load
-					cfg.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
+					cfg.Records = storagetest.NewFaults(t, faulttest.Optional(t, func(storagetest.Call) storagetest.Fault {
 						if c.cutOff.Load() {
 							return storagetest.Refused()
 						}
 						return storagetest.Fault{}
-					}}).Records(cfg.Records)
+					})).Records(cfg.Records)
 				}
 				cfg.Slots = slots
 				if name != old {

@@ -14,6 +14,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -52,14 +53,16 @@ type Bubble struct {
 func InBubble(t *testing.T, parts int, test func(b *Bubble)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		test(&Bubble{
+		b := &Bubble{
 			T:       t,
 			Records: storagetest.NewMemory(),
-			Source:  actorstest.NewSource(int64(parts) * PartSize),
+			Source:  actorstest.NewSource(t, int64(parts)*PartSize),
 			Objects: actorstest.NewObjects(fileLimits()),
 			Meter:   &meter{counts: map[string]int{}},
 			log:     &errorLog{},
-		})
+		}
+		faulttest.ExpectField(t, &b.Hook)
+		test(b)
 	})
 }
 
@@ -97,7 +100,7 @@ func RareRenewals(c *actors.Config) {
 // TryNode is like Node, but returns the error of the start.
 func (b *Bubble) TryNode(ctx context.Context) (*actors.System, error) {
 	b.Lives++
-	faults := &storagetest.Faults{Hook: b.Hook}
+	faults := storagetest.NewFaults(b.T, b.Hook)
 	cfg := actors.Config{
 		Node:        "n1",
 		Incarnation: fmt.Sprint("life-", b.Lives),

@@ -14,6 +14,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/transfer/group"
 	"godwit/transfer/request"
@@ -37,12 +38,19 @@ type Cluster struct {
 	// Calls counts the messages of each kind.
 	Calls   map[string]int
 	version uint64
+	hits    *faulttest.Counter
 }
 
 // hook is a function that a test can replace while nodes call it.
-type hook[F any] struct{ f atomic.Pointer[F] }
+type hook[F any] struct {
+	f    atomic.Pointer[F]
+	hits *faulttest.Counter
+}
 
-func (h *hook[F]) Set(f F) { h.f.Store(&f) }
+func (h *hook[F]) Set(f F) {
+	h.hits.Expect(f)
+	h.f.Store(&f)
+}
 
 func (h *hook[F]) get() (f F) {
 	if p := h.f.Load(); p != nil {
@@ -56,6 +64,10 @@ func InCluster(t *testing.T, parts, nodes int, test func(c *Cluster)) {
 	t.Helper()
 	InBubble(t, parts, func(b *Bubble) {
 		c := &Cluster{Bubble: b, Systems: map[string]*actors.System{}, members: map[string]*actors.Member{}, Calls: map[string]int{}}
+		c.hits = faulttest.For(b.T)
+		c.Cut.hits = c.hits
+		c.Refused.hits = c.hits
+		c.Silent.hits = c.hits
 		for i := range nodes {
 			c.Start(fmt.Sprintf("n%d", i+1))
 		}
@@ -81,6 +93,8 @@ func (n peers) Call(ctx context.Context, to actors.Member, kind string, body []b
 	lost := cut != nil && cut(n.name, to.Name)
 	refused := refuse != nil && refuse(to.Name, kind)
 	c.Mu.Unlock()
+	c.hits.Count(cut, lost)
+	c.hits.Count(refuse, refused)
 	switch {
 	case lost:
 		<-ctx.Done()
@@ -95,6 +109,7 @@ func (n peers) Call(ctx context.Context, to actors.Member, kind string, body []b
 	c.Mu.Lock()
 	defer c.Mu.Unlock()
 	if silent := c.Silent.get(); silent != nil && silent(kind) {
+		c.hits.Count(silent, true)
 		return nil, errors.New("the answer was lost")
 	}
 	return answer, err

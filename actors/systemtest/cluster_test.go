@@ -398,12 +398,12 @@ func TestClusterRoleOutlivesCrash(t *testing.T) {
 	InCluster(t, 8, 1, func(c *Cluster) {
 		var away atomic.Bool
 		c.Config = func(cfg *actors.Config) {
-			cfg.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
+			cfg.Records = storagetest.NewFaults(t, func(storagetest.Call) storagetest.Fault {
 				if away.Load() {
 					return storagetest.Refused()
 				}
 				return storagetest.Fault{Delay: 100 * time.Millisecond}
-			}}).Records(cfg.Records)
+			}).Records(cfg.Records)
 		}
 		c.Start("n2")
 		for _, cordoned := range []bool{true, false} {

@@ -20,7 +20,7 @@ func TestCostOfSmallDownload(t *testing.T) {
 	InBubble(t, 1, func(b *Bubble) {
 		const files = 100
 		counts := countRequests(b)
-		b.Source = actorstest.NewSource(100)
+		b.Source = actorstest.NewSource(t, 100)
 		sys := b.Node()
 		download := func(id string) {
 			b.Create(sys, b.Spec(id), true)
@@ -49,7 +49,7 @@ func TestCostOfSmallDownload(t *testing.T) {
 func TestLongWatchSkipsShortRuns(t *testing.T) {
 	for delay, want := range map[time.Duration]transfer.Phase{900 * time.Millisecond: transfer.PhaseCompleted, time.Minute: transfer.PhaseRunning} {
 		InBubble(t, 1, func(b *Bubble) {
-			b.Source = actorstest.NewSource(100)
+			b.Source = actorstest.NewSource(t, 100)
 			b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: delay} }
 			sys := b.Node()
 			ids := make([]string, 100)

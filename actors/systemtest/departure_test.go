@@ -13,6 +13,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/completion"
@@ -84,8 +85,8 @@ func withSlowServers(t *testing.T, protocol outgoing.Protocol, test func(c *Clus
 			withUploads(cfg)
 			cfg.TaskActions = new(Receiver).Outlets()
 		}
-		far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: Chunk} }
-		c.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
+		far.Script = faulttest.Optional(t, func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: Chunk} })
+		c.Source.Script = faulttest.Optional(t, func(_ int, req backend.Request) actorstest.Answer {
 			whole := strings.Contains(req.URL, "whole")
 			a := actorstest.Answer{Rate: PartSize, Whole: whole, NoRanges: whole}
 			switch {
@@ -95,7 +96,7 @@ func withSlowServers(t *testing.T, protocol outgoing.Protocol, test func(c *Clus
 				a.Rate = 0
 			}
 			return a
-		}
+		})
 		c.Start("n1")
 		test(c, far)
 	})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/internal/faulttest"
 	"godwit/transfer"
 	"godwit/transfer/group"
 )
@@ -26,12 +27,12 @@ func TestGroupEnteredRunning(t *testing.T) {
 				name := "p"
 				c.Mu.Lock()
 				calls := 0
-				c.Refused.Set(func(_, kind string) bool {
+				c.Refused.Set(faulttest.Optional(t, func(_, kind string) bool {
 					if kind == "turn" || kind == "entity" {
 						calls++
 					}
 					return calls > 1000 // a storm would leave no time to the test
-				})
+				}))
 				c.Mu.Unlock()
 				c.Command(c.Any(0), "late", transfer.Update{Group: &name})
 				Settle(7 * time.Second)

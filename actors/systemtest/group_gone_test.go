@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -16,6 +17,7 @@ import (
 func TestGroupStaysDeleted(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
+	faulttest.Total(t) // the report is refused only if the group is on another node
 	for i := range 6 {
 		name := fmt.Sprint("q", i)
 		t.Run(name, func(t *testing.T) {

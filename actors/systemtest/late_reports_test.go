@@ -3,6 +3,7 @@ package systemtest
 import (
 	"context"
 	"log/slog"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,7 +13,10 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/base/owner"
+	"godwit/actors/internal/scheduling/admission"
 	"godwit/actors/record"
+	"godwit/actors/transferactor"
+	"godwit/internal/faulttest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -25,7 +29,20 @@ import (
 type slowMessages struct {
 	slog.Handler
 	types []string
+	hits  *faulttest.Counter
 }
+
+// slowDown makes actors slow for messages of the named types; see [typeName]. Each type must occur in the test.
+func slowDown(b *Bubble, types ...string) {
+	h := slowMessages{Handler: b.log, types: types, hits: faulttest.For(b.T)}
+	for _, name := range types {
+		h.hits.Expect(name)
+	}
+	b.Config = func(c *actors.Config) { c.Logger = slog.New(h) }
+}
+
+// typeName returns the name under which actors log messages of a type.
+func typeName[T any]() string { return reflect.TypeFor[T]().String() }
 
 func (slowMessages) Enabled(context.Context, slog.Level) bool { return true }
 func (h slowMessages) WithAttrs([]slog.Attr) slog.Handler     { return h }
@@ -36,6 +53,7 @@ func (h slowMessages) Handle(ctx context.Context, r slog.Record) error {
 	}
 	r.Attrs(func(a slog.Attr) bool {
 		if a.Key == "type" && slices.Contains(h.types, a.Value.String()) {
+			h.hits.Count(a.Value.String(), true)
 			Pass(100 * time.Millisecond)
 		}
 		return true
@@ -48,9 +66,7 @@ func (h slowMessages) Handle(ctx context.Context, r slog.Record) error {
 func TestListsShowAnsweredCommands(t *testing.T) {
 	t.Parallel()
 	InBubble(t, 4, func(b *Bubble) {
-		b.Config = func(c *actors.Config) {
-			c.Logger = slog.New(slowMessages{b.log, []string{"*transferactor.Changed", "*transferactor.Purged"}})
-		}
+		slowDown(b, typeName[*transferactor.Changed](), typeName[*transferactor.Purged]())
 		b.Source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: time.Minute} }
 		sys := b.Node()
 		b.Create(sys, b.Spec("a"), true)
@@ -98,9 +114,7 @@ func TestDestinationFreeAfterRead(t *testing.T) {
 			}
 			return storagetest.Fault{}
 		}
-		b.Config = func(c *actors.Config) {
-			c.Logger = slog.New(slowMessages{b.log, []string{"*admission.Request", "*owner.workResult"}})
-		}
+		slowDown(b, typeName[*admission.Request](), "*owner.workResult") // the second type is not exported
 		sys := b.Node()
 		b.Create(sys, b.Spec("a", same), false)
 		b.Command(sys, "a", transfer.Start{})

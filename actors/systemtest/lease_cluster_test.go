@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/storagetest"
@@ -47,6 +48,7 @@ func TestIdleClusterOnlyReads(t *testing.T) {
 		var reads, others atomic.Int32
 		c.startWith(func(call storagetest.Call) storagetest.Fault {
 			if call.Op == storagetest.OpGet {
+				faulttest.Hit(t)
 				reads.Add(1)
 			} else {
 				others.Add(1)

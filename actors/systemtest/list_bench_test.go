@@ -61,7 +61,7 @@ func startWithIdleTransfers(b *testing.B, many int) *actors.System {
 	}
 	sys, err := actors.Start(b.Context(), actors.Config{
 		Node: "n1", Incarnation: "1", Records: records, Sealer: actorstest.Sealer{},
-		Backends: actorstest.Backends(actorstest.NewSource(1), map[string]backend.PartWriter{"file": actorstest.NewObjects(fileLimits())}),
+		Backends: actorstest.Backends(actorstest.NewSource(b, 1), map[string]backend.PartWriter{"file": actorstest.NewObjects(fileLimits())}),
 	})
 	if err != nil {
 		b.Fatal(err)

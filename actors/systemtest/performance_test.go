@@ -101,7 +101,9 @@ func TestWhatLimitsAnUpload(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			InUpload(t, outgoing.ProtocolTus, 64, func(b *Bubble, far *actorstest.UploadServer) {
-				far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: tc.far} }
+				if tc.far > 0 {
+					far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: tc.far} }
+				}
 				sys := b.Node()
 				b.Create(sys, UploadSpec("a", func(s *request.Spec) { s.RateLimit = tc.own }), true)
 				Settle(10 * time.Second)

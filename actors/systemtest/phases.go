@@ -6,6 +6,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -51,13 +52,13 @@ func InPhase(t *testing.T, phase transfer.Phase, test func(b *Bubble, sys *actor
 	InBubble(t, 4, func(b *Bubble) {
 		b.Config = func(c *actors.Config) { c.Slots = 1 }
 		refusals := map[bool]int{true: 1}[phase == transfer.PhaseFailed]
-		b.Source.Script = func(int, backend.Request) actorstest.Answer {
+		b.Source.Script = faulttest.Optional(t, func(int, backend.Request) actorstest.Answer {
 			if refusals > 0 {
 				refusals--
 				return actorstest.Answer{Err: &errcode.Error{Code: errcode.Status, Status: 404, Message: "not found"}}
 			}
 			return actorstest.Answer{Rate: PartSize}
-		}
+		})
 		if phase == transfer.PhaseCompleting {
 			b.Hook = func(c storagetest.Call) storagetest.Fault {
 				if c.Op == storagetest.OpComplete {

@@ -12,6 +12,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
+	"godwit/internal/faulttest"
 	"godwit/internal/webhook"
 	"godwit/storage/storagetest"
 	"godwit/transfer/request"
@@ -114,14 +115,14 @@ func (r *Receiver) Outlets() actors.TaskActions {
 func (b *Bubble) WithReceiver() *Receiver {
 	r := &Receiver{}
 	b.Config = func(cfg *actors.Config) { cfg.TaskActions = r.Outlets() }
-	b.Hook = func(call storagetest.Call) storagetest.Fault {
+	b.Hook = faulttest.Optional(b.T, func(call storagetest.Call) storagetest.Fault {
 		r.Mu.Lock()
 		defer r.Mu.Unlock()
 		if call.Op == storagetest.OpCreate || call.Op == storagetest.OpSwap {
 			r.writes = append(r.writes, call)
 		}
 		return storagetest.Fault{}
-	}
+	})
 	return r
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/storagetest"
 )
 
@@ -17,6 +18,7 @@ func TestFewLists(t *testing.T) {
 		var lists atomic.Int32
 		c.Hook = func(call storagetest.Call) storagetest.Fault {
 			if call.Op == storagetest.OpList && strings.HasPrefix(call.Name, "shards/") {
+				faulttest.Hit(t)
 				lists.Add(1)
 			}
 			return storagetest.Fault{}

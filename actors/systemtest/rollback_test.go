@@ -8,6 +8,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -111,6 +112,7 @@ func TestRollbackToBeforeTheFirstLease(t *testing.T) {
 // TestRollbackBetweenRenewals loses a pause, but no write of the lease. The record says RUNNING, and has no actor.
 func TestRollbackBetweenRenewals(t *testing.T) {
 	t.Parallel()
+	faulttest.Total(t)
 	for name, tc := range map[string]struct {
 		remote, outage, read bool
 		reports              int

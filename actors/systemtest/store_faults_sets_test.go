@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/storagetest"
 	"godwit/transfer/completion"
@@ -29,6 +30,7 @@ func TestSetsWithStoreFaults(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			faulttest.Total(t)
 			for k := 1; runSetsWithFault(t, k, fault); k++ {
 			}
 		})

@@ -74,7 +74,7 @@ func TestEachStoreCallFails(t *testing.T) {
 func runWithFault(t *testing.T, test faultTest, k int, fault storagetest.Fault) bool {
 	w := newWorld(t, test.scheme, test.size)
 	var calls atomic.Int64
-	faults := &storagetest.Faults{}
+	faults := storagetest.NewFaults(t, nil)
 	faults.Hook = func(c storagetest.Call) storagetest.Fault {
 		if c.Op == storagetest.OpList || c.Name == "nodes/n1" || c.Name == "cluster" {
 			return storagetest.Fault{}
@@ -134,7 +134,7 @@ func runWithKill(t *testing.T, test faultTest, k int) bool {
 	never := make(chan struct{})
 	reached := make(chan string, 1)
 	armed := 0
-	faults := &storagetest.Faults{}
+	faults := storagetest.NewFaults(t, nil)
 	faults.Hook = func(c storagetest.Call) storagetest.Fault {
 		if c.Op == storagetest.OpList || c.Name == "nodes/n1" || c.Name == "cluster" {
 			return storagetest.Fault{}

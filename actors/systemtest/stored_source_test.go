@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/storage/storagetest"
@@ -83,6 +84,7 @@ func TestFileChangesOnItsWay(t *testing.T) {
 	w, file, content := newStoredWorld(t, 6<<20)
 	w.fake.SetFaults(func(c s3test.Call) s3test.Fault {
 		if c.Op == "CreateMultipartUpload" && c.N == 1 {
+			faulttest.Hit(t)
 			slices.Reverse(content)
 			if err := errors.Join(os.WriteFile(file, content, 0o600), os.Chtimes(file, time.Time{}, time.Now().Add(time.Hour))); err != nil {
 				t.Error(err)

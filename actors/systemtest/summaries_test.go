@@ -14,6 +14,7 @@ import (
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/record"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -47,7 +48,7 @@ type requestCounts struct{ reads, writes, pageWrites atomic.Int32 }
 
 func countRequests(b *Bubble) *requestCounts {
 	n := &requestCounts{}
-	b.Hook = func(c storagetest.Call) storagetest.Fault {
+	b.Hook = faulttest.Optional(b.T, func(c storagetest.Call) storagetest.Fault {
 		writes := c.Op == storagetest.OpCreate || c.Op == storagetest.OpSwap
 		switch inShard := strings.HasPrefix(c.Name, "shards/"); {
 		case inShard && c.Op == storagetest.OpGet:
@@ -59,7 +60,7 @@ func countRequests(b *Bubble) *requestCounts {
 			n.pageWrites.Add(1)
 		}
 		return storagetest.Fault{}
-	}
+	})
 	return n
 }
 

@@ -12,6 +12,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/base/owner"
 	"godwit/actors/record"
+	"godwit/internal/faulttest"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -34,6 +35,7 @@ func TestPanicsRestartOneTransfer(t *testing.T) {
 				var fired atomic.Bool
 				b.Hook = func(c storagetest.Call) storagetest.Fault {
 					if c.Op == op && aboutA(c.Name) && fired.CompareAndSwap(false, true) {
+						faulttest.Hit(t)
 						panic("a bug in the store")
 					}
 					return storagetest.Fault{}
@@ -266,6 +268,7 @@ func TestPanicOfWorkerKeepsItsStack(t *testing.T) {
 				var fired atomic.Bool
 				b.Hook = func(c storagetest.Call) storagetest.Fault {
 					if c.Op == op && fired.CompareAndSwap(false, true) {
+						faulttest.Hit(t)
 						_ = firstPanic()
 					}
 					return storagetest.Fault{}
@@ -289,6 +292,7 @@ func TestPanicOfShardWorkFailsOneRequest(t *testing.T) {
 		var broken atomic.Bool
 		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			if broken.Load() && (c.Name == record.TransferKey("a") || (c.Op == storagetest.OpCreate && c.Name == record.TransferKey("b"))) {
+				faulttest.Hit(t)
 				_ = firstPanic()
 			}
 			return storagetest.Fault{}

@@ -38,7 +38,7 @@ func InUpload(t *testing.T, protocol outgoing.Protocol, chunks int, test func(b 
 
 // FarSide sets up a server for uploads, and a source of so many chunks.
 func (b *Bubble) FarSide(protocol outgoing.Protocol, chunks int) *actorstest.UploadServer {
-	far := actorstest.NewUploadServer(protocol, Chunk)
+	far := actorstest.NewUploadServer(b.T, protocol, Chunk)
 	b.Config = func(c *actors.Config) {
 		actorstest.UseUploads(c.Backends, far)
 		c.SpoolURL = "file:///spool/"

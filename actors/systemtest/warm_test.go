@@ -11,6 +11,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -62,6 +63,7 @@ func TestIdleWarmSetWaitsWithoutTheStore(t *testing.T) {
 		b.Config = RareRenewals
 		b.Hook = func(c storagetest.Call) storagetest.Fault {
 			if strings.HasPrefix(c.Name, record.WarmPrefix) {
+				faulttest.Hit(t)
 				calls.Add(1)
 			}
 			return storagetest.Fault{}
@@ -180,6 +182,7 @@ func (b *Bubble) wantNothingOpen(sys *actors.System) {
 func TestInterruptedWarmRunLeavesNothing(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
+	faulttest.Total(t)
 	for n, crashed := int64(0), true; crashed && !t.Failed(); n++ {
 		remove := n%2 == 1
 		InBubble(t, 1, func(b *Bubble) {

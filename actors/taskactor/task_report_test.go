@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/actors/systemtest"
+	"godwit/internal/faulttest"
 	"godwit/internal/webhook"
 	"godwit/transfer/completion"
 )
@@ -14,6 +15,7 @@ import (
 // the report a little later.
 func TestTaskReportsEndAgain(t *testing.T) {
 	t.Parallel()
+	faulttest.Total(t) // the report of a task is refused only if its group is on another node
 	for i := range 6 {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			systemtest.InThreeNodes(t, 1, func(c *systemtest.Cluster, r *systemtest.Receiver) {

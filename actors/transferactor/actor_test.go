@@ -132,7 +132,7 @@ func TestLogTellsWhatBecameOfATransfer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				log := run(t, actorstest.NewSource(2*partSize), &meter{}, tc.spec)
+				log := run(t, actorstest.NewSource(t, 2*partSize), &meter{}, tc.spec)
 				told := slices.DeleteFunc(slices.Clone(log), func(line string) bool { return !strings.Contains(line, " host=") })
 				if len(told) != len(tc.want) || !strings.Contains(told[0], tc.want[0]) || !strings.Contains(told[1], tc.want[1]) {
 					t.Errorf("the log is %q, want two lines with a host that contain %q", log, tc.want)
@@ -151,7 +151,7 @@ func TestLogTellsWhatBecameOfATransfer(t *testing.T) {
 // TestMeterHearsOfHostsThatThrottle: the first response asks for a pause.
 func TestMeterHearsOfHostsThatThrottle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		source := actorstest.NewSource(2 * partSize)
+		source := actorstest.NewSource(t, 2*partSize)
 		m := &meter{}
 		source.Script = func(request int, _ backend.Request) actorstest.Answer {
 			if request == 1 {
@@ -179,7 +179,7 @@ func TestDownloadTicksSeldomUntilItsResponse(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				source := actorstest.NewSource(partSize)
+				source := actorstest.NewSource(t, partSize)
 				source.Script = func(int, backend.Request) actorstest.Answer { return tc.answer }
 				m := &meter{}
 				began := time.Now()

@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/systemtest"
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/request"
@@ -22,6 +23,7 @@ func TestPartsAreListedBeforeTheyAreSynced(t *testing.T) {
 		var mu sync.Mutex
 		var calls []storagetest.Op
 		b.Hook = func(c storagetest.Call) storagetest.Fault {
+			faulttest.Hit(t)
 			mu.Lock()
 			defer mu.Unlock()
 			calls = append(calls, c.Op)

@@ -10,6 +10,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/systemtest"
+	"godwit/internal/faulttest"
 	"godwit/storage"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -29,6 +30,7 @@ func TestUploadWithStoreFaults(t *testing.T) {
 		} {
 			t.Run(name+"/"+mode, func(t *testing.T) {
 				t.Parallel()
+				faulttest.Total(t)
 				for k, more := 1, true; more && !t.Failed(); k++ {
 					systemtest.InUpload(t, test.protocol, 3, func(b *systemtest.Bubble, far *actorstest.UploadServer) {
 						more = uploadWithFault(b, far, systemtest.UploadSpec("a", test.change), k, fault)
@@ -76,6 +78,7 @@ func TestUploadKill(t *testing.T) {
 		for _, where := range []string{"store", "server", "server, reply lost"} {
 			t.Run(name+"/"+where, func(t *testing.T) {
 				t.Parallel()
+				faulttest.Total(t)
 				for k, more := 1, true; more && !t.Failed(); k++ {
 					systemtest.InUpload(t, test.protocol, 3, func(b *systemtest.Bubble, far *actorstest.UploadServer) {
 						more = killUpload(b, far, systemtest.UploadSpec("a", test.change), where, k)

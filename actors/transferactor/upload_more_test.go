@@ -11,6 +11,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/systemtest"
+	"godwit/internal/faulttest"
 	"godwit/internal/webhook"
 	"godwit/storage/backend/upload"
 	"godwit/storage/storagetest"
@@ -161,6 +162,7 @@ func TestStopBeforeThePost(t *testing.T) {
 	systemtest.InUpload(t, outgoing.ProtocolPost, 2, func(b *systemtest.Bubble, far *actorstest.UploadServer) {
 		var probed atomic.Bool
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
+			faulttest.Hit(t)
 			probed.Store(true)
 			return actorstest.ServerFault{}
 		}

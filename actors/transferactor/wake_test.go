@@ -253,9 +253,9 @@ func TestManyDueAtOnce(t *testing.T) {
 		const slots, many = 2, 40
 		b.Config = func(c *actors.Config) {
 			c.Slots = slots
-			c.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
+			c.Records = storagetest.NewFaults(t, func(storagetest.Call) storagetest.Fault {
 				return storagetest.Fault{Delay: 10 * time.Millisecond}
-			}}).Records(c.Records)
+			}).Records(c.Records)
 		}
 		sys := b.Node()
 		start := time.Now().Add(time.Minute)

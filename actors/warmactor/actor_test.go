@@ -20,6 +20,7 @@ import (
 	"godwit/actors/internal/requests/access"
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/warmactor"
+	"godwit/internal/faulttest"
 	"godwit/internal/retry"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -52,13 +53,13 @@ type fixture struct {
 func inBubble(t *testing.T, test func(f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		f := &fixture{T: t, downloads: childrentest.NewEngine(), groups: map[string]bool{}}
-		faults := &storagetest.Faults{Hook: func(c storagetest.Call) storagetest.Fault {
+		f := &fixture{T: t, downloads: childrentest.NewEngine(t), groups: map[string]bool{}}
+		faults := storagetest.NewFaults(t, faulttest.Optional(t, func(c storagetest.Call) storagetest.Fault {
 			if c.Op == storagetest.OpSwap {
 				return storagetest.Fault{Delay: time.Duration(f.writeDelay.Load())}
 			}
 			return storagetest.Fault{}
-		}}
+		}))
 		host := entitytest.NewHost(t, faults.Records(storagetest.NewMemory()), "life-1")
 		cfg := &warmactor.Config{Config: host.Config, Cluster: host, Transfers: f.downloads.Transfers(), Node: f}
 		host.Start(func(start entity.Start) actor.Actor { return warmactor.New(cfg, start) })

@@ -61,7 +61,7 @@ type Simulation struct {
 
 // NewSimulation returns a network without nodes.
 func NewSimulation(seed uint64, tuning Tuning) *Simulation {
-	network := clustertest.NewNetwork(seed)
+	network := clustertest.NewNetwork(nil, seed)
 	return &Simulation{network: network, harness: network.Host(simulatedHarness), tuning: tuning, cuts: map[[2]int]int{}}
 }
 

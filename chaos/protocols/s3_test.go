@@ -83,7 +83,7 @@ var s3Up = subject{
 		return !f.changes() && f.SizeLie == truthful && f.TimeLie != absent && f.Refuse == ""
 	},
 	start: func(w *world, cfg *actors.Config) func(*scenario, *request.Spec) {
-		store := s3test.NewServer()
+		store := s3test.NewServer(nil)
 		useS3(w, cfg, w.serveHTTP(func(rw http.ResponseWriter, r *http.Request, s *scenario) { serveS3(rw, r, s, store) }))
 		w.result = func(s *scenario) ([]byte, bool) {
 			got := httptest.NewRecorder()

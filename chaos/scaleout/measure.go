@@ -112,7 +112,7 @@ func (s *Stage) start(ctx context.Context, driver nodes.Driver, binary, folder s
 }
 
 func (s *Stage) stateStore() http.HandlerFunc {
-	store := s3test.NewServer()
+	store := s3test.NewServer(nil)
 	return func(w http.ResponseWriter, r *http.Request) {
 		s.storeRequests.Add(1)
 		time.Sleep(storeLatency)

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 )
@@ -25,8 +26,11 @@ func (f *Filter) covers(a, b string) bool {
 	return hostOf(a) == f.Host && (slices.Contains(f.Peers, b) || slices.Contains(f.Peers, hostOf(b)))
 }
 
+func (f *Filter) describe() string { return fmt.Sprintf("filter %+v", *f) }
+
 // AddFilter applies a filter until remove is called.
 func (n *Network) AddFilter(f Filter) (remove func()) {
+	n.hits.Expect(f.describe())
 	n.change(func() { n.filters = append(n.filters, &f) })
 	return func() {
 		n.change(func() {
@@ -41,6 +45,7 @@ func (n *Network) dropping(from, to string, size int) *Filter {
 	defer n.mu.Unlock()
 	for _, f := range n.filters {
 		if size > f.Above && f.covers(from, to) {
+			n.hits.Count(f.describe(), true)
 			return f
 		}
 	}

@@ -9,11 +9,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"godwit/internal/faulttest"
 )
 
 func TestFilterHoldsLargeWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := NewNetwork(1)
+		n := NewNetwork(t, 1)
 		near, far := newPair(n, "10.0.0.1:1", "10.0.0.2:2")
 		remove := n.AddFilter(Filter{Host: "10.0.0.2", Peers: []string{"10.0.0.1"}, Above: 3})
 		for _, text := range []string{"abc", "large", "z"} {
@@ -44,7 +46,10 @@ func TestFilterStopsDials(t *testing.T) {
 		{Filter{Peers: []string{"10.0.0.2:81"}}, nil},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			n := NewNetwork(1)
+			if tc.want == nil {
+				faulttest.AllowMisses(t) // the filter must let this dial pass
+			}
+			n := NewNetwork(t, 1)
 			n.Listen(server)
 			tc.filter.Host = "10.0.0.1"
 			n.AddFilter(tc.filter)

@@ -13,7 +13,10 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
+	"testing"
 	"time"
+
+	"godwit/internal/faulttest"
 )
 
 // Latency is how long a packet takes, and each half of a dial.
@@ -26,6 +29,8 @@ const backlog = 1024
 // Network connects hosts, each known by its IP address. All of its methods may
 // be called from any goroutine.
 type Network struct {
+	hits *faulttest.Counter
+
 	mu sync.Mutex
 	// changed is closed and replaced when hosts are partitioned or reconnected.
 	changed chan struct{}
@@ -33,10 +38,12 @@ type Network struct {
 	ports   map[string]*port
 	conns   map[*conn]bool
 	// group is the side of a partition that a host is on, 0 by default.
-	group   map[string]int
-	paused  map[string]bool
-	cuts    map[route]bool
-	filters []*Filter
+	group map[string]int
+	// partition describes the current partition.
+	partition string
+	paused    map[string]bool
+	cuts      map[route]bool
+	filters   []*Filter
 	// names has the address of each host name, and free the disk space of each host.
 	names map[string]netip.Addr
 	free  map[string]float64
@@ -60,9 +67,11 @@ type port struct {
 	owner *Host
 }
 
-// NewNetwork returns an empty network whose random decisions are determined by seed.
-func NewNetwork(seed uint64) *Network {
+// NewNetwork returns an empty network whose random decisions are determined by seed. The test fails if a partition,
+// cut, pause, loss or filter affects no traffic. Outside tests, t is nil.
+func NewNetwork(t testing.TB, seed uint64) *Network {
 	return &Network{
+		hits:    faulttest.For(t),
 		changed: make(chan struct{}),
 		random:  rand.New(rand.NewPCG(seed, seed)),
 		ports:   make(map[string]*port),
@@ -80,6 +89,8 @@ func NewNetwork(seed uint64) *Network {
 // group. Connections between groups stay open but carry no data.
 func (n *Network) Partition(groups ...[]string) {
 	n.change(func() {
+		n.partition = fmt.Sprint("partition ", groups)
+		n.hits.Expect(n.partition)
 		clear(n.group)
 		for i, hosts := range groups {
 			for _, host := range hosts {
@@ -94,7 +105,10 @@ func (n *Network) Heal() { n.change(func() { clear(n.group) }) }
 
 // Cut stops what one host sends to another until Uncut. Packets and data still travel the other way,
 // but neither host can dial the other.
-func (n *Network) Cut(from, to string) { n.change(func() { n.cuts[route{from, to}] = true }) }
+func (n *Network) Cut(from, to string) {
+	n.hits.Expect(cutFault(from, to))
+	n.change(func() { n.cuts[route{from, to}] = true })
+}
 
 // Uncut ends a cut.
 func (n *Network) Uncut(from, to string) { n.change(func() { delete(n.cuts, route{from, to}) }) }
@@ -103,6 +117,7 @@ func (n *Network) Uncut(from, to string) { n.change(func() { delete(n.cuts, rout
 func (n *Network) Pause(hosts ...string) {
 	n.change(func() {
 		for _, host := range hosts {
+			n.hits.Expect(pauseFault(host))
 			n.paused[host] = true
 		}
 	})
@@ -118,10 +133,26 @@ func (n *Network) Resume(hosts ...string) {
 }
 
 // Drop drops the given fraction of packets from now on; 0.1 drops a tenth.
-func (n *Network) Drop(share float64) { n.change(func() { n.loss = share }) }
+func (n *Network) Drop(share float64) {
+	if share > 0 {
+		n.hits.Expect(lossFault("any host"))
+	}
+	n.change(func() { n.loss = share })
+}
 
 // DropAt is like Drop, for the packets to one host.
-func (n *Network) DropAt(host string, share float64) { n.change(func() { n.lossAt[host] = share }) }
+func (n *Network) DropAt(host string, share float64) {
+	if share > 0 {
+		n.hits.Expect(lossFault(host))
+	}
+	n.change(func() { n.lossAt[host] = share })
+}
+
+func cutFault(from, to string) string { return "cut from " + from + " to " + to }
+
+func pauseFault(host string) string { return "pause of " + host }
+
+func lossFault(host string) string { return "loss of packets to " + host }
 
 // Crash simulates the death of all processes of a host: its ports close, its connections break, and
 // dials to it are refused. The programs themselves are not notified.
@@ -167,8 +198,36 @@ func (n *Network) link(from, to string) (up bool, changed <-chan struct{}) {
 	return n.linked(from, to), n.changed
 }
 
+// linked reports whether what one host sends reaches another, and counts a hit for each fault that prevents it.
 func (n *Network) linked(from, to string) bool {
-	return !n.paused[from] && !n.paused[to] && n.group[from] == n.group[to] && !n.cuts[route{from, to}]
+	var faults []string
+	for _, host := range []string{from, to} {
+		if n.paused[host] {
+			faults = append(faults, pauseFault(host))
+		}
+	}
+	if n.group[from] != n.group[to] {
+		faults = append(faults, n.partition)
+	}
+	if n.cuts[route{from, to}] {
+		faults = append(faults, cutFault(from, to))
+	}
+	for _, fault := range faults {
+		n.hits.Count(fault, true)
+	}
+	return len(faults) == 0
+}
+
+// loses decides whether a packet to a host is lost.
+func (n *Network) loses(host string) bool {
+	chance := n.random.Float64()
+	if chance < n.loss {
+		n.hits.Count(lossFault("any host"), true)
+	}
+	if chance < n.lossAt[host] {
+		n.hits.Count(lossFault(host), true)
+	}
+	return chance < max(n.loss, n.lossAt[host])
 }
 
 // open binds an address.
@@ -207,7 +266,7 @@ func (n *Network) send(from, to string, body []byte) {
 	n.mu.Lock()
 	n.packets++
 	n.bytes += int64(len(body))
-	arrives := n.linked(hostOf(from), hostOf(to)) && n.random.Float64() >= max(n.loss, n.lossAt[hostOf(to)])
+	arrives := n.linked(hostOf(from), hostOf(to)) && !n.loses(hostOf(to))
 	n.mu.Unlock()
 	if !arrives || n.dropping(from, to, len(body)) != nil {
 		return

@@ -18,7 +18,7 @@ import (
 // a dialler on the host a.
 func inBubble(t *testing.T, test func(t *testing.T, n *clustertest.Network, l net.Listener, dial func(time.Duration) (net.Conn, error))) {
 	synctest.Test(t, func(t *testing.T) {
-		n := clustertest.NewNetwork(1)
+		n := clustertest.NewNetwork(t, 1)
 		l, err := n.Listen("10.0.0.2:1")
 		if err != nil {
 			t.Fatal(err)
@@ -181,7 +181,7 @@ func TestCrash(t *testing.T) {
 
 func TestPackets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := clustertest.NewNetwork(1)
+		n := clustertest.NewNetwork(t, 1)
 		a, err := n.Transport("10.0.0.1:1")
 		if err != nil {
 			t.Fatal(err)

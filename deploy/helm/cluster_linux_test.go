@@ -126,7 +126,7 @@ type release struct {
 func install(c *cluster) *release {
 	files := c.TempDir()
 	c.must(os.WriteFile(filepath.Join(files, "file"), []byte("content"), 0o600))
-	r := &release{cluster: c, store: s3test.NewServer(), known: sftptest.New(c, files, nil), unknown: sftptest.New(c, files, nil)}
+	r := &release{cluster: c, store: s3test.NewServer(c), known: sftptest.New(c, files, nil), unknown: sftptest.New(c, files, nil)}
 	r.serveTLS("private", "s3.example", "127.0.0.2:443", r.store)
 	r.serveTLS("public", "public.example", "127.0.0.3:443", http.FileServer(http.Dir(files)))
 	c.write("hosts", hosts)

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend/s3/s3test"
 )
 
@@ -19,7 +20,9 @@ type KeyedStore struct {
 // NewKeyedStore runs a server until the test ends. The function fault, which may be nil, chooses the fault of a request.
 func NewKeyedStore(t *testing.T, fault func(op, key string) s3test.Fault) *KeyedStore {
 	s := &KeyedStore{Fake: s3test.NewFake(t)}
-	s.SetFaults(func(c s3test.Call) s3test.Fault {
+	hits := faulttest.For(t)
+	hits.Expect(fault)
+	s.SetFaults(faulttest.Optional(t, func(c s3test.Call) s3test.Fault {
 		_, key, _ := strings.Cut(c.Header.Get("Authorization"), "Credential=")
 		key, _, _ = strings.Cut(key, "/")
 		s.mu.Lock()
@@ -28,8 +31,10 @@ func NewKeyedStore(t *testing.T, fault func(op, key string) s3test.Fault) *Keyed
 		if fault == nil {
 			return s3test.Fault{}
 		}
-		return fault(c.Op, key)
-	})
+		chosen := fault(c.Op, key)
+		hits.Count(fault, chosen)
+		return chosen
+	}))
 	return s
 }
 

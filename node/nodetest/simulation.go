@@ -73,8 +73,8 @@ func Simulate[N Node](t *testing.T, create func(config.Config) (N, error), test 
 	synctest.Test(t, func(t *testing.T) {
 		s := &Simulation[N]{
 			T:       t,
-			Network: clustertest.NewNetwork(1),
-			Store:   s3test.NewServer(),
+			Network: clustertest.NewNetwork(t, 1),
+			Store:   s3test.NewServer(t),
 			Shared:  NewPair(t),
 			Kills:   map[string]func(){},
 			Nodes:   map[string]N{},

@@ -26,7 +26,7 @@ func InVirtualTime(t *testing.T, test func(*testing.T)) {
 	began := time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(began.Add(time.Hour))) // files get the real time, which must be in the past
-		host := clustertest.NewNetwork(1).Host("127.0.0.1")
+		host := clustertest.NewNetwork(t, 1).Host("127.0.0.1")
 		SetHost(t, host)
 		t.Cleanup(func() {
 			virtualHosts.Delete(t)

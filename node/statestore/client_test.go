@@ -20,8 +20,8 @@ import (
 
 const latency = 100 * time.Millisecond
 
-func clientWith(hook func(storagetest.Call) storagetest.Fault) *Client {
-	return NewClient((&storagetest.Faults{Hook: hook}).Records(storagetest.NewMemory()))
+func clientWith(t testing.TB, hook func(storagetest.Call) storagetest.Fault) *Client {
+	return NewClient(storagetest.NewFaults(t, hook).Records(storagetest.NewMemory()))
 }
 
 func TestClientKeepsTheContract(t *testing.T) {
@@ -50,7 +50,7 @@ func TestClientFollowsThrottling(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var refused atomic.Int32
 		accepted := rate.NewLimiter(100, 100)
-		c := clientWith(func(storagetest.Call) storagetest.Fault {
+		c := clientWith(t, func(storagetest.Call) storagetest.Fault {
 			if accepted.Allow() {
 				return storagetest.Fault{Delay: latency}
 			}
@@ -112,7 +112,7 @@ func TestHandoverPassesNormalRequests(t *testing.T) {
 
 func TestClientServesHigherPrioritiesFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := clientWith(func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: latency} })
+		c := clientWith(t, func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: latency} })
 		var all sync.WaitGroup
 		all.Go(func() {
 			createAll(storage.WithPriority(t.Context(), storage.PriorityBackground), c, "background", 4*maxConcurrency)
@@ -132,7 +132,7 @@ func TestClientRepeatsOnlyRefusedWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for kind, want := range map[storage.Kind]int{storage.ErrUnavailable: maxAttempts, storage.ErrUnknown: 1, storage.ErrDenied: 1} {
 			attempts := 0
-			c := clientWith(func(storagetest.Call) storagetest.Fault {
+			c := clientWith(t, func(storagetest.Call) storagetest.Fault {
 				attempts++
 				return storagetest.Fault{Kind: kind}
 			})
@@ -148,7 +148,7 @@ func TestClientRepeatsOnlyRefusedWrites(t *testing.T) {
 func TestClientDropsStaleWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stale error
-		c := clientWith(func(storagetest.Call) storagetest.Fault {
+		c := clientWith(t, func(storagetest.Call) storagetest.Fault {
 			if stale != nil {
 				t.Error("a stale write was sent")
 			}
@@ -163,7 +163,7 @@ func TestClientDropsStaleWrites(t *testing.T) {
 
 func TestCanceledRequestsFreeTheirSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := clientWith(func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: latency} })
+		c := clientWith(t, func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: latency} })
 		ctx, cancel := context.WithTimeout(t.Context(), latency)
 		defer cancel()
 		var all sync.WaitGroup
@@ -189,7 +189,7 @@ func TestStartWaitsForTheStore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				back := time.Now().Add(time.Minute)
-				c := clientWith(func(call storagetest.Call) storagetest.Fault {
+				c := clientWith(t, func(call storagetest.Call) storagetest.Fault {
 					if call.Op != storagetest.OpGet && time.Now().Before(back) {
 						return storagetest.Fault{Kind: tc.kind}
 					}
@@ -206,7 +206,7 @@ func TestStartWaitsForTheStore(t *testing.T) {
 
 func TestProbeTakesFewRoundTrips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := clientWith(func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: latency} })
+		c := clientWith(t, func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: latency} })
 		began := time.Now()
 		if err := CheckReliable(t.Context(), c); err != nil || time.Since(began) > 8*latency {
 			t.Errorf("%v after %v", err, time.Since(began))

@@ -26,12 +26,12 @@ func TestInterruptedRekey(t *testing.T) {
 	for _, fault := range []storagetest.Fault{storagetest.Refused(), storagetest.LostRequest(), storagetest.LostReply()} {
 		for _, lasting := range []bool{false, true} {
 			for k := 1; ; k++ {
-				faults := &storagetest.Faults{Hook: func(c storagetest.Call) storagetest.Fault {
+				faults := storagetest.NewFaults(t, func(c storagetest.Call) storagetest.Fault {
 					if c.Index == k || (lasting && c.Index > k) {
 						return fault
 					}
 					return storagetest.Fault{}
-				}}
+				})
 				rekeyDespite(t, faults)
 				if t.Failed() {
 					t.Fatalf("with %+v at call %d, lasting: %v", fault, k, lasting)

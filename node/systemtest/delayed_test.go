@@ -15,6 +15,7 @@ import (
 	"golang.org/x/net/webdav"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/internal/faulttest"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -155,14 +156,17 @@ func TestQueuedUploadDoesNotDependOnReadingItsDestination(t *testing.T) {
 }
 
 // setZone makes an FTP server report dates in a time zone.
-func (p *absentPlace) setZone(offset time.Duration) {
+func (p *absentPlace) setZone(t *testing.T, offset time.Duration) {
 	const layout = "20060102150405"
-	p.ftp.Refuse = func(command, name string) string {
+	p.ftp.Refuse = faulttest.Optional(t, func(command, name string) string {
 		if command == "MDTM" && strings.HasSuffix(name, ".godwit-part") {
 			// The file system dated this new file by the real clock.
 			_ = os.Chtimes(filepath.Join(p.folder, name), time.Now(), time.Now())
 		}
 		return ""
+	})
+	if offset == 0 {
+		return
 	}
 	p.ftp.Rewrite(func(reply string) string {
 		date, err := time.Parse(layout, strings.TrimPrefix(reply, "213 "))
@@ -179,7 +183,7 @@ func TestServerTimeZoneDoesNotDecideWhatIsNewer(t *testing.T) {
 			t.Run(fmt.Sprint(job, zone), func(t *testing.T) {
 				nodetest.InVirtualTime(t, func(t *testing.T) {
 					remote := newAbsentPlace(t, "ftp")
-					remote.setZone(zone)
+					remote.setZone(t, zone)
 					n := startPatientNode(t)
 					for _, name := range []string{"edited", "untouched"} {
 						writeDated(t, filepath.Join(n.root, name), "submitted")

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 )
@@ -15,7 +16,10 @@ const cloneIP = "10.0.0.9"
 
 func TestCloneLeavesTheOriginalRunning(t *testing.T) {
 	for name, hide := range map[string]func(*simulation, *config.Config){
-		"without UDP":                 func(s *simulation, _ *config.Config) { s.Network.DropAt(cloneIP, 1) },
+		"without UDP": func(s *simulation, _ *config.Config) {
+			faulttest.AllowMisses(s) // the clone must be refused before any packet is sent to it
+			s.Network.DropAt(cloneIP, 1)
+		},
 		"without seeds":               func(_ *simulation, c *config.Config) { c.Join = nil },
 		"with the original's address": func(_ *simulation, c *config.Config) { c.Advertise = nodetest.IP1 },
 		"behind a firewall": func(s *simulation, _ *config.Config) {

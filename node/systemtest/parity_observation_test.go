@@ -55,22 +55,22 @@ func parityProgress(t *testing.T) {
 	if shown := p.json("TransferService/GetTransfer", map[string]string{"id": "t"})["progress"].(map[string]any); shown["bytesTotal"] != nil {
 		t.Errorf("shown: %v", shown)
 	}
-	again := func(stallAt int64) {
+	again := func(stalls int) {
 		nodetest.Must(p.c.Pause(p.ctx, "t"))(p)
 		o.Set(func(b *webtest.Behavior) {
-			b.StallAt = stallAt
-			b.StallTimes = 1
+			b.StallAt = 2 * parityPart
+			b.StallTimes = stalls
 		})
 		nodetest.Must(p.c.Resume(p.ctx, "t"))(p)
 	}
-	again(2 * parityPart)
+	again(1)
 	after := p.until("t", "begun again", func(tr *pb.Transfer) bool {
 		return tr.GetProgress().GetRestarts() == 1 && tr.GetProgress().GetBytesDone() > 0
 	}).GetProgress()
 	if after.GetBytesDone() >= before.GetBytesDone() || after.GetBytesOnWire() < before.GetBytesOnWire() {
 		t.Errorf("before %v, after %v", before, after)
 	}
-	again(1 << 40)
+	again(0)
 	end := p.completed("t", o).GetProgress()
 	if end.GetBytesTotal() != o.Content().Size || end.GetBytesDone() != o.Content().Size || end.GetRestarts() != 2 {
 		t.Errorf("at the end: %v", end)

@@ -41,7 +41,7 @@ func newOrigin(t *testing.T, change ...func(*webtest.Behavior)) *webtest.Origin 
 }
 
 func parityDestinations(t *testing.T) {
-	fake := s3test.NewServer()
+	fake := s3test.NewServer(t)
 	fake.Endpoint = nodetest.StartServer(t, fake).URL
 	o := newOrigin(t)
 	p := newParity(t, func(c *config.Config) { c.StateStore = "s3://state/cluster?endpoint=" + fake.Endpoint })

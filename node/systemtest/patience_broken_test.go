@@ -112,7 +112,7 @@ func TestRepeatedListEndsOnlyIfAKeptFileArrives(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
-				host := clustertest.NewNetwork(1).Host("127.0.0.1")
+				host := clustertest.NewNetwork(t, 1).Host("127.0.0.1")
 				nodetest.SetHost(t, host)
 				t.Cleanup(host.Kill)
 				server := startBrokenServer(t, respondWith(http.StatusInternalServerError))
@@ -151,7 +151,7 @@ func TestRepeatedListWaitsForOneOfItsHosts(t *testing.T) {
 
 func TestListEndsDespiteManyRedirectsToADeadDomain(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
-		host := clustertest.NewNetwork(1).Host("127.0.0.1")
+		host := clustertest.NewNetwork(t, 1).Host("127.0.0.1")
 		nodetest.SetHost(t, host)
 		t.Cleanup(host.Kill)
 		server := startBrokenServer(t, http.RedirectHandler("http://dead.test/f", http.StatusFound).ServeHTTP)
@@ -194,7 +194,7 @@ func TestListsShareNoEvidence(t *testing.T) {
 	for list, want := range map[string]pb.Transfer_Status{"list": pb.Transfer_FAILED, "other": pb.Transfer_QUEUED} {
 		t.Run(list, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
-				host := clustertest.NewNetwork(1).Host("127.0.0.1")
+				host := clustertest.NewNetwork(t, 1).Host("127.0.0.1")
 				nodetest.SetHost(t, host)
 				t.Cleanup(host.Kill)
 				server := startUnsteadyServer(t, 8, nil)
@@ -328,7 +328,7 @@ func TestPatientSyncEndsDespiteABrokenFile(t *testing.T) {
 
 func TestShortListEndsDespiteADeadDomain(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
-		host := clustertest.NewNetwork(1).Host("127.0.0.1")
+		host := clustertest.NewNetwork(t, 1).Host("127.0.0.1")
 		nodetest.SetHost(t, host)
 		t.Cleanup(host.Kill)
 		server := startUnsteadyServer(t, 8, nil)

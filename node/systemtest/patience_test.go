@@ -330,7 +330,7 @@ func TestWhatPatienceDoesNotOutlast(t *testing.T) {
 
 func TestUnknownNameWaits(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
-		network := clustertest.NewNetwork(1)
+		network := clustertest.NewNetwork(t, 1)
 		host := network.Host("127.0.0.1")
 		nodetest.SetHost(t, host)
 		t.Cleanup(host.Kill)

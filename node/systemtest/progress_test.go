@@ -28,7 +28,7 @@ const stuckAfter = 256 << 10
 // needs real sockets, because the kernel counts the sent bytes. uploads counts the requests that are stuck.
 func startStuckServer(t *testing.T) (url string, uploads *atomic.Int64) {
 	uploads = new(atomic.Int64)
-	bucket := s3test.NewServer()
+	bucket := s3test.NewServer(t)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.URL.Path == "/source":

@@ -7,6 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/faulttest"
 	"godwit/node/config"
 	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
@@ -26,6 +27,7 @@ func TestTransferStaysAtItsServer(t *testing.T) {
 	class := make(chan string, 1)
 	private.SetFaults(func(c s3test.Call) s3test.Fault {
 		if c.Op == "PutObject" {
+			faulttest.Hit(t)
 			class <- c.Header.Get("X-Amz-Storage-Class")
 		}
 		return s3test.Fault{}

@@ -204,7 +204,7 @@ func (a absence) newPlace(t *testing.T) *absentPlace {
 		p.end.Headers = []*pb.Header{basicLogin(sftptest.User, sftptest.Password)}
 		p.end.Network = &pb.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
 	case "s3":
-		fake := s3test.NewServer()
+		fake := s3test.NewServer(t)
 		p.folder = ""
 		p.end.Url = "s3://bucket/"
 		p.end.S3 = &pb.S3Settings{Endpoint: p.serve(fake)}

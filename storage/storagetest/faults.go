@@ -4,8 +4,10 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/storage"
 )
 
@@ -96,15 +98,24 @@ func FailOps(fault Fault, ops ...Op) func(Call) Fault {
 }
 
 // Faults wraps stores so that calls fail as Hook decides. All stores of one Faults share one
-// count. It is safe for concurrent use; waiting works in virtual time.
+// count. It is safe for concurrent use; waiting works in virtual time. Create one with [NewFaults].
 type Faults struct {
 	// Hook returns the fault for each call before the call is made; nil means no faults. It is not
 	// called concurrently, and must not be changed after the first call.
 	Hook func(Call) Fault
 
-	mu sync.Mutex
+	hits *faulttest.Counter
+	mu   sync.Mutex
 	// calls is guarded by mu.
 	calls []Call
+}
+
+// NewFaults returns faults with a hook, which may be nil. The test fails if the hook never returns a fault. For a hook
+// that only observes calls, t is nil.
+func NewFaults(t testing.TB, hook func(Call) Fault) *Faults {
+	f := &Faults{Hook: hook}
+	f.hits = faulttest.ExpectField(t, &f.Hook)
+	return f
 }
 
 // Calls returns the calls so far, in order.
@@ -123,7 +134,9 @@ func (f *Faults) decide(op Op, name string) Fault {
 	if f.Hook == nil {
 		return Fault{}
 	}
-	return f.Hook(call)
+	fault := f.Hook(call)
+	f.hits.Count(f.Hook, fault)
+	return fault
 }
 
 // do makes one call and applies its fault. If the call succeeds but is reported as having an

@@ -14,7 +14,7 @@ import (
 // Without faults the wrapped store behaves like the store itself.
 func TestFaultsPass(t *testing.T) {
 	storagetest.Records(t, func(*testing.T) storage.RecordStore {
-		return new(storagetest.Faults).Records(storagetest.NewMemory())
+		return storagetest.NewFaults(t, nil).Records(storagetest.NewMemory())
 	})
 }
 
@@ -34,7 +34,7 @@ func TestFaultsOfAWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			memory := storagetest.NewMemory()
-			faults := &storagetest.Faults{Hook: storagetest.FailAt(2, test.fault)}
+			faults := storagetest.NewFaults(t, storagetest.FailAt(2, test.fault))
 			records := faults.Records(memory)
 			if _, err := records.Create(t.Context(), "first", nil); err != nil {
 				t.Fatal(err)
@@ -61,7 +61,7 @@ func TestFaultsOfAWrite(t *testing.T) {
 }
 
 func TestFaultsOfAReadAreNeverUnknown(t *testing.T) {
-	faults := &storagetest.Faults{Hook: storagetest.FailOps(storagetest.LostReply(), storagetest.OpGet)}
+	faults := storagetest.NewFaults(t, storagetest.FailOps(storagetest.LostReply(), storagetest.OpGet))
 	records := faults.Records(storagetest.NewMemory())
 	if _, err := records.Get(t.Context(), "k"); !errors.Is(err, storage.ErrUnavailable) {
 		t.Fatalf("got %v", err)
@@ -74,12 +74,12 @@ func TestFaultsOfAReadAreNeverUnknown(t *testing.T) {
 func TestFaultsDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		faults := &storagetest.Faults{Hook: func(call storagetest.Call) storagetest.Fault {
+		faults := storagetest.NewFaults(t, func(call storagetest.Call) storagetest.Fault {
 			if call.Index == 1 {
 				return storagetest.Fault{Delay: time.Hour}
 			}
 			return storagetest.Fault{Until: release}
-		}}
+		})
 		records := faults.Records(storagetest.NewMemory())
 		start := time.Now()
 		if _, err := records.Create(t.Context(), "k", nil); err != nil {

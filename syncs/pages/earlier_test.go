@@ -12,7 +12,7 @@ import (
 
 func TestReportWithEarlierKeepsAWarning(t *testing.T) {
 	ctx := t.Context()
-	s, _ := inMemory()
+	s, _ := inMemory(t)
 	warned := synced("a", 2)
 	warned.Err = errcode.Errorf(errcode.SizeMismatch, "cause")
 	run := &syncs.Run{Number: 3, Table: tableOf(ctx, s, 3, warned), Earlier: syncs.EarlierRun{Number: 2, Table: tableOf(ctx, s, 2, synced("a", 2))}}
@@ -23,7 +23,7 @@ func TestReportWithEarlierKeepsAWarning(t *testing.T) {
 
 func TestReportWithEarlier(t *testing.T) {
 	ctx := t.Context()
-	s, _ := inMemory()
+	s, _ := inMemory(t)
 	deleted := func(path string) plan.Entry { return plan.Entry{Path: path, Outcome: plan.Deleted, Run: 2} }
 	pending := plan.Entry{Path: "f", Action: plan.Copy, Source: &content.Version{}, Outcome: plan.New, Run: 2}
 	earlier := tableOf(ctx, s, 2, deleted("a"), synced("b", 2), synced("c", 1), deleted("d"), failed("e", 2, errcode.State), pending, deleted("z"))

@@ -31,8 +31,8 @@ func must[T any](v T, err error) T {
 }
 
 // inMemory returns a store whose requests are counted.
-func inMemory() (*Store, *storagetest.Faults) {
-	faults := &storagetest.Faults{}
+func inMemory(t testing.TB) (*Store, *storagetest.Faults) {
+	faults := storagetest.NewFaults(t, nil)
 	return Open(faults.Records(storagetest.NewMemory()), Prefix("test", epoch)), faults
 }
 
@@ -130,7 +130,7 @@ func TestNoFieldIsLost(t *testing.T) {
 		{Path: "z", Source: &content.Version{ModTime: time.Unix(0, 0).UTC()}},
 	}
 	fill(t, reflect.ValueOf(&entries[1]).Elem(), &n)
-	s, _ := inMemory()
+	s, _ := inMemory(t)
 	if got := must(s.Get(t.Context(), must(s.Put(t.Context(), 1, entries)))); !reflect.DeepEqual(got, entries) {
 		t.Errorf("read %+v, want %+v", got, entries)
 	}
@@ -166,7 +166,7 @@ func FuzzDecode(f *testing.F) {
 
 func TestLargeTable(t *testing.T) {
 	ctx := t.Context()
-	s, faults := inMemory()
+	s, faults := inMemory(t)
 	entries := many(fanOut*fanOut+fanOut+2, 1)
 	entries[100] = failed(pathOf(100), 1, errcode.Status)
 	table := tableOf(ctx, s, 1, entries...)
@@ -188,7 +188,7 @@ func TestLargeTable(t *testing.T) {
 
 func TestUnchangedPagesCostNoWrite(t *testing.T) {
 	ctx := t.Context()
-	s, faults := inMemory()
+	s, faults := inMemory(t)
 	index := tableOf(ctx, s, 1, many(20, 1)...)
 	faults.Hook = storagetest.FailOps(storagetest.Refused(), storagetest.OpCreate)
 	var table plan.Table
@@ -205,7 +205,7 @@ func TestUnchangedPagesCostNoWrite(t *testing.T) {
 
 func TestWriteWithUnknownOutcome(t *testing.T) {
 	for _, fault := range []storagetest.Fault{storagetest.LostReply(), storagetest.LostRequest(), {Kind: storage.ErrExists}} {
-		s, faults := inMemory()
+		s, faults := inMemory(t)
 		faults.Hook = storagetest.FailAt(1, fault)
 		if got := must(s.Get(t.Context(), must(s.Put(t.Context(), 1, many(2, 1))))); len(got) != 2 {
 			t.Errorf("read %+v", got)
@@ -234,7 +234,7 @@ func TestIndexSkipsOnlyLostPages(t *testing.T) {
 		t.Errorf("pages or folders remain: %v", err)
 	}
 
-	s, faults := inMemory()
+	s, faults := inMemory(t)
 	table = tableOf(ctx, s, 1, many(4, 1)...)
 	faults.Hook = storagetest.FailOps(storagetest.Refused(), storagetest.OpGet)
 	if _, err := collect(s.Index(ctx, table, "", nil)); !errors.Is(err, storage.ErrUnavailable) {
@@ -244,7 +244,7 @@ func TestIndexSkipsOnlyLostPages(t *testing.T) {
 
 func TestSweep(t *testing.T) {
 	ctx := t.Context()
-	s, faults := inMemory()
+	s, faults := inMemory(t)
 	other := Open(s.objects, Prefix("test", epoch.Add(time.Second)))
 	tableOf(ctx, other, 1, many(1, 1)...)
 	index := tableOf(ctx, s, 1, many(fanOut+1, 1)...)
@@ -280,7 +280,7 @@ func summary(entries []plan.Entry) string {
 
 func TestReport(t *testing.T) {
 	ctx := t.Context()
-	s, _ := inMemory()
+	s, _ := inMemory(t)
 	table := tableOf(ctx, s, 2, synced("a", 1), synced("b", 2), plan.Entry{Path: "c"}, failed("d", 2, errcode.Status), failed("e", 2, errcode.Status),
 		plan.Entry{Path: "f", Action: plan.Delete, Outcome: plan.Deleted, Run: 2})
 	folderErrs := []plan.FolderError{{Folder: "g/", Err: errcode.Errorf(errcode.ListDenied, "cause")}}
@@ -315,7 +315,7 @@ func (destination) VerifyContent(_ context.Context, path string) (uint64, error)
 
 func TestVerify(t *testing.T) {
 	ctx := t.Context()
-	s, _ := inMemory()
+	s, _ := inMemory(t)
 	adopted := synced("adopted", 1)
 	adopted.Synced.HasCRC64 = false
 	index := tableOf(ctx, s, 1, adopted, synced("denied/a", 1), synced("excluded", 1), synced("gone", 1), synced("good", 1),
@@ -347,7 +347,7 @@ func TestVerify(t *testing.T) {
 }
 
 func TestPagesOfLongPathsCanBeStored(t *testing.T) {
-	s, _ := inMemory()
+	s, _ := inMemory(t)
 	var source destination
 	for i := range 1200 {
 		source = append(source, plan.File{Path: pathOf(i) + strings.Repeat("/abc", 1000)})

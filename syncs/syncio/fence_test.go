@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/syncs/plan"
@@ -109,6 +110,7 @@ func TestDelayedWriteDoesNotReplaceALaterVersion(t *testing.T) {
 				var overtaken atomic.Bool
 				p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
 					if isWrite(c) && !overtaken.Swap(true) {
+						faulttest.Hit(t)
 						p.to.put("f", "the latest")
 					}
 					return s3test.Fault{}
@@ -135,6 +137,7 @@ func TestDelayedDeletionKeepsALaterVersion(t *testing.T) {
 	var overtaken atomic.Bool
 	p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
 		if isWrite(c) && !overtaken.Swap(true) {
+			faulttest.Hit(t)
 			p.to.put("f", "the latest")
 		}
 		return s3test.Fault{}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/syncs/plan"
@@ -116,13 +117,13 @@ func TestOnlyPrivateFoldersCostRequests(t *testing.T) {
 	p.from.put("open/f", "x")
 	p.from.chmodAll(map[string]fs.FileMode{".": 0o755, "open": 0o755})
 	must(t, os.MkdirAll(filepath.Join(p.to.folder, "open"), 0o755))
-	p.to.sftp.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+	p.to.sftp.Intercept(faulttest.Optional(t, func(r sftptest.Request, serve func()) sftptest.Status {
 		if r.Type == "mkdir" {
 			t.Errorf("the upload has sent %+v", r)
 		}
 		serve()
 		return sftptest.OK
-	})
+	}))
 	p.run("open/f=new")
 }
 
@@ -172,10 +173,7 @@ func TestRepeatedMoveNeedsTheMode(t *testing.T) {
 		p.run("script=" + string(errcode.Status))
 
 		p.from.chmodAll(map[string]fs.FileMode{"script": 0o700})
-		p.to.sftp.Intercept(func(_ sftptest.Request, serve func()) sftptest.Status {
-			serve()
-			return sftptest.OK
-		})
+		p.to.sftp.Intercept(nil)
 		p.run("script=new")
 		info, err := os.Stat(filepath.Join(p.to.folder, "script"))
 		must(t, err)

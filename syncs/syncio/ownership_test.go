@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/net/webdav"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/syncs/syncio"
 	"godwit/transfer/errcode"
@@ -67,6 +68,7 @@ func TestDeleteKeepsTheFileThatOvertookAWrite(t *testing.T) {
 	var removed atomic.Bool
 	p.fake.SetFaults(func(s3test.Call) s3test.Fault {
 		if !removed.Swap(true) { // the write begins with a lookup of its name
+			faulttest.Hit(t)
 			p.from.remove("f")
 		}
 		return s3test.Fault{}

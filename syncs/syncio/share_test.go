@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/network"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
@@ -77,6 +78,7 @@ func TestCostOfATree(t *testing.T) {
 				server.Software.Store(&c.software)
 				var requests atomic.Int32
 				server.Intercept(func(_ sftptest.Request, serve func()) sftptest.Status {
+					faulttest.Hit(t)
 					requests.Add(1)
 					serve()
 					return sftptest.OK

@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/net/webdav"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3/s3test"
@@ -271,7 +272,11 @@ func TestOneRequestForEachFile(t *testing.T) {
 		p.from.put("b", "x")
 		entries := p.plan()
 		var requests atomic.Int32
-		p.fake.SetFaults(func(s3test.Call) s3test.Fault { requests.Add(1); return s3test.Fault{} })
+		p.fake.SetFaults(func(s3test.Call) s3test.Fault {
+			faulttest.Hit(t)
+			requests.Add(1)
+			return s3test.Fault{}
+		})
 		p.finish(entries, syncio.Hooks{}, "a=new", "b=new")
 		if requests.Load() != 2 {
 			t.Errorf("%v: %d requests for 2 files", ends, requests.Load())

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/azure/azuretest"
 	"godwit/storage/backend/gcs/gcstest"
@@ -62,6 +63,7 @@ func TestMoveToAnotherBucketTakesItsKey(t *testing.T) {
 	inEachObjectMove(t, func(t *testing.T, w *copyWorld, move objectMove) {
 		w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
 			if strings.HasPrefix(c.Name, "partner/") && c.Header.Get(headerEncryption) == "" {
+				faulttest.Hit(t)
 				c.Header.Set(headerEncryption, "aws:kms")
 				c.Header.Set(headerKMSKey, "default-key")
 			}

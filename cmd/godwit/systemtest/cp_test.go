@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/placetest"
 	"godwit/storage/backend/s3/s3test"
@@ -279,12 +280,12 @@ func TestServerCopiesInsideS3(t *testing.T) {
 				t.Errorf("%s, %s: %d other bytes, uploads %s", op, name, len(got), w.s3.Uploads())
 			}
 		}
-		w.s3.SetFaults(func(call s3test.Call) s3test.Fault {
+		w.s3.SetFaults(faulttest.Optional(t, func(call s3test.Call) s3test.Fault {
 			if call.Op == "GetObject" && call.Header.Get("Range") != "bytes=0-0" {
 				t.Errorf("%s: the content was downloaded", op)
 			}
 			return s3test.Fault{}
-		})
+		}))
 		copyTo("copied", content, "--part-size=5M")
 		if w.s3.Calls(op) == 0 {
 			t.Errorf("no call of %s", op)
@@ -296,6 +297,7 @@ func TestServerCopiesInsideS3(t *testing.T) {
 		var once sync.Once
 		w.s3.SetFaults(func(call s3test.Call) s3test.Fault {
 			if call.Op == op && (op == "CopyObject" || strings.HasPrefix(call.Header.Get("X-Amz-Copy-Source-Range"), "bytes=5")) {
+				faulttest.Hit(t)
 				once.Do(func() { placetest.PutObject(t, w.s3, "from/a b+c", newer) })
 			}
 			return s3test.Fault{}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend/hf/hftest"
 )
 
@@ -23,7 +24,7 @@ func TestFolders(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exit": exitStatus,
 			"hub": func(ts *testscript.TestScript, _ bool, args []string) {
-				setHub(ts.Value(hubKey{}).(*hftest.Hub), args[0])
+				setHub(t, ts.Value(hubKey{}).(*hftest.Hub), args[0])
 			},
 		},
 		Setup: func(env *testscript.Env) error {
@@ -39,11 +40,12 @@ func TestFolders(t *testing.T) {
 	})
 }
 
-func setHub(hub *hftest.Hub, mode string) {
+func setHub(t *testing.T, hub *hftest.Hub, mode string) {
 	faults := hftest.Faults{Gated: mode == "gated", Damaged: mode == "damaged"}
 	if mode == "moving" { // the branch moves while a folder is listed
 		faults.Before = func(_ http.ResponseWriter, r *http.Request) bool {
 			if strings.Contains(r.URL.Path, "/tree/") {
+				faulttest.Hit(t)
 				hub.Commit(map[string][]byte{"config.json": []byte("later\n")})
 			}
 			return false

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/net/webdav"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/sftp/sftptest"
 )
@@ -228,12 +229,12 @@ func TestCopyBetweenServersRemovesNothing(t *testing.T) {
 	source := httptest.NewServer(http.FileServer(http.Dir(l.source)))
 	defer source.Close()
 	server := ftptest.New(t, l.served)
-	server.Refuse = func(command, argument string) string {
+	server.Refuse = faulttest.Optional(t, func(command, argument string) string {
 		if command == "DELE" {
 			t.Errorf("%s is removed", argument)
 		}
 		return ""
-	}
+	})
 	l.deliver("cp", source.URL+"/file", "ftp://bob:sesame@"+server.Addr+"/")
 }
 
@@ -249,6 +250,7 @@ func TestOpenSSHIsNotAskedToTruncate(t *testing.T) {
 			serve()
 			return sftptest.OK
 		}
+		faulttest.Hit(t)
 		path := filepath.Join(l.served, filepath.Base(r.Path))
 		writeDated(t, path, "earlier", time.Now())
 		serve()

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/azure/azuretest"
 	"godwit/storage/backend/gcs/gcstest"
@@ -103,6 +104,7 @@ func TestMoveWithinS3KeepsAttributes(t *testing.T) {
 }
 
 func TestMoveOnServerThatDropsTags(t *testing.T) {
+	faulttest.Total(t)
 	if speedtest.Fork(t) {
 		return
 	}

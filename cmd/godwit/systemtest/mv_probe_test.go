@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/net/webdav"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend/s3/s3test"
 )
 
@@ -24,6 +25,7 @@ func isProbeCall(c s3test.Call, op string) bool {
 func TestProbeIsWrittenAtTheSource(t *testing.T) {
 	w := newCopyWorld(t)
 	w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
+		faulttest.Hit(t)
 		if isProbeCall(c, "PutObject") && strings.HasPrefix(c.Name, "partner/") {
 			t.Errorf("the destination gets %s", c.Name)
 		}

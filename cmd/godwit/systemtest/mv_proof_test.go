@@ -22,6 +22,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/net/webdav"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/placetest"
@@ -140,6 +141,7 @@ func newDamagedRoute(t *testing.T, w *copyWorld, kind, text string, d *damage) d
 		server := ftptest.New(t, to)
 		server.Refuse = func(command, argument string) string {
 			if command == "RNFR" {
+				faulttest.Hit(t)
 				d.ofFile(t, filepath.Join(to, argument))
 			}
 			return ""
@@ -150,6 +152,7 @@ func newDamagedRoute(t *testing.T, w *copyWorld, kind, text string, d *damage) d
 		server.Intercept(func(request sftptest.Request, serve func()) sftptest.Status {
 			serve()
 			if strings.Contains(request.Type, "rename") {
+				faulttest.Hit(t)
 				d.ofFile(t, to+"/a.csv")
 			}
 			return sftptest.OK
@@ -409,6 +412,7 @@ func TestSourceThatAnotherMoverTakes(t *testing.T) {
 				if command != c.before || !strings.HasSuffix(argument, ".moving") {
 					return ""
 				}
+				faulttest.Hit(t)
 				if dir := root.Swap(nil); dir != nil && c.restores {
 					_ = os.Rename(filepath.Join(*dir, argument), *dir+"/in/a.csv")
 				} else if dir != nil {
@@ -437,6 +441,7 @@ func TestFileThatAnotherMoverHasSetAsideIsLeftToIt(t *testing.T) {
 	var looks atomic.Int32
 	dir, url := ftpInbox(t, func(command, argument string) string {
 		if command != "RNFR" && strings.HasSuffix(argument, aside) && looks.Add(1) == 2 {
+			faulttest.Hit(t)
 			_ = os.Remove(filepath.Join(*root.Load(), aside))
 		}
 		return ""

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/placetest"
@@ -130,6 +131,7 @@ func TestMoveKeepsTheLastCopy(t *testing.T) {
 		to := t.TempDir()
 		dir, url := ftpInbox(t, func(command, _ string) string {
 			if command == "RNTO" {
+				faulttest.Hit(t)
 				_ = os.Remove(to + "/a.csv")
 			}
 			return ""
@@ -203,6 +205,7 @@ func TestOppositeMoves(t *testing.T) {
 		elsewhere := &copyWorld{data: t.TempDir()}
 		w.s3.SetFaults(func(call s3test.Call) s3test.Fault {
 			if call.Op == "DeleteObject" && call.Name == "one/x" {
+				faulttest.Hit(t)
 				elsewhere.exits(t, 1, "mv", other, "s3://one/x")
 			}
 			return s3test.Fault{}
@@ -258,6 +261,7 @@ func TestMoveAdviceAfterLateChange(t *testing.T) {
 		var changing atomic.Pointer[string]
 		dir, url := ftpInbox(t, func(command, _ string) string {
 			if dir := changing.Load(); dir != nil && command == "RNFR" {
+				faulttest.Hit(t)
 				changing.Store(nil)
 				writeFiles(t, *dir, map[string]string{"a.csv": "another"})
 			}
@@ -275,7 +279,7 @@ func TestMoveAdviceAfterLateChange(t *testing.T) {
 
 func TestMoveOfListedURLs(t *testing.T) {
 	w := newCopyWorld(t)
-	_, url := ftpInbox(t, func(_, _ string) string { return "" })
+	_, url := ftpInbox(t, nil)
 	lists := t.TempDir()
 	to := t.TempDir()
 	writeFiles(t, lists, map[string]string{"inside": url + "a.csv", "outside": "ftp://127.0.0.1:1/a.csv"})

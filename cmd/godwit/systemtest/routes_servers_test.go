@@ -24,6 +24,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"godwit/internal/cloudtest"
+	"godwit/internal/faulttest"
 	"godwit/storage/backend/account/accounttest"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/hf/hftest"
@@ -83,7 +84,7 @@ func newRouteWorld(t *testing.T) *routeWorld {
 		t.Setenv(name, value)
 	}
 	newCopyWorld(t)
-	w := &routeWorld{s3: s3test.NewServer(), hub: hftest.New(t), home: os.Getenv("HOME")}
+	w := &routeWorld{s3: s3test.NewServer(t), hub: hftest.New(t), home: os.Getenv("HOME")}
 	w.oldVersion = noise(1, plan.LargeFile+1)
 	w.newVersion = noise(2, plan.LargeFile+1)
 	t.Setenv("AWS_ENDPOINT_URL", "http://"+w.serve(t, w.s3))
@@ -369,25 +370,25 @@ func (p *trip) serveLikeNginx(w http.ResponseWriter, r *http.Request) {
 
 func (p *trip) startFTP() (addr string) {
 	server := ftptest.New(p.T, p.top)
-	server.Refuse = func(command, argument string) string {
+	server.Refuse = faulttest.Optional(p.T, func(command, argument string) string {
 		if command != "RETR" || path.Base(argument) != routeFile {
 			return ""
 		}
 		return map[trouble]string{notFound: "550 No such file", forbidden: "550 Permission denied", busy: "450 Busy"}[p.refusal()]
-	}
-	server.Sending = func(name string, data io.Writer) io.Writer {
+	})
+	server.Sending = faulttest.Optional(p.T, func(name string, data io.Writer) io.Writer {
 		if path.Base(name) != routeFile {
 			return data
 		}
 		return &troubledWriter{Writer: data, trip: p}
-	}
+	})
 	return server.Addr
 }
 
 func (p *trip) startSFTP() *sftptest.Server {
 	server := sftptest.New(p.T, p.top, nil)
 	var reads atomic.Int64
-	server.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+	server.Intercept(faulttest.Optional(p.T, func(r sftptest.Request, serve func()) sftptest.Status {
 		switch {
 		case path.Base(r.Path) != routeFile:
 		case r.Type == "open":
@@ -399,7 +400,7 @@ func (p *trip) startSFTP() *sftptest.Server {
 		}
 		serve()
 		return sftptest.OK
-	})
+	}))
 	p.trust(server)
 	return server
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 	"godwit/syncs/plan"
@@ -36,6 +37,7 @@ func TestRequestsForLargeFileOfSync(t *testing.T) {
 		mu.Lock()
 		defer mu.Unlock()
 		if c.Name == "bucket/a/large" {
+			faulttest.Hit(t)
 			requests[c.Op]++
 		}
 		return s3test.Fault{}
@@ -57,6 +59,7 @@ func TestRequestsForLargeFileOfSync(t *testing.T) {
 
 func TestSyncSendsPartsInsteadOfOneLargeRequest(t *testing.T) {
 	speedtest.Full(t)
+	faulttest.Total(t)
 	if speedtest.Fork(t) {
 		return
 	}

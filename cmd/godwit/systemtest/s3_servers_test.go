@@ -19,7 +19,7 @@ import (
 
 // useNewS3 gives the environment an empty S3 server that replaces each MD5 in its responses.
 func (w *copyWorld) useNewS3(t *testing.T, replacement string) {
-	fake := s3test.NewServer()
+	fake := s3test.NewServer(t)
 	fake.SetClock(func() time.Time { return time.Unix(1e9, 0) })
 	md5 := regexp.MustCompile(`[0-9a-f]{32}`)
 	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {

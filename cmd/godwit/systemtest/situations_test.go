@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/s3/s3test"
 )
@@ -72,7 +73,7 @@ func playSituations(t *testing.T, all []situation) {
 
 func (s situation) play(t *testing.T, commands string, execute func(w *copyWorld, args []string, last bool)) {
 	w := newCopyWorld(t)
-	w.s3.SetFaults(func(call s3test.Call) s3test.Fault {
+	w.s3.SetFaults(faulttest.Optional(t, func(call s3test.Call) s3test.Fault {
 		if strings.HasPrefix(call.Name, "missing/") {
 			return s3test.Fault{Status: http.StatusNotFound, Code: "NoSuchBucket"}
 		}
@@ -80,7 +81,7 @@ func (s situation) play(t *testing.T, commands string, execute func(w *copyWorld
 			return s3test.Fault{Status: http.StatusOK, Raw: bucketList}
 		}
 		return s3test.Fault{}
-	})
+	}))
 	t.Chdir(speedtest.MemoryDir(t))
 	w.addState(t, strings.Fields(s.before))
 	steps := strings.Split(commands, ";")

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/sftp/sftptest"
 )
@@ -115,13 +116,13 @@ func TestSyncToRestrictedServer(t *testing.T) {
 	if _, err := os.Stat("in/extra"); err == nil || string(got) != "content" {
 		t.Errorf("got %q, and for the extra file %v", got, err)
 	}
-	server.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+	server.Intercept(faulttest.Optional(t, func(r sftptest.Request, serve func()) sftptest.Status {
 		if r.Writes {
 			t.Errorf("%s is sent again", r.Path)
 		}
 		serve()
 		return sftptest.OK
-	})
+	}))
 	h.run(sync+" --inplace", 0, "")
 	h.run("sync out/ local/ --inplace", 2, "--inplace")
 }
@@ -141,6 +142,7 @@ func TestFileThatGrows(t *testing.T) {
 	server.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
 		serve()
 		if r.Type == "fstat" || r.Type == "open" {
+			faulttest.Hit(t)
 			_, _ = log.WriteString("more\n") // the commands without --ignore-size show that this works
 		}
 		return sftptest.OK

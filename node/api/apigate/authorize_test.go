@@ -58,7 +58,7 @@ func TestStreamsEndAtANodeThatWasNotTold(t *testing.T) {
 	for offset := time.Duration(0); offset < 5*time.Second; offset += 300 * time.Millisecond {
 		synctest.Test(t, func(t *testing.T) {
 			store := storagetest.NewMemory()
-			slow := &storagetest.Faults{Hook: storagetest.FailOps(storagetest.Fault{Delay: time.Second}, storagetest.OpGet)}
+			slow := storagetest.NewFaults(t, storagetest.FailOps(storagetest.Fault{Delay: time.Second}, storagetest.OpGet))
 			first := newGuard(t, store)
 			second := newGuard(t, slow.Records(store))
 			token, err := first.Teams.CreateToken(t.Context(), "default", "root", &pb.CreateTokenRequest{Name: "ci", Role: "viewer"})

@@ -76,7 +76,7 @@ func TestCreateNamespace(t *testing.T) {
 func TestTwoNodesCannotGiveAwayTheSameRoot(t *testing.T) {
 	root := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		faults := &storagetest.Faults{Hook: storagetest.FailOps(storagetest.Fault{Delay: time.Second}, storagetest.OpCreate)}
+		faults := storagetest.NewFaults(t, storagetest.FailOps(storagetest.Fault{Delay: time.Second}, storagetest.OpCreate))
 		store := faults.Records(storagetest.NewMemory())
 		var both sync.WaitGroup
 		codes := make([]errcode.Code, 2)

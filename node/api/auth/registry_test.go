@@ -81,7 +81,7 @@ func TestReadsOfTheStore(t *testing.T) {
 		"unknown namespaces": {func(_ context.Context, r *Registry) { r.Lookup("other") }, 60},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			faults := &storagetest.Faults{}
+			faults := storagetest.NewFaults(t, nil)
 			r := open(t, faults.Records(storagetest.NewMemory()))
 			for range 600 { // one minute
 				time.Sleep(100 * time.Millisecond)
@@ -101,7 +101,7 @@ func TestReadsOfTheStore(t *testing.T) {
 
 func TestCallsDoNotWaitForTheStoreWhileTheCopyIsInUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		faults := &storagetest.Faults{Hook: storagetest.FailOps(storagetest.Fault{Delay: 500 * time.Millisecond}, storagetest.OpGet)}
+		faults := storagetest.NewFaults(t, storagetest.FailOps(storagetest.Fault{Delay: 500 * time.Millisecond}, storagetest.OpGet))
 		r := open(t, faults.Records(storagetest.NewMemory()))
 		for range 60 {
 			time.Sleep(time.Second)
@@ -137,12 +137,12 @@ func TestOutageOfTheStore(t *testing.T) {
 	for name, fault := range map[string]storagetest.Fault{"refusing": storagetest.Refused(), "hanging": {Delay: time.Hour}} {
 		synctest.Test(t, func(t *testing.T) {
 			var down atomic.Bool
-			faults := &storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
+			faults := storagetest.NewFaults(t, func(storagetest.Call) storagetest.Fault {
 				if down.Load() {
 					return fault
 				}
 				return storagetest.Fault{}
-			}}
+			})
 			r := open(t, faults.Records(storagetest.NewMemory()))
 			secret := newToken(t, r, "default", "ci")
 			began := time.Now()

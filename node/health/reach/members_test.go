@@ -31,7 +31,7 @@ type mesh struct {
 // run starts the members, and stops them after some time.
 func (m *mesh) run(t *testing.T, d time.Duration) {
 	m.requests = map[meshRequest]int{}
-	network := clustertest.NewNetwork(1)
+	network := clustertest.NewNetwork(t, 1)
 	var topology placement.Topology
 	for i := range meshSize {
 		ip := fmt.Sprint("10.0.0.", i+1)

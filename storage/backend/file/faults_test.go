@@ -28,7 +28,7 @@ func TestObjectAtEveryFault(t *testing.T) {
 	} {
 		for k := 1; ; k++ {
 			folder := speedtest.MemoryDir(t)
-			faults := &storagetest.Faults{Hook: storagetest.FailAt(k, fault)}
+			faults := storagetest.NewFaults(t, storagetest.FailAt(k, fault))
 			store := &retryingStore{t: t, PartWriter: faults.Objects(openObjects(t))}
 			store.build(filepath.Join(folder, "file"), content)
 			if got := readFile(t, filepath.Join(folder, "file")); got != content {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
@@ -162,6 +163,7 @@ func TestFoldersAreListedOnFewConnections(t *testing.T) {
 		case argument == "d02":
 			reached()
 		case argument == "d00":
+			faulttest.Hit(t)
 			select {
 			case <-third:
 			case <-t.Context().Done():
@@ -201,6 +203,7 @@ func TestRefusedConnectionsOfAListingDoNotBlockTheLogin(t *testing.T) {
 	})
 	server.Refuse = func(command, argument string) string {
 		if command == "CWD" && slices.Contains(want, argument+"/file") {
+			faulttest.Hit(t)
 			select {
 			case <-refused:
 			case <-t.Context().Done():

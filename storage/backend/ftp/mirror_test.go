@@ -9,7 +9,6 @@ import (
 
 func TestMirrorIsNotSentTheLogin(t *testing.T) {
 	server := ftptest.New(t, t.TempDir())
-	server.Rewrite(func(reply string) string { return strings.Replace(reply, "230", "530", 1) })
 	client, at := clientOf(t, server, "f")
 	req := at.Request()
 	req.Home = "ftp://main.test/f"

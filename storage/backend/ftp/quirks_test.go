@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -16,8 +17,13 @@ import (
 // replace makes a server substitute the replies that have certain codes or respond to certain
 // commands.
 func (s *site) replace(replies map[string]string) {
-	s.Refuse = func(command, _ string) string { return replies[command] }
-	s.Rewrite(func(reply string) string { return cmp.Or(replies[reply[:3]], reply) })
+	for key := range replies {
+		if _, err := strconv.Atoi(key); err != nil {
+			s.Refuse = func(command, _ string) string { return replies[command] }
+		} else {
+			s.Rewrite(func(reply string) string { return cmp.Or(replies[reply[:3]], reply) })
+		}
+	}
 }
 
 // download reads the whole file, and repeats the request after transient errors as a transfer does.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
@@ -30,6 +31,7 @@ func TestCommandsOfUpload(t *testing.T) {
 			var mu sync.Mutex
 			var commands []string
 			s.Refuse = func(command, _ string) string {
+				faulttest.Hit(t)
 				mu.Lock()
 				defer mu.Unlock()
 				commands = append(commands, command)

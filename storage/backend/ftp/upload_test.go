@@ -102,7 +102,9 @@ func TestUploadResumes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t)
-			s.Refuse = refusing("502 unknown", c.refused...)
+			if len(c.refused) > 0 {
+				s.Refuse = refusing("502 unknown", c.refused...)
+			}
 			u := s.sending("ftp://"+s.Addr, "up")
 			stored := slices.Clone(s.content[:half])
 			u.Outgoing.InPlace = c.inPlace

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
@@ -103,6 +104,7 @@ func TestListingIsOfOneCommit(t *testing.T) {
 	hub, c := start(t, "", hftest.Faults{})
 	hub.Set(hftest.Faults{Before: func(_ http.ResponseWriter, r *http.Request) bool {
 		if r.URL.Query().Has("cursor") {
+			faulttest.Hit(t)
 			hub.Commit(map[string][]byte{"a/new": nil})
 		}
 		return false
@@ -216,10 +218,10 @@ func TestTokenOfServiceIsNotCombinedWithSettingsOfCallers(t *testing.T) {
 	hub, _ := start(t, "", hftest.Faults{Private: true})
 	c := newClient(t, hf.Config{Endpoint: hub.URL, Token: hftest.Token, Shared: true})
 	proxy := hftest.New(t)
-	proxy.Set(hftest.Faults{Before: func(http.ResponseWriter, *http.Request) bool {
+	proxy.Set(hftest.Faults{Before: faulttest.Optional(t, func(http.ResponseWriter, *http.Request) bool {
 		t.Error("the caller's proxy was used")
 		return false
-	}})
+	})})
 	file := backend.Location{End: place.End{
 		Place:   place.Of(model + "/weights"),
 		Network: place.Network{Proxy: proxy.URL},
@@ -260,6 +262,7 @@ func TestExpiredSavedLogin(t *testing.T) {
 
 func TestMirrorRedirects(t *testing.T) {
 	noToken := func(_ http.ResponseWriter, r *http.Request) bool {
+		faulttest.Hit(t)
 		if r.Header.Get("Authorization") != "" {
 			t.Error("the mirror's token has reached the hub")
 		}

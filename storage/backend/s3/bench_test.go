@@ -27,7 +27,7 @@ const discardEnv = "GODWIT_TEST_DISCARD_S3"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(discardEnv) != "" {
-		server := httptest.NewServer(s3test.NewServer().Discard())
+		server := httptest.NewServer(s3test.NewServer(nil).Discard())
 		fmt.Println(server.URL)
 		io.Copy(io.Discard, os.Stdin) //nolint:errcheck // it ends with its parent
 		return

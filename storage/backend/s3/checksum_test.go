@@ -10,6 +10,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/faulttest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/objstore"
@@ -159,6 +160,7 @@ func TestMD5IsSentUntilServerEchoesCRC(t *testing.T) {
 				if !hasContent(c) && c.Op != "CreateMultipartUpload" {
 					return s3test.Fault{}
 				}
+				faulttest.Hit(t)
 				return test.respond(c)
 			})
 			store := openObjects(t, s3.Config{Endpoint: f.Endpoint})

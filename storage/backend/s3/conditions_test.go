@@ -9,6 +9,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -63,11 +64,12 @@ func checkKeepsOtherWriters(t *testing.T, store *s3.Backend) {
 }
 
 func TestListedNameIsProtectedOnEveryServer(t *testing.T) {
-	for name, prepare := range map[string]func(*s3test.Fake){
-		"obeys":   func(*s3test.Fake) {},
-		"ignores": func(f *s3test.Fake) { f.Ignore("If-None-Match", "If-Match") },
-		"refuses": func(f *s3test.Fake) { f.SetFaults(backblazeFaults) },
-		"ignores in copies": func(f *s3test.Fake) {
+	for name, prepare := range map[string]func(*testing.T, *s3test.Fake){
+		"obeys":   func(*testing.T, *s3test.Fake) {},
+		"ignores": func(_ *testing.T, f *s3test.Fake) { f.Ignore("If-None-Match", "If-Match") },
+		"refuses": func(_ *testing.T, f *s3test.Fake) { f.SetFaults(backblazeFaults) },
+		"ignores in copies": func(t *testing.T, f *s3test.Fake) {
+			faulttest.AllowMisses(t) // the client must refuse before it sends such a copy
 			f.SetFaults(func(c s3test.Call) s3test.Fault {
 				if c.Op == "CopyObject" {
 					c.Header.Del("If-None-Match")
@@ -79,7 +81,7 @@ func TestListedNameIsProtectedOnEveryServer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := s3test.NewFake(t)
-			prepare(f)
+			prepare(t, f)
 			checkKeepsOtherWriters(t, openObjects(t, s3.Config{Endpoint: f.Endpoint}))
 		})
 	}
@@ -116,6 +118,7 @@ func TestCopyHasTheConditionOfR2(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.SetFaults(func(c s3test.Call) s3test.Fault {
+		faulttest.Hit(t)
 		if got := c.Header.Get("Cf-Copy-Destination-If-None-Match"); c.Op == "CopyObject" && got != "*" {
 			t.Errorf("the copy has the condition %q, want *", got)
 		}

@@ -31,9 +31,19 @@ func TestEmptyCopyIsReplaced(t *testing.T) {
 
 func TestCopyCheckKeepsAnotherObject(t *testing.T) {
 	other := s3test.Fault{Status: http.StatusOK, Raw: `<CopyObjectResult><ETag>"other"</ETag></CopyObjectResult>`}
-	f, store, from := emptyCopier(t, map[string]s3test.Fault{"CopyObject": other})
+	f, store, from := emptyCopier(t, nil)
+	lookups := f.Calls("HeadObject")
+	f.SetFaults(func(call s3test.Call) s3test.Fault {
+		if call.Op == "HeadObject" && call.N == lookups+1 { // the other object appears after the name was checked
+			return s3test.Fault{Status: http.StatusNotFound, Code: "NoSuchKey"}
+		}
+		return map[string]s3test.Fault{"CopyObject": other}[call.Op]
+	})
 	from.URL = "s3://bucket/source"
 	_, err := store.CopyFile(t.Context(), from, storagetest.At("bucket/k"), backend.CompleteOptions{Token: "u", Size: 9, TrustServer: true})
+	if f.Calls("CopyObject") == 0 {
+		t.Error("nothing was copied")
+	}
 	if !errors.Is(err, storage.ErrExists) || string(f.Objects()["bucket/k"]) != "abc" {
 		t.Errorf("the bucket has %q: %v", f.Objects(), err)
 	}
@@ -50,6 +60,8 @@ func emptyCopier(t *testing.T, faults map[string]s3test.Fault) (*s3test.Fake, ba
 		t.Fatal(err)
 	}
 	f.Ignore("X-Amz-Copy-Source")
-	f.SetFaults(func(call s3test.Call) s3test.Fault { return faults[call.Op] })
+	if len(faults) > 0 {
+		f.SetFaults(func(call s3test.Call) s3test.Fault { return faults[call.Op] })
+	}
 	return f, store, backend.CopySource{URL: "s3://bucket/k", ETag: info.ETag}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -175,6 +176,7 @@ func TestConditionalDelete(t *testing.T) {
 	var header atomic.Value
 	f.SetFaults(func(c s3test.Call) s3test.Fault {
 		if c.Op == "DeleteObject" {
+			faulttest.Hit(t)
 			header.Store(c.Header.Get("If-Match"))
 		}
 		return s3test.Fault{}

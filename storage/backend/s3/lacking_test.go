@@ -9,6 +9,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/faulttest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
@@ -97,6 +98,7 @@ func TestHeadersOfObjects(t *testing.T) {
 	signed := map[string]bool{}
 	f.SetFaults(func(c s3test.Call) s3test.Fault {
 		if c.Op == "CreateMultipartUpload" || c.Op == "PutObject" {
+			faulttest.Hit(t)
 			signed[c.Op] = c.Header.Get("X-Amz-Tagging") == "team=a" && c.Header.Get("Content-Type") == "text/x-own" &&
 				strings.Contains(c.Header.Get("Authorization"), "x-amz-tagging")
 		}
@@ -142,6 +144,7 @@ func TestCompleteCondition(t *testing.T) {
 	conditions := make(chan string, 10)
 	f.SetFaults(func(c s3test.Call) s3test.Fault {
 		if c.Op == "CreateMultipartUpload" || c.Op == "CompleteMultipartUpload" {
+			faulttest.Hit(t)
 			conditions <- c.Op + " " + c.Header.Get("If-None-Match")
 		}
 		return s3test.Fault{}

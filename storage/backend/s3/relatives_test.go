@@ -63,7 +63,7 @@ func TestStoredChecksums(t *testing.T) {
 }
 
 func TestGzipObjectIsReadAsStored(t *testing.T) {
-	f := s3test.NewServer()
+	f := s3test.NewServer(t)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		accepted := r.Header.Get("Accept-Encoding") == "gzip"
 		if accepted != (r.URL.Path == "/bucket/gzip") || strings.Contains(r.Header.Get("Authorization"), "accept-encoding") {
@@ -152,7 +152,7 @@ func TestKeyBehindDeleteMarker(t *testing.T) {
 }
 
 func TestConnectionToMinIOIsNotReusedAfterRefusal(t *testing.T) {
-	f := s3test.NewServer()
+	f := s3test.NewServer(t)
 	f.SetFaults(func(s3test.Call) s3test.Fault {
 		return s3test.Fault{Status: http.StatusPreconditionFailed, Code: "PreconditionFailed", Header: http.Header{"Server": {"MinIO"}}}
 	})
@@ -229,7 +229,9 @@ func TestDuplicate(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			f.SetFaults(func(call s3test.Call) s3test.Fault { return c.faults[call.Op] })
+			if len(c.faults) > 0 {
+				f.SetFaults(func(call s3test.Call) s3test.Fault { return c.faults[call.Op] })
+			}
 			to := storagetest.At("bucket/copy")
 			from := backend.CopySource{URL: "s3://bucket/k", ETag: original.ETag}
 			err = store.Duplicate(t.Context(), from, to, backend.CompleteOptions{Token: "u", Replace: true})

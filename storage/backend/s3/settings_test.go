@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"godwit/internal/faulttest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
@@ -235,6 +236,7 @@ func TestRoles(t *testing.T) {
 			f := s3test.NewFake(t)
 			var session atomic.Value
 			f.SetFaults(func(c s3test.Call) s3test.Fault {
+				faulttest.Hit(t)
 				session.Store(c.Header.Get("X-Amz-Security-Token"))
 				return s3test.Fault{}
 			})

@@ -89,7 +89,7 @@ func TestOddRegionIsNotBelieved(t *testing.T) {
 }
 
 func TestEndpointWithPath(t *testing.T) {
-	fake := s3test.NewServer()
+	fake := s3test.NewServer(t)
 	server := httptest.NewTLSServer(http.StripPrefix("/storage/v1/s3", fake))
 	defer server.Close()
 	cfg := s3.Config{Endpoint: server.URL + "/storage/v1/s3/", RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/faulttest"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
@@ -103,6 +104,7 @@ func TestReadsNameTheEndOfTheirRange(t *testing.T) {
 	var mu sync.Mutex
 	var ranges []string
 	server.SetFaults(func(c s3test.Call) s3test.Fault {
+		faulttest.Hit(t)
 		mu.Lock()
 		defer mu.Unlock()
 		ranges = append(ranges, c.Header.Get("Range"))

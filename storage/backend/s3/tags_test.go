@@ -8,6 +8,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/s3"
 	"godwit/storage/backend/s3/s3test"
@@ -131,6 +132,7 @@ func TestTagsAreNotWrittenToAnotherObject(t *testing.T) {
 			f, store, from := taggedObject(t)
 			f.SetFaults(func(c s3test.Call) s3test.Fault {
 				if c.Op == "GetObjectTagging" && c.Name == "bucket/out" {
+					faulttest.Hit(t)
 					return respond(t, store)
 				}
 				return s3test.Fault{}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend"
 	"godwit/storage/backend/sftp/sftptest"
 	"godwit/transfer/errcode"
@@ -19,13 +20,13 @@ import (
 
 func TestDescribingDoesNotOpen(t *testing.T) {
 	s := newSite(t)
-	s.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+	s.Intercept(faulttest.Optional(t, func(r sftptest.Request, serve func()) sftptest.Status {
 		if r.Type == "open" {
 			t.Error("the file was opened")
 		}
 		serve()
 		return sftptest.OK
-	})
+	}))
 	head := s.all()
 	head.Method = http.MethodHead
 	r, err := s.client.Open(t.Context(), head)
@@ -40,6 +41,7 @@ func TestServerRemovesFileWhenItIsClosed(t *testing.T) {
 	s.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
 		serve()
 		if r.Type == "close" && os.Remove(s.path) == nil {
+			faulttest.Hit(t)
 			close(closed)
 		}
 		return sftptest.OK
@@ -119,6 +121,7 @@ func TestMailboxDeliversEachFileOnce(t *testing.T) {
 }
 
 func TestFileThatIsTruncatedAtItsReportedSize(t *testing.T) {
+	faulttest.Total(t) // at some sizes, an earlier read already reveals the change
 	for _, size := range []int{1, 32<<10 - 1, 32 << 10, 32<<10 + 1, 300_000} {
 		withDistant(t, false, func(d *distant) {
 			path := filepath.Join(d.dir, "f")
@@ -127,6 +130,7 @@ func TestFileThatIsTruncatedAtItsReportedSize(t *testing.T) {
 				case r.Type == "open":
 					write(d.t, path, pattern(size+10))
 				case r.Type == "read" && r.Offset >= int64(size):
+					faulttest.Hit(d.t)
 					write(d.t, path, nil)
 				}
 				return sftptest.OK
@@ -221,6 +225,7 @@ func TestRequestsOfDownload(t *testing.T) {
 			var mu sync.Mutex
 			var requests []string
 			d.refuse = func(r sftptest.Request) sftptest.Status {
+				faulttest.Hit(d.t)
 				mu.Lock()
 				defer mu.Unlock()
 				requests = append(requests, r.Type)

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/hostgate"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/sftp/sftptest"
@@ -86,6 +87,9 @@ func TestFewerRequests(t *testing.T) {
 		for direction, move := range map[string]func(*distant, []byte) error{"up": (*distant).upload, "down": (*distant).download} {
 			t.Run(name+"/"+direction, func(t *testing.T) {
 				withDistant(t, false, func(d *distant) {
+					if c.failures == 0 {
+						faulttest.AllowMisses(t) // the client must stay below the limit
+					}
 					d.limitBursts(c.most, c.overloaded)
 					for range c.failures {
 						d.retryable(move(d, pattern(c.size)))
@@ -120,6 +124,7 @@ func TestSmallerRequestsAreRemembered(t *testing.T) {
 }
 
 func TestAnnouncedLimits(t *testing.T) {
+	faulttest.AllowMisses(t) // the client must stay below the limits
 	for _, openSSH := range []bool{false, true} {
 		withDistant(t, openSSH, func(d *distant) {
 			d.client.Close()
@@ -140,6 +145,7 @@ func TestCostOfNewConnection(t *testing.T) {
 		time.Sleep(rtt)
 		synctest.Wait()
 		d.limitBursts(100, disconnect)
+		faulttest.Optional(t, d.refuse) // the client must stay below this limit
 		d.Accepted.Store(0)
 		d.costs(14, 20, func() { d.succeed(d.upload(content)) })
 	})

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"testing"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend/sftp/sftptest"
 )
 
@@ -29,6 +30,7 @@ func TestRequestsOfUpload(t *testing.T) {
 			var mu sync.Mutex
 			var requests []string
 			b.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+				faulttest.Hit(t)
 				mu.Lock()
 				requests = append(requests, r.Type)
 				mu.Unlock()

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/network"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
@@ -53,16 +54,19 @@ func withServer(t *testing.T, setUp, test func(*distant)) {
 		d := &distant{t: t, dir: t.TempDir()}
 		d.Server = sftptest.NewDistant(t, d.dir, rtt)
 		setUp(d)
-		d.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		hits := faulttest.ExpectField(t, &d.refuse)
+		d.Intercept(faulttest.Optional(t, func(r sftptest.Request, serve func()) sftptest.Status {
 			d.requests.Add(1)
 			if d.refuse != nil {
-				if status := d.refuse(r); status != sftptest.OK {
+				status := d.refuse(r)
+				hits.Count(d.refuse, status)
+				if status != sftptest.OK {
 					return status
 				}
 			}
 			serve()
 			return sftptest.OK
-		})
+		}))
 		d.client = sftp.New(sftp.Config{Endpoint: network.Config{Policy: network.ForegroundPolicy(), Dial: d.Dial}})
 		t.Cleanup(d.client.Close)
 		if _, err := d.client.Stat(t.Context(), d.at("none")); !errcode.IsMissing(err) {
@@ -231,6 +235,7 @@ func TestSmallFileThatChangesWhileItIsRead(t *testing.T) {
 			name := d.put("f%d", 1)[0]
 			d.refuse = func(r sftptest.Request) sftptest.Status {
 				if r.Type == "read" {
+					faulttest.Hit(d.t)
 					_ = os.Chtimes(filepath.Join(d.dir, name), made, made)
 				}
 				return sftptest.OK
@@ -332,6 +337,7 @@ func TestLostConnectionFailsEachUser(t *testing.T) {
 func TestSlowServerIsNoStall(t *testing.T) {
 	withDistant(t, true, func(d *distant) {
 		d.refuse = func(sftptest.Request) sftptest.Status {
+			faulttest.Hit(d.t)
 			time.Sleep(20 * time.Second)
 			return sftptest.OK
 		}
@@ -344,6 +350,7 @@ func TestFileThatBlocksItsSession(t *testing.T) {
 		names := d.put("f%d", 8)
 		d.refuse = func(r sftptest.Request) sftptest.Status {
 			if r.Type == "open" && r.Path == names[0] {
+				faulttest.Hit(d.t)
 				<-d.t.Context().Done()
 			}
 			return sftptest.OK

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/panics"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/sftp/sftptest"
@@ -156,6 +157,7 @@ func (b *inbox) takeOnClose() (taken func() map[string][]byte) {
 	b.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
 		serve()
 		if r.Type == "close" && r.Writes {
+			faulttest.Hit(b.t)
 			mu.Lock()
 			defer mu.Unlock()
 			files[r.Path], _ = os.ReadFile(b.file(r.Path))
@@ -241,6 +243,7 @@ func TestUploadResumes(t *testing.T) {
 		var once sync.Once
 		b.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
 			if r.Type == "write" {
+				faulttest.Hit(b.t)
 				once.Do(func() { _ = os.Truncate(b.file(r.Path), 0) })
 			}
 			serve()
@@ -442,6 +445,7 @@ func TestUploadWithUnknownOutcome(t *testing.T) {
 }
 
 func TestUploadInPlaceOfChangedSource(t *testing.T) {
+	faulttest.AllowMisses(t) // the file must not be closed
 	b := newInbox(t, 100<<10)
 	b.Outgoing.InPlace = true
 	b.Open = func(context.Context, int64, int64) (io.ReadCloser, error) {

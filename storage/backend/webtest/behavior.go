@@ -1,6 +1,9 @@
 package webtest
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // ETagMode selects the entity tag of responses.
 type ETagMode int
@@ -117,6 +120,15 @@ type Behavior struct {
 	Informational int
 	// HeaderBytes is the size of an extra response header.
 	HeaderBytes int
+}
+
+// counted returns the descriptions of the faults that have a repeat count.
+func (b *Behavior) counted() map[*int]string {
+	return map[*int]string{
+		&b.StatusTimes: fmt.Sprint("status ", b.Status),
+		&b.CutTimes:    fmt.Sprint("cut at ", b.CutAt),
+		&b.StallTimes:  fmt.Sprint("stall at ", b.StallAt),
+	}
 }
 
 // Spend uses up one of the *times remaining repetitions, and reports whether one was left.

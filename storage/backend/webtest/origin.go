@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"godwit/internal/faulttest"
 )
 
 // Options configure a new origin.
@@ -37,13 +39,19 @@ type Origin struct {
 	content  Content
 	digests  map[uint64]string
 	behavior Behavior
+	hits     *faulttest.Counter
 	routes   map[string]http.Handler
 }
 
-// New starts an origin that ends with the test.
+// New starts an origin that ends with the test. The test fails if a status, cut or stall is set and never applies.
 func New(tb testing.TB, opts Options) *Origin {
 	tb.Helper()
-	return StartFor(tb, opts, Start)
+	o := StartFor(tb, opts, Start)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.hits = faulttest.For(tb)
+	o.expectFaults()
+	return o
 }
 
 // Start starts an origin; the caller closes it.
@@ -87,6 +95,25 @@ func (o *Origin) Set(change func(*Behavior)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	change(&o.behavior)
+	o.expectFaults()
+}
+
+// expectFaults registers the faults that have repetitions left. The caller holds mu.
+func (o *Origin) expectFaults() {
+	for times, fault := range o.behavior.counted() {
+		if *times != 0 && (times != &o.behavior.StatusTimes || o.behavior.Status != 0) {
+			o.hits.Expect(fault)
+		}
+	}
+}
+
+// spend is like [Spend], and counts the hit. The caller holds mu.
+func (o *Origin) spend(times *int) bool {
+	if !Spend(times) {
+		return false
+	}
+	o.hits.Count(o.behavior.counted()[times], true)
+	return true
 }
 
 // Change begins a new generation of the same size, with a new entity tag. Responses in progress

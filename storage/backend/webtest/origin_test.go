@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"godwit/internal/faulttest"
 )
 
 func client(o *Origin) *http.Client {
@@ -186,6 +188,7 @@ func TestOriginStallsUntilTheClientGoes(t *testing.T) {
 
 // A response that ends exactly at the stall offset is complete, and its connection is reused.
 func TestOriginStallsWhoWantsThatByte(t *testing.T) {
+	faulttest.AllowMisses(t)
 	o := New(t, Options{Size: 10_000, Behavior: Behavior{StallAt: 5000, StallTimes: Always}})
 	c := client(o)
 	for range 2 {

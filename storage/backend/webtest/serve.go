@@ -48,7 +48,7 @@ func (o *Origin) serve(w http.ResponseWriter, r *http.Request) {
 	o.mu.Lock()
 	handler := o.routes[r.URL.Path]
 	a := &answer{o: o, w: w, r: r, conn: conn, b: o.behavior, content: o.content, cut: -1, stall: -1}
-	refused := handler == nil && o.behavior.Status != 0 && Spend(&o.behavior.StatusTimes)
+	refused := handler == nil && o.behavior.Status != 0 && o.spend(&o.behavior.StatusTimes)
 	o.mu.Unlock()
 
 	if !a.wait(a.b.Latency) {
@@ -263,12 +263,12 @@ func (a *answer) arm(first, length int64) {
 	defer a.o.mu.Unlock()
 	b := &a.o.behavior
 	end := first + length
-	if b.CutTimes != 0 && b.CutAt >= first && b.CutAt <= end && Spend(&b.CutTimes) {
+	if b.CutTimes != 0 && b.CutAt >= first && b.CutAt <= end && a.o.spend(&b.CutTimes) {
 		a.cut = b.CutAt
 	}
 	// A stall at the very end is excluded: a client that has the whole response does not
 	// disconnect, but reuses the connection.
-	if b.StallTimes != 0 && b.StallAt >= first && b.StallAt < end && Spend(&b.StallTimes) {
+	if b.StallTimes != 0 && b.StallAt >= first && b.StallAt < end && a.o.spend(&b.StallTimes) {
 		a.stall = b.StallAt
 	}
 }

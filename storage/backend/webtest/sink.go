@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"testing"
+
+	"godwit/internal/faulttest"
 )
 
 // SinkOptions configure a new sink.
@@ -39,6 +41,7 @@ type Sink struct {
 	sessions map[string]*uploadSession
 	uploads  map[string]*multipart
 	faults   []*SinkFault
+	hits     *faulttest.Counter
 	requests []Request
 	received map[string]int64
 	serial   int
@@ -47,7 +50,11 @@ type Sink struct {
 // NewSink starts a sink that ends with the test.
 func NewSink(tb testing.TB, opts SinkOptions) *Sink {
 	tb.Helper()
-	return StartFor(tb, opts, StartSink)
+	s := StartFor(tb, opts, StartSink)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.hits = faulttest.For(tb)
+	return s
 }
 
 // StartSink starts a sink; the caller closes it.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 )
 
@@ -178,6 +179,7 @@ func TestSinkHasParts(t *testing.T) {
 }
 
 func TestSinkFaults(t *testing.T) {
+	faulttest.AllowMisses(t) // one fault must not match, and the responses show the others
 	body := make([]byte, 100_000)
 	for _, tc := range []struct {
 		fault           SinkFault

@@ -1,6 +1,7 @@
 package webtest
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"time"
@@ -40,13 +41,19 @@ type SinkFault struct {
 	Location, RetryAfter, Body string
 }
 
-// Fault makes requests fail from now on. The first matching fault applies.
+// describe omits the offsets and counts, so that random faults of one kind are counted together.
+func (f *SinkFault) describe() string {
+	return fmt.Sprintf("sink fault of kind %d for method %q and path %q", f.Kind, f.Method, f.Path)
+}
+
+// Fault makes requests fail from now on. The first matching fault applies. The test fails if this one never does.
 func (s *Sink) Fault(f SinkFault) {
 	if f.Times == 0 {
 		f.Times = 1
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.hits.Expect(f.describe())
 	s.faults = append(s.faults, &f)
 }
 
@@ -70,6 +77,7 @@ func (s *Sink) nextFault(method, path string) SinkFault {
 			continue
 		}
 		if Spend(&f.Times) {
+			s.hits.Count(f.describe(), true)
 			return *f
 		}
 	}

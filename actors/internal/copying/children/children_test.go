@@ -12,6 +12,7 @@ import (
 
 	"godwit/actors/internal/copying/children/childrentest"
 	"godwit/actors/record"
+	"godwit/internal/faulttest"
 	"godwit/internal/retry"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -70,7 +71,7 @@ func TestRunResumesOrReplaces(t *testing.T) {
 		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			e := childrentest.NewEngine()
+			e := childrentest.NewEngine(t)
 			old := upload("a", tc.phase)
 			old.Finished = time.Now()
 			spec := old.Spec
@@ -96,7 +97,7 @@ func TestRunResumesOrReplaces(t *testing.T) {
 
 func TestParentsWaitForAnUnservedTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := childrentest.NewEngine()
+		e := childrentest.NewEngine(t)
 		aside := upload("a", transfer.PhaseFailed)
 		aside.Err = record.Unreadable(record.TransferAt("a"), record.ErrUnserved)
 		e.Set(aside)
@@ -125,10 +126,11 @@ func TestParentsWaitForAnUnservedTransfer(t *testing.T) {
 
 func TestRunCreatesADeletedTransferAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := childrentest.NewEngine()
+		e := childrentest.NewEngine(t)
 		var gets atomic.Int32
 		e.Before = func(op, id string) error {
 			if op == "get" && gets.Add(1) == 1 {
+				faulttest.Hit(t)
 				e.Transfers().Remove(t.Context(), []string{id}, false)
 			}
 			return nil
@@ -162,7 +164,7 @@ func (e distantEngine) Start(ctx context.Context, spec request.Spec, replace boo
 func TestStoppedRunWaitsForItsRequestForAWhile(t *testing.T) {
 	for delay, want := range map[time.Duration]int{2 * time.Second: 1, time.Hour: 0} {
 		synctest.Test(t, func(t *testing.T) {
-			e := childrentest.NewEngine()
+			e := childrentest.NewEngine(t)
 			transfers := e.Transfers()
 			transfers.Engine = distantEngine{e, delay}
 			wanted, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -178,7 +180,7 @@ func TestStoppedRunWaitsForItsRequestForAWhile(t *testing.T) {
 
 func TestCreateReportsOnlyRefusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := childrentest.NewEngine()
+		e := childrentest.NewEngine(t)
 		existing := upload("existing", transfer.PhaseQueued)
 		existing.Spec.Source = place.EndAt("file:///b")
 		e.Set(existing)
@@ -205,9 +207,10 @@ func TestCreateReportsOnlyRefusals(t *testing.T) {
 
 func TestCreateFinishesItsRequestsButSendsNoMore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := childrentest.NewEngine()
+		e := childrentest.NewEngine(t)
 		var sent atomic.Int32
 		e.Before = func(string, string) error {
+			faulttest.Hit(t)
 			sent.Add(1)
 			<-time.After(time.Minute)
 			return nil
@@ -227,7 +230,7 @@ func TestCreateFinishesItsRequestsButSendsNoMore(t *testing.T) {
 
 func TestFollowReportsEachEndOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := childrentest.NewEngine()
+		e := childrentest.NewEngine(t)
 		e.Set(upload("early", transfer.PhaseFailed))
 		e.Set(upload("late", transfer.PhaseQueued))
 		failFirst(e, "get", 5)
@@ -253,7 +256,7 @@ func TestFollowReportsEachEndOnce(t *testing.T) {
 
 func TestCancelWaitsForATransferThatIsPublished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := childrentest.NewEngine()
+		e := childrentest.NewEngine(t)
 		e.Set(upload("a", transfer.PhaseQueued))
 		e.Set(upload("b", transfer.PhaseCompleting))
 		ids := []string{"a", "b", "missing"}
@@ -270,7 +273,7 @@ func TestCancelWaitsForATransferThatIsPublished(t *testing.T) {
 
 func TestPauseRetriesAndSkipsWhatCannotBePaused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := childrentest.NewEngine()
+		e := childrentest.NewEngine(t)
 		e.Set(upload("a", transfer.PhaseQueued))
 		e.Set(upload("b", transfer.PhaseCompleted))
 		failFirst(e, "pause", 6)
@@ -297,7 +300,7 @@ func TestRemove(t *testing.T) {
 		{transfer.PhaseCompleted, 9, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			e := childrentest.NewEngine()
+			e := childrentest.NewEngine(t)
 			s := upload("sync.s.1", tc.phase)
 			s.Session.Offset = tc.done
 			e.Set(s)
@@ -325,7 +328,7 @@ func TestRemove(t *testing.T) {
 
 func TestRunReplacesATransferThatRefusesItsRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := childrentest.NewEngine()
+		e := childrentest.NewEngine(t)
 		old := upload("a", transfer.PhaseFailed)
 		e.Set(old)
 		e.Before = func(op, _ string) error {

@@ -12,7 +12,7 @@ import (
 
 func TestShareGoesUpAndDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(1024, false)
+		r := newRig(t, 1024, false)
 		var requests atomic.Int32
 		r.source.Script = func(int, backend.Request) actorstest.Answer {
 			requests.Add(1)

@@ -15,8 +15,8 @@ import (
 )
 
 // hidden returns a rig whose store cannot be read back.
-func hidden(parts int) *rig {
-	r := newRig(parts, true)
+func hidden(t testing.TB, parts int) *rig {
+	r := newRig(t, parts, true)
 	r.cfg.Readers = &Readers{}
 	r.cfg.ID = "a"
 	r.cfg.Serving = func() {}
@@ -53,7 +53,7 @@ func (r *rig) readDirect(t *testing.T, offset, size int64) (first time.Duration)
 // must not affect it otherwise.
 func TestReadDirect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := hidden(800)
+		r := hidden(t, 800)
 		ended := make(chan struct{})
 		go func() { defer close(ended); r.fetch() }()
 		<-time.After(time.Second)
@@ -78,7 +78,7 @@ func TestReadDirect(t *testing.T) {
 // and after a timeout when the reader goes silent.
 func TestDirectReaderLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := hidden(4000)
+		r := hidden(t, 4000)
 		r.cfg.Connections = 1
 		go r.fetch()
 		<-time.After(time.Second)
@@ -102,7 +102,7 @@ func TestDirectReaderLeaves(t *testing.T) {
 // resume as soon as the origin serves them again.
 func TestReadDirectFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := hidden(800)
+		r := hidden(t, 800)
 		r.cfg.Connections = 1
 		r.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 			a := actorstest.Answer{Delay: latency, Rate: testRate}
@@ -130,7 +130,7 @@ func TestReadDirectFails(t *testing.T) {
 // reader detects the change, and the download soon stops fetching the unreadable version.
 func TestReadDirectChanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := hidden(800)
+		r := hidden(t, 800)
 		r.cfg.Connections = 1
 		go r.fetch()
 		<-time.After(time.Second)

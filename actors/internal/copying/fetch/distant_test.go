@@ -112,7 +112,7 @@ func TestDistantSource(t *testing.T) {
 	for _, test := range tests {
 		t.Run(fmt.Sprint(test.rate), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRigSize(64<<20, false)
+				r := newRigSize(t, 64<<20, false)
 				r.cfg.Gen.Plan.PartSize = 512 << 10
 				d := &distant{Source: r.source, roundTrip: 40 * time.Millisecond, rate: test.rate}
 				r.cfg.Source = d
@@ -155,7 +155,7 @@ func TestFirstConnections(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(256, false)
+				r := newRig(t, 256, false)
 				r.source.Script = func(int, backend.Request) actorstest.Answer {
 					return actorstest.Answer{Delay: test.delay, Rate: test.rate}
 				}
@@ -181,7 +181,7 @@ func TestFirstConnections(t *testing.T) {
 // one request.
 func TestSlowAnswersAreFew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRigSize(64<<20, false)
+		r := newRigSize(t, 64<<20, false)
 		r.cfg.Gen.Plan.PartSize = 512 << 10
 		r.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Delay: 300 * time.Millisecond, Rate: 50e6}

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"godwit/actors/actorstest"
+	"godwit/internal/faulttest"
 	"godwit/internal/panics"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend"
@@ -39,13 +40,13 @@ type rig struct {
 	events []transfer.Event
 }
 
-func newRig(parts int, buffered bool) *rig {
-	return newRigSize(int64(parts)*partSize, buffered)
+func newRig(t testing.TB, parts int, buffered bool) *rig {
+	return newRigSize(t, int64(parts)*partSize, buffered)
 }
 
-func newRigSize(size int64, buffered bool) *rig {
+func newRigSize(t testing.TB, size int64, buffered bool) *rig {
 	r := &rig{
-		source: actorstest.NewSource(size),
+		source: actorstest.NewSource(t, size),
 		objects: actorstest.NewObjects(backend.Limits{
 			MinPart: 1, MaxPart: 1 << 30, Preferred: partSize, MaxParts: 10000, Buffered: buffered,
 		}),
@@ -179,7 +180,7 @@ func TestAnyShapeOfSource(t *testing.T) {
 		// rapid.T must not be used in a synctest bubble, so the result is passed out in a variable.
 		var problem error
 		synctest.Test(t, func(*testing.T) {
-			r := newRigSize(size, buffered)
+			r := newRigSize(t, size, buffered)
 			r.source.Script = script
 			r.cfg.Connections = connections
 			seen := map[int]bool{}
@@ -229,7 +230,7 @@ func TestShareBoundsConnections(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(256, false)
+				r := newRig(t, 256, false)
 				r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 * partSize} }
 				r.cfg.Connections = test.connections
 				r.run.Share(test.share, nil)
@@ -248,7 +249,7 @@ func TestShareBoundsConnections(t *testing.T) {
 // TestShareFalls takes connections away from a running fetcher.
 func TestShareFalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(512, false)
+		r := newRig(t, 512, false)
 		r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 * partSize} }
 		r.run.Share(6, nil)
 		go r.fetch()
@@ -270,7 +271,7 @@ func TestShareFalls(t *testing.T) {
 // long before its part is complete, without losing a byte.
 func TestShareFallsWithinAPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(64, false)
+		r := newRig(t, 64, false)
 		r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize / 16} }
 		r.cfg.Refetched = func(_ string, n int64) { t.Errorf("%d bytes have to be fetched again", n) }
 		r.run.Share(4, nil)
@@ -294,7 +295,7 @@ func TestShareFallsWithinAPart(t *testing.T) {
 // time and lose no connection.
 func TestRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(64, false)
+		r := newRig(t, 64, false)
 		r.run.Limit(partSize)
 		began := time.Now()
 		go func() {
@@ -336,18 +337,23 @@ func TestPanicsReachTheOwner(t *testing.T) {
 		for _, buffered := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, " buffered ", buffered), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					r := newRig(64, buffered)
+					r := newRig(t, 64, buffered)
 					calls := 0
-					hooked := &storagetest.Faults{Hook: func(c storagetest.Call) storagetest.Fault {
+					hooked := storagetest.NewFaults(t, func(c storagetest.Call) storagetest.Fault {
 						if c.Op == f.op {
 							calls++
 							if calls == 9 {
+								faulttest.Hit(t)
 								panic("a bug")
 							}
 						}
 						return storagetest.Fault{}
-					}}
-					r.store = hooked.Objects(r.objects)
+					})
+					if f.op != "" {
+						r.store = hooked.Objects(r.objects)
+					} else {
+						hooked.Hook = nil
+					}
 					r.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 						switch {
 						case n == 3 && f.body:
@@ -378,7 +384,7 @@ func TestStop(t *testing.T) {
 	for _, after := range []time.Duration{0, time.Millisecond, 70 * time.Millisecond, 3 * time.Second} {
 		t.Run(after.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(256, true)
+				r := newRig(t, 256, true)
 				r.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 					return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 2 * partSize, Cut: 3 * partSize, Stall: time.Hour}
 				}
@@ -414,7 +420,7 @@ func TestInterruptionsCostNoBytes(t *testing.T) {
 		t.Run(fmt.Sprint(connections), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				const rate = 256 << 10
-				r := newRigSize(10<<20, false)
+				r := newRigSize(t, 10<<20, false)
 				r.cfg.Gen.Plan.PartSize = 2 << 20
 				r.cfg.Connections = connections
 				r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: rate} }
@@ -456,7 +462,7 @@ func (r *rig) kept(t *testing.T) (n int64) {
 // interruptions add.
 func TestSlowPartsMakeShortJournals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRigSize(4<<20, false)
+		r := newRigSize(t, 4<<20, false)
 		r.cfg.Gen.Plan.PartSize = 4 << 20
 		r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 32 << 10} }
 		r.fetch()
@@ -470,7 +476,7 @@ func TestSlowPartsMakeShortJournals(t *testing.T) {
 // keep the received bytes.
 func TestFinishStoresWhatThereIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRigSize(10<<20, false)
+		r := newRigSize(t, 10<<20, false)
 		r.cfg.Gen.Plan.PartSize = 2 << 20
 		r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 64 << 10} }
 		go r.fetch()
@@ -508,7 +514,7 @@ func TestKeptAnswer(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(4, false)
+				r := newRig(t, 4, false)
 				r.cfg.Connections = 1
 				for _, n := range test.have {
 					content, err := r.objects.OpenPart(t.Context(), backend.Upload(r.cfg.Gen.Upload), n, int64(n-1)*partSize, partSize)
@@ -548,7 +554,7 @@ func TestKeptAnswer(t *testing.T) {
 
 // TestKeepAfterStop checks that a response that arrives too late is closed.
 func TestKeepAfterStop(t *testing.T) {
-	r := newRig(1, false)
+	r := newRig(t, 1, false)
 	resp, err := r.source.Open(t.Context(), backend.Request{Length: content.UnknownSize})
 	if err != nil {
 		t.Fatal(err)
@@ -567,7 +573,7 @@ func TestUnknownLength(t *testing.T) {
 	for _, size := range []int64{0, 1, partSize - 1, partSize, partSize + 1, 3 * partSize} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRigSize(size, false)
+				r := newRigSize(t, size, false)
 				r.cfg.Gen.Plan = parts.Plan{Size: content.UnknownSize, PartSize: partSize, Growing: true}
 				r.cfg.Gen.Resumable = false
 				r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{NoSize: true, NoRanges: true} }
@@ -594,9 +600,9 @@ func TestUnknownLength(t *testing.T) {
 // their parts.
 func TestFailedCommitGivesMemoryBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(4, true)
+		r := newRig(t, 4, true)
 		counted := &countingStore{PartWriter: r.objects}
-		r.store = (&storagetest.Faults{Hook: storagetest.FailOps(storagetest.Refused(), storagetest.OpCommit)}).Objects(counted)
+		r.store = storagetest.NewFaults(t, storagetest.FailOps(storagetest.Refused(), storagetest.OpCommit)).Objects(counted)
 		r.fetch()
 		if counted.opened == 0 || counted.discarded != counted.opened {
 			t.Errorf("%d of %d parts were discarded", counted.discarded, counted.opened)

@@ -25,8 +25,8 @@ const (
 )
 
 // readable is a rig whose download can be read while it runs.
-func readable(parts int) *rig {
-	r := newRig(parts, false)
+func readable(t testing.TB, parts int) *rig {
+	r := newRig(t, parts, false)
 	r.cfg.Readers = &Readers{}
 	r.cfg.ID = "a"
 	r.cfg.Serving = func() {}
@@ -73,7 +73,7 @@ func TestReadersComeFirst(t *testing.T) {
 	for _, connections := range []int{0, 1, 4} {
 		t.Run(fmt.Sprint(connections), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := readable(800)
+				r := readable(t, 800)
 				r.cfg.Connections = connections
 				ended := make(chan struct{})
 				go func() { defer close(ended); r.fetch() }()
@@ -111,7 +111,7 @@ func TestReadersComeFirst(t *testing.T) {
 // must help.
 func TestReadAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := readable(2000)
+		r := readable(t, 2000)
 		go r.fetch()
 		<-time.After(2 * time.Second)
 		const size = 100 * partSize
@@ -126,7 +126,7 @@ func TestReadAhead(t *testing.T) {
 // TestReadersShare runs a sequential reader and a seeking reader concurrently.
 func TestReadersShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := readable(2000)
+		r := readable(t, 2000)
 		r.cfg.Connections = 4
 		go r.fetch()
 		<-time.After(2 * time.Second)
@@ -158,7 +158,7 @@ func TestReadersShare(t *testing.T) {
 // queue behind them.
 func TestReadersGetTheAllowance(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := readable(800)
+		r := readable(t, 800)
 		r.run.Limit(testRate)
 		go r.fetch()
 		<-time.After(2 * time.Second)
@@ -176,7 +176,7 @@ func TestReadersGetTheAllowance(t *testing.T) {
 // TestReaderOfNothing waits for a transfer that is not being fetched, and waits past the deadline.
 func TestReaderOfNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := readable(10)
+		r := readable(t, 10)
 		if _, gen := r.cfg.Readers.Await(t.Context(), "a", ReadRequest{Reader: "r"}); gen != nil {
 			t.Error("somebody fetches")
 		}

@@ -16,7 +16,7 @@ import (
 // new content may be joined to the old content.
 func TestChangeBeforeTheFirstPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(8, true)
+		r := newRig(t, 8, true)
 		r.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 			answer := actorstest.Answer{Rate: partSize / 4}
 			if n == 1 {

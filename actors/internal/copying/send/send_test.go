@@ -17,6 +17,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/internal/copying/fetch"
+	"godwit/internal/faulttest"
 	"godwit/internal/speedtest"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -48,8 +49,8 @@ type rig struct {
 }
 
 func newRig(t *testing.T, protocol outgoing.Protocol) *rig {
-	r := &rig{T: t, objects: actorstest.NewObjects(backend.Limits{}), far: actorstest.NewUploadServer(protocol, chunk), run: fetch.NewRun(t.Context())}
-	r.calls = &storagetest.Faults{}
+	r := &rig{T: t, objects: actorstest.NewObjects(backend.Limits{}), far: actorstest.NewUploadServer(t, protocol, chunk), run: fetch.NewRun(t.Context())}
+	r.calls = storagetest.NewFaults(t, nil)
 	source := make([]byte, 4*chunk+17)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(source) // never fails
 	r.objects.Publish("/source", source)
@@ -219,6 +220,7 @@ func TestSourceChanges(t *testing.T) {
 			r := newRig(t, protocol)
 			r.far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 				if c.From > 0 {
+					faulttest.Hit(t)
 					change(r)
 				}
 				return actorstest.ServerFault{}
@@ -255,6 +257,7 @@ func TestFinishing(t *testing.T) {
 	r := newRig(t, outgoing.ProtocolRange)
 	r.far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
 		if c.From == chunk {
+			faulttest.Hit(t)
 			r.run.Finish()
 		}
 		return actorstest.ServerFault{}
@@ -293,6 +296,7 @@ func TestRateLimit(t *testing.T) {
 		began := time.Now()
 		var most int64
 		r.far.Script = func(actorstest.ServerCall) actorstest.ServerFault {
+			faulttest.Hit(t)
 			most = max(most, r.run.InFlight())
 			return actorstest.ServerFault{}
 		}

@@ -86,19 +86,17 @@ func inBubble(t *testing.T, test func(f *fixture)) {
 
 // start starts the node, or another one after it was killed.
 func (f *fixture) start() {
-	faults := &storagetest.Faults{Hook: func(call storagetest.Call) storagetest.Fault {
+	faults := storagetest.NewFaults(f.T, f.hook)
+	observer := storagetest.NewFaults(nil, func(call storagetest.Call) storagetest.Fault {
 		if call.Op == storagetest.OpCreate || call.Op == storagetest.OpSwap {
 			f.mu.Lock()
 			f.writes = append(f.writes, call.Name)
 			f.mu.Unlock()
 		}
-		if f.hook == nil {
-			return storagetest.Fault{}
-		}
-		return f.hook(call)
-	}}
+		return storagetest.Fault{}
+	})
 	f.lives++
-	f.host = entitytest.NewHost(f.T, faults.Records(f.store.Records), fmt.Sprint("life-", f.lives))
+	f.host = entitytest.NewHost(f.T, observer.Records(faults.Records(f.store.Records)), fmt.Sprint("life-", f.lives))
 	node := cluster{f.host}
 	shared := f.host.Config
 	completions := &completionactor.Config{Config: shared, Cluster: node, Meter: unmetered{}, Reached: func(string) {}}

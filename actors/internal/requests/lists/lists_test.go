@@ -139,13 +139,13 @@ func TestListFromRecords(t *testing.T) {
 		var mu sync.Mutex
 		atOnce := map[time.Time]int{}
 		most := 0
-		records.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
+		records.Records = storagetest.NewFaults(t, func(storagetest.Call) storagetest.Fault {
 			mu.Lock()
 			defer mu.Unlock()
 			atOnce[time.Now()]++
 			most = max(most, atOnce[time.Now()])
 			return storagetest.Fault{Delay: 50 * time.Millisecond}
-		}}).Records(records.Records)
+		}).Records(records.Records)
 		c := newCluster(0)
 		c.silent = true
 		if got := all(t, c.lists(records), index.Query{Limit: 100}); !slices.Equal(got, want) {
@@ -168,12 +168,12 @@ func TestListWithoutStore(t *testing.T) {
 				records := actorstest.Records()
 				state := actorstest.Transfer(request.Spec{ID: "a"}, transfer.PhaseIdle)
 				actorstest.Write(records, &state, &recordpb.Owner{Node: "lost", Incarnation: "1"})
-				records.Records = (&storagetest.Faults{Hook: func(call storagetest.Call) storagetest.Fault {
+				records.Records = storagetest.NewFaults(t, func(call storagetest.Call) storagetest.Fault {
 					if call.Op == op {
 						return storagetest.Refused()
 					}
 					return storagetest.Fault{}
-				}}).Records(records.Records)
+				}).Records(records.Records)
 				c := newCluster(0)
 				began := time.Now()
 				c.silent = true

@@ -57,7 +57,7 @@ func TestClaims(t *testing.T) {
 
 func TestRecordsOfOneWriterShareARead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		faults := &storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: time.Millisecond} }}
+		faults := storagetest.NewFaults(t, func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: time.Millisecond} })
 		claims := Claims{Node: "here", Alone: true, Nodes: &Nodes{Records: faults.Records(storagetest.NewMemory()), Prefix: "nodes/"}}
 		var all sync.WaitGroup
 		for range 20 {

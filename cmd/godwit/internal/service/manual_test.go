@@ -36,7 +36,7 @@ func TestClusterOfTheManual(t *testing.T) {
 		}
 		ca, err := secret.InitAuthority(t.TempDir())
 		must(err)
-		network := clustertest.NewNetwork(1)
+		network := clustertest.NewNetwork(t, 1)
 		store := "dir://" + t.TempDir()
 		var logs [3]bytes.Buffer
 		var running sync.WaitGroup

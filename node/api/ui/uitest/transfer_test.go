@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/internal/faulttest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/webtest"
 )
@@ -17,6 +18,7 @@ import (
 // stalling returns an origin whose responses stop in the middle until release is called.
 func stalling(t *testing.T) (origin *webtest.Origin, release func()) {
 	t.Helper()
+	faulttest.AllowMisses(t) // the stall only keeps a transfer running, and a test may end before its first request
 	released := make(chan struct{})
 	behavior := webtest.Behavior{StallAt: 2 << 20, StallTimes: webtest.Always, StallUntil: released}
 	return webtest.New(t, webtest.Options{Seed: 1, Size: 4 << 20, Behavior: behavior}), func() { close(released) }

@@ -14,6 +14,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"godwit/internal/faulttest"
 )
 
 // User and Password are the login of every Server.
@@ -22,7 +24,7 @@ const (
 	Password = "sesame"
 )
 
-// Server serves a folder to one user.
+// Server serves a folder to one user. The test fails if Refuse, Sending or [Server.Rewrite] is set and has no effect.
 type Server struct {
 	// Addr is host:port.
 	Addr string
@@ -46,6 +48,7 @@ type Server struct {
 	Sending func(name string, data io.Writer) io.Writer
 
 	rewrite  atomic.Pointer[func(reply string) string]
+	hits     *faulttest.Counter
 	dir      string
 	listen   func(addr string) (net.Listener, error)
 	listener net.Listener
@@ -68,6 +71,8 @@ func NewOn(t testing.TB, dir string, listen func(addr string) (net.Listener, err
 		t.Fatal(err)
 	}
 	s := &Server{Addr: listener.Addr().String(), dir: dir, listen: listen, listener: listener, open: map[net.Conn]bool{}}
+	s.hits = faulttest.ExpectField(t, &s.Refuse)
+	faulttest.ExpectField(t, &s.Sending)
 	s.served.Go(s.accept)
 	t.Cleanup(func() {
 		_ = listener.Close()
@@ -78,7 +83,10 @@ func NewOn(t testing.TB, dir string, listen func(addr string) (net.Listener, err
 }
 
 // Rewrite makes the server pass each reply through change, including the greeting.
-func (s *Server) Rewrite(change func(reply string) string) { s.rewrite.Store(&change) }
+func (s *Server) Rewrite(change func(reply string) string) {
+	s.hits.Expect(change)
+	s.rewrite.Store(&change)
+}
 
 // Cut breaks all control connections.
 func (s *Server) Cut() {
@@ -130,7 +138,9 @@ const HangUp = "hang up"
 func (v *visit) say(format string, args ...any) {
 	reply := fmt.Sprintf(format, args...)
 	if change := v.server.rewrite.Load(); change != nil {
+		original := reply
 		reply = (*change)(reply)
+		v.server.hits.Count(*change, reply != original)
 	}
 	if reply == HangUp {
 		_ = v.text.Close()
@@ -176,6 +186,7 @@ func (v *visit) serve() {
 func (v *visit) obey(command, argument string) {
 	if v.server.Refuse != nil {
 		if reply := v.server.Refuse(command, argument); reply != "" {
+			v.server.hits.Count(v.server.Refuse, true)
 			v.say("%s", reply)
 			return
 		}
@@ -260,7 +271,9 @@ func (v *visit) send(name string) {
 	if err == nil {
 		var data io.Writer = counted{c, &v.server.Moved}
 		if v.server.Sending != nil {
-			data = v.server.Sending(name, data)
+			wrapped := v.server.Sending(name, data)
+			v.server.hits.Count(v.server.Sending, wrapped != data)
+			data = wrapped
 		}
 		_, err = io.Copy(data, io.NewSectionReader(file, offset, 1<<62))
 		_ = c.Close()

@@ -21,6 +21,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"godwit/internal/faulttest"
 )
 
 const (
@@ -55,8 +57,9 @@ type Faults struct {
 // Hub is a running hub.
 type Hub struct {
 	// URL is the endpoint.
-	URL string
-	cdn string
+	URL  string
+	cdn  string
+	hits *faulttest.Counter
 
 	mu      sync.Mutex // guards the fields below
 	faults  Faults
@@ -84,7 +87,7 @@ func New(t testing.TB) *Hub {
 
 // NewOn is like [New], with functions that start the servers of the hub and of the CDN, and return their URLs.
 func NewOn(t testing.TB, startHub, startCDN func(http.Handler) string) *Hub {
-	h := &Hub{commits: map[string]map[string]file{}, blobs: map[string][]byte{}}
+	h := &Hub{hits: faulttest.For(t), commits: map[string]map[string]file{}, blobs: map[string][]byte{}}
 	h.Commit(nil)
 	h.URL = startHub(http.HandlerFunc(h.serveHub))
 	h.cdn = startCDN(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -96,8 +99,21 @@ func NewOn(t testing.TB, startHub, startCDN func(http.Handler) string) *Hub {
 	return h
 }
 
-// Set replaces the faults.
+// Descriptions of faults.
+const (
+	damagedFault = "Damaged of the hub"
+	cutFault     = "CutAfter of the hub"
+)
+
+// Set replaces the faults. The test fails if Damaged, CutAfter or Before is set and never applies.
 func (h *Hub) Set(f Faults) {
+	h.hits.Expect(f.Before)
+	if f.Damaged {
+		h.hits.Expect(damagedFault)
+	}
+	if f.CutAfter != 0 {
+		h.hits.Expect(cutFault)
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.faults = f
@@ -177,6 +193,7 @@ func (h *Hub) serveHub(w http.ResponseWriter, r *http.Request) {
 	f := h.currentFaults()
 	m := route.FindStringSubmatch(r.URL.EscapedPath())
 	if f.Before != nil && f.Before(w, r) {
+		h.hits.Count(f.Before, true)
 		return
 	}
 	if m == nil {
@@ -249,9 +266,13 @@ func (h *Hub) serveContent(w http.ResponseWriter, r *http.Request, content []byt
 	if h.currentFaults().Damaged && len(content) > 0 {
 		content = slices.Clone(content)
 		content[len(content)-1]++
+		h.hits.Count(damagedFault, true)
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
 	readable := content[:min(cmp.Or(h.currentFaults().CutAfter, len(content)), len(content))]
+	if len(readable) < len(content) {
+		h.hits.Count(cutFault, true)
+	}
 	http.ServeContent(w, r, "", time.Time{}, io.NewSectionReader(bytes.NewReader(readable), 0, int64(len(content))))
 }
 

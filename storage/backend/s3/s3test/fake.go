@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"godwit/internal/faulttest"
 )
 
 // Fake is an S3 server inside the test. Buckets need not be created;
@@ -21,6 +23,8 @@ type Fake struct {
 	EscapesKeys bool
 	// DropsTags makes copies and multipart uploads store no tags, as Ceph 16 does. Set it before the first request.
 	DropsTags bool
+
+	hits *faulttest.Counter
 
 	mu sync.Mutex // guards the fields below
 	// objects is keyed by "bucket/key", and uploads by id.
@@ -90,16 +94,17 @@ type Fault struct {
 // NewFake starts a fake and stops it at the end of the test.
 func NewFake(tb testing.TB) *Fake {
 	tb.Helper()
-	f := NewServer()
+	f := NewServer(tb)
 	server := httptest.NewServer(f)
 	tb.Cleanup(server.Close)
 	f.Endpoint = server.URL
 	return f
 }
 
-// NewServer returns a fake that is not listening yet: it is an http.Handler.
-func NewServer() *Fake {
+// NewServer returns a fake that is not listening yet: it is an http.Handler. Outside tests, tb is nil.
+func NewServer(tb testing.TB) *Fake {
 	return &Fake{
+		hits:    faulttest.For(tb),
 		objects: make(map[string]*object),
 		uploads: make(map[string]*upload),
 		calls:   make(map[string]int),
@@ -108,8 +113,9 @@ func NewServer() *Fake {
 }
 
 // SetFaults installs a function that is asked at every call; nil removes it.
-// It may be called from several goroutines at once.
+// It may be called from several goroutines at once. The test fails if it never returns a fault.
 func (f *Fake) SetFaults(faults func(Call) Fault) {
+	f.hits.Expect(faults)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.faults = faults

@@ -158,7 +158,9 @@ func (f *Fake) fault(req *request) Fault {
 	if faults == nil {
 		return Fault{}
 	}
-	return faults(Call{Op: req.op, Name: req.name(), N: n, Header: req.Header})
+	fault := faults(Call{Op: req.op, Name: req.name(), N: n, Header: req.Header})
+	f.hits.Count(faults, fault)
+	return fault
 }
 
 func (f *Fake) discarding(op string) bool {

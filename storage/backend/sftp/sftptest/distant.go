@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"godwit/internal/faulttest"
 )
 
 // NewDistant is like New, but the server is reached only through [Server.Dial], in memory and with a
@@ -19,6 +21,7 @@ func NewDistant(t testing.TB, dir string, rtt time.Duration) *Server {
 	}
 	s.Addr = "127.0.0.1:22"
 	s.rtt = rtt
+	s.hits = faulttest.For(t)
 	t.Cleanup(s.Close)
 	return s
 }
@@ -34,6 +37,7 @@ func NewOn(t testing.TB, dir string, listen func(addr string) (net.Listener, err
 		t.Fatal(err)
 	}
 	s.Addr = s.listener.Addr().String()
+	s.hits = faulttest.For(t)
 	s.served.Go(func() { s.accept(s.listener) })
 	t.Cleanup(s.Close)
 	return s

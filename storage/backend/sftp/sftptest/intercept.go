@@ -46,8 +46,12 @@ const (
 // The requests of one session arrive one at a time and in order.
 type Interceptor func(r Request, serve func()) Status
 
-// Intercept passes all further requests to intercept. A nil argument ends the interception.
-func (s *Server) Intercept(intercept Interceptor) { s.interceptor.Store(&intercept) }
+// Intercept passes all further requests to intercept. A nil argument ends the interception. The test fails if
+// the client only ever gets the real responses.
+func (s *Server) Intercept(intercept Interceptor) {
+	s.hits.Expect(intercept)
+	s.interceptor.Store(&intercept)
+}
 
 // Types of packets, and the flag of an open for writing.
 const (
@@ -166,7 +170,13 @@ func (s *Server) decide(r Request, forward func()) Status {
 		forward = func() {} // the library has none, and tests cut no power
 	}
 	if intercept := s.interceptor.Load(); intercept != nil && *intercept != nil {
-		return (*intercept)(r, forward)
+		served := false
+		status := (*intercept)(r, func() {
+			served = true
+			forward()
+		})
+		s.hits.Count(*intercept, status != OK || !served)
+		return status
 	}
 	forward()
 	return OK

@@ -15,6 +15,8 @@ import (
 	"github.com/pkg/sftp"
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
+
+	"godwit/internal/faulttest"
 )
 
 // User and Password are the login of every Server.
@@ -66,6 +68,7 @@ type Server struct {
 	interceptor  atomic.Pointer[Interceptor]
 	deleteOnRead atomic.Pointer[DeleteOnRead]
 
+	hits     *faulttest.Counter
 	dir      string
 	config   *ssh.ServerConfig
 	listener net.Listener
@@ -83,6 +86,7 @@ func New(t testing.TB, dir string, allowed ssh.PublicKey, options ...func(*ssh.S
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.hits = faulttest.For(t)
 	t.Cleanup(s.Close)
 	return s
 }

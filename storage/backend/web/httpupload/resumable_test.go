@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/network"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/upload"
@@ -256,6 +257,7 @@ func TestResumableUploadGoesOnAfterCuts(t *testing.T) {
 }
 
 func TestResumableUploadLosesReplies(t *testing.T) {
+	faulttest.Total(t) // tus creates an upload with POST, and the other protocol with PUT
 	everySpeech(t, func(t *testing.T, p speech) {
 		for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodPatch} {
 			for _, size := range []int64{700_000, 3 << 20} { // the last reply, the first one
@@ -349,7 +351,7 @@ func TestResumableUploadIsRefused(t *testing.T) {
 func TestResumableUploadWaitsForLocksAndServers(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
 		s := p.serve(t, resumabletest.Options{Faults: resumabletest.Faults{
-			Locked: 3, Status: 503, StatusTimes: 2, StatusAfter: 6,
+			Locked: 3, Status: 503, StatusTimes: 2, StatusAfter: 2,
 		}})
 		u := newSender(t, p.protocol, s, 3<<20)
 		u.mustRun(t, s, 8)

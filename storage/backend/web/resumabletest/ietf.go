@@ -24,7 +24,7 @@ const tellEvery = 256 << 10
 // (draft-ietf-httpbis-resumable-upload) that ends with the test.
 func NewIETF(tb testing.TB, opts Options) *Server {
 	tb.Helper()
-	return webtest.StartFor(tb, opts, startIETF)
+	return webtest.StartFor(tb, opts, startIETF).checkFaults(tb)
 }
 
 // startIETF is like NewIETF, but the caller must close the server.

@@ -2,13 +2,16 @@
 package resumabletest
 
 import (
+	"fmt"
 	"net"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
+	"godwit/internal/faulttest"
 	"godwit/storage/backend/webtest"
 )
 
@@ -82,6 +85,19 @@ type Faults struct {
 	MaxBody int64
 }
 
+// counted returns the descriptions of the faults that have a repeat count.
+func (f *Faults) counted() map[*int]string {
+	return map[*int]string{
+		&f.StatusTimes: fmt.Sprint("status ", f.Status),
+		&f.CutTimes:    "cut connection",
+		&f.LoseReplies: "lost reply to " + f.LoseMethod,
+		&f.Locked:      "locked upload",
+		&f.KeepTimes:   "dropped bytes",
+		&f.LieTimes:    "wrong offset",
+		&f.Damage:      "damaged content",
+	}
+}
+
 // Stored is an upload that a server has.
 type Stored struct {
 	// Path is the path of the upload's URL.
@@ -109,6 +125,7 @@ type Server struct {
 
 	mu         sync.Mutex // guards what follows
 	faults     Faults
+	hits       *faulttest.Counter
 	uploads    map[string]*upload
 	order      []*upload
 	violations []string
@@ -161,6 +178,26 @@ func (s *Server) Set(change func(*Faults)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	change(&s.faults)
+	for times, fault := range s.faults.counted() {
+		if *times != 0 {
+			s.hits.Expect(fault)
+		}
+	}
+}
+
+// checkFaults makes the test fail if a fault with a repeat count never applies. It returns s.
+func (s *Server) checkFaults(tb testing.TB) *Server {
+	s.Set(func(*Faults) { s.hits = faulttest.For(tb) })
+	return s
+}
+
+// spend is like [webtest.Spend], and counts the hit. The caller holds mu.
+func (s *Server) spend(times *int) bool {
+	if !webtest.Spend(times) {
+		return false
+	}
+	s.hits.Count(s.faults.counted()[times], true)
+	return true
 }
 
 // Forget makes the uploads whose URLs end in suffix respond with status, 404 or 410, from now on.
@@ -264,9 +301,9 @@ func (s *Server) striking(method string, length int64) (status int, after string
 			f.StatusAfter--
 			return 0, ""
 		}
-		webtest.Spend(&f.StatusTimes)
+		s.spend(&f.StatusTimes)
 		return f.Status, f.RetryAfter
-	case (method == http.MethodHead || method == http.MethodPatch) && webtest.Spend(&f.Locked):
+	case (method == http.MethodHead || method == http.MethodPatch) && s.spend(&f.Locked):
 		return http.StatusLocked, ""
 	case f.MaxBody > 0 && length > f.MaxBody:
 		return http.StatusRequestEntityTooLarge, ""
@@ -277,7 +314,7 @@ func (s *Server) striking(method string, length int64) (status int, after string
 // loses closes the connection instead of responding, if that fault is due.
 func (s *Server) loses(method string) {
 	s.mu.Lock()
-	lost := s.faults.LoseMethod == method && webtest.Spend(&s.faults.LoseReplies)
+	lost := s.faults.LoseMethod == method && s.spend(&s.faults.LoseReplies)
 	s.mu.Unlock()
 	if lost {
 		panic(http.ErrAbortHandler)

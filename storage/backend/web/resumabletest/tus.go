@@ -25,7 +25,7 @@ var tusExtensions = []string{"creation", "expiration", "checksum", "termination"
 // NewTus starts a server of tus 1.0.0 that ends with the test.
 func NewTus(tb testing.TB, opts Options) *Server {
 	tb.Helper()
-	return webtest.StartFor(tb, opts, startTus)
+	return webtest.StartFor(tb, opts, startTus).checkFaults(tb)
 }
 
 // startTus starts a server of tus 1.0.0; the caller closes it.

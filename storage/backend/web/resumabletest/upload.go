@@ -14,8 +14,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"godwit/storage/backend/webtest"
 )
 
 // pieceSize is how much is read of a request at a time, in bytes.
@@ -169,7 +167,7 @@ func (u *upload) receive(r *http.Request, told func(offset int64)) error {
 		n, err := r.Body.Read(piece[:room])
 		u.s.mu.Lock()
 		u.s.received += int64(n)
-		if n > 0 && came == 0 && webtest.Spend(&u.s.faults.Damage) {
+		if n > 0 && came == 0 && u.s.spend(&u.s.faults.Damage) {
 			piece[0] ^= 1
 		}
 		u.s.mu.Unlock()
@@ -209,7 +207,7 @@ func (u *upload) cutBefore(came, n int64) int64 {
 		u.s.mu.Unlock()
 		return min(left, n)
 	}
-	webtest.Spend(&f.CutTimes)
+	u.s.spend(&f.CutTimes)
 	u.s.mu.Unlock()
 	panic(http.ErrAbortHandler)
 }
@@ -219,7 +217,7 @@ func (u *upload) cutBefore(came, n int64) int64 {
 func (u *upload) dropped(came int64) {
 	u.s.mu.Lock()
 	defer u.s.mu.Unlock()
-	if f := &u.s.faults; f.KeepLess > 0 && f.KeepLess < came && webtest.Spend(&f.KeepTimes) {
+	if f := &u.s.faults; f.KeepLess > 0 && f.KeepLess < came && u.s.spend(&f.KeepTimes) {
 		u.offset -= f.KeepLess
 	}
 }
@@ -228,7 +226,7 @@ func (u *upload) dropped(came int64) {
 func (u *upload) lied() int64 {
 	u.s.mu.Lock()
 	defer u.s.mu.Unlock()
-	if u.s.faults.Lie != 0 && webtest.Spend(&u.s.faults.LieTimes) {
+	if u.s.faults.Lie != 0 && u.s.spend(&u.s.faults.LieTimes) {
 		return max(0, u.offset+u.s.faults.Lie)
 	}
 	return u.offset

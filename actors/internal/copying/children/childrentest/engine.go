@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"testing"
 
 	"godwit/actors/internal/base/message"
 	"godwit/actors/internal/copying/children"
 	"godwit/actors/internal/requests/watch"
 	"godwit/actors/record"
+	"godwit/internal/faulttest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -25,6 +27,7 @@ type Engine struct {
 	// "cancel" or "purge". The request fails with its error.
 	Before func(op, id string) error
 
+	hits     *faulttest.Counter
 	hub      *watch.Hub
 	mu       sync.Mutex
 	states   map[string]*record.View
@@ -32,9 +35,10 @@ type Engine struct {
 	changes  []string
 }
 
-// NewEngine returns an engine without transfers.
-func NewEngine() *Engine {
+// NewEngine returns an engine without transfers. The test fails if a Before never returns an error.
+func NewEngine(t testing.TB) *Engine {
 	e := &Engine{states: map[string]*record.View{}}
+	e.hits = faulttest.ExpectField(t, &e.Before)
 	e.hub = watch.New(watch.Config{Alone: true, Cluster: oneNode{engine: e}})
 	return e
 }
@@ -90,7 +94,9 @@ func (e *Engine) before(op, id string) error {
 	if e.Before == nil {
 		return nil
 	}
-	return e.Before(op, id)
+	err := e.Before(op, id)
+	e.hits.Count(e.Before, err)
+	return err
 }
 
 // Start implements [children.Engine]. Specs conflict if their sources differ.
