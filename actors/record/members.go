@@ -4,6 +4,9 @@ import (
 	"context"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
+	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
@@ -67,7 +70,41 @@ func (w *Store) ReadMarkers(ctx context.Context, completion string) ([]string, e
 	}
 }
 
-// RemoveMembers deletes the pages and markers of a completion group.
+func removedMemberKey(completion, id string) string {
+	return memberFolder(completion) + "removed/" + id
+}
+
+// SaveRemovedMember stores the view of a member whose record is about to be deleted, for the event of its group.
+// It keeps a view that is already stored.
+func (w *Store) SaveRemovedMember(ctx context.Context, completion string, member *View) error {
+	body, err := proto.Marshal(EncodeView(member, w.Sealer, true))
+	if err != nil {
+		return err
+	}
+	_, err = w.WriteOnce(ctx, removedMemberKey(completion, member.State.Spec.ID), "", body)
+	if err != nil && !storage.IsLost(err) {
+		return backend.StoreError(err)
+	}
+	return nil
+}
+
+// ReadRemovedMember returns the view that [Store.SaveRemovedMember] stored, or nil if there is no valid one.
+func (w *Store) ReadRemovedMember(ctx context.Context, completion, id string) (*View, error) {
+	rec, err := w.Records.Get(ctx, removedMemberKey(completion, id))
+	if kind := storage.KindOf(err); kind == storage.ErrNotFound || kind == storage.ErrCorrupt {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, backend.StoreError(err)
+	}
+	var snapshot clusterpb.Snapshot
+	if proto.Unmarshal(rec.Body, &snapshot) != nil {
+		return nil, nil //nolint:nilerr // the event then has only the member's ID and status
+	}
+	return DecodeView(&snapshot, w.Sealer), nil
+}
+
+// RemoveMembers deletes the pages, markers and removed members of a completion group.
 func (w *Store) RemoveMembers(ctx context.Context, completion string) error {
 	for {
 		keys, err := w.Records.List(ctx, memberFolder(completion), "", ListPage)

@@ -238,25 +238,52 @@ func (d *Deliverer) readMembers(ctx context.Context, c *groups.Completion, ids [
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(deliveryParallelReads)
 	for i, id := range ids {
-		group.Go(panics.Func(ctx, func() error {
-			rec, err := d.Records.ReadWithRetry(ctx, id)
-			switch {
-			case err == nil:
-				members[i] = rec.View()
-				if reusesID(c, &members[i].State) {
-					members[i] = placeholderMember(id, transfer.PhaseCompleted, nil)
-				}
-			case record.IsIntact(err):
-				return err // a later attempt reports how the member has really ended
-			case err.Code == errcode.NotFound || err.Code == errcode.Quarantined:
-				members[i] = placeholderMember(id, c.State.Members[id], err)
-			default:
-				return err
-			}
-			return nil
+		group.Go(panics.Func(ctx, func() (err error) {
+			members[i], err = d.readMember(ctx, c, id)
+			return err
 		}))
 	}
 	return members, group.Wait()
+}
+
+func (d *Deliverer) readMember(ctx context.Context, c *groups.Completion, id string) (*record.View, error) {
+	rec, err := d.Records.ReadWithRetry(ctx, id)
+	switch {
+	case err == nil:
+	case record.IsIntact(err):
+		return nil, err // a later attempt reports how the member has really ended
+	case err.Code == errcode.NotFound || err.Code == errcode.Quarantined:
+		return d.removedMemberOr(ctx, c, placeholderMember(id, c.State.Members[id], err))
+	default:
+		return nil, err
+	}
+	member := rec.View()
+	switch {
+	case reusesID(c, &member.State):
+		return d.removedMemberOr(ctx, c, placeholderMember(id, transfer.PhaseCompleted, nil))
+	case member.State.Created.After(c.State.Enabled): // it may be a later transfer with the same id
+		return d.removedMemberOr(ctx, c, member)
+	}
+	return member, nil
+}
+
+// removedMemberOr returns a member as it was when a user removed it, or fallback if that was not saved. The member may
+// have been removed from the group that c retries.
+func (d *Deliverer) removedMemberOr(ctx context.Context, c *groups.Completion, fallback *record.View) (*record.View, error) {
+	id := fallback.State.Spec.ID
+	for _, group := range []string{c.State.Spec.ID, c.State.Spec.Parent} {
+		if group == "" {
+			continue
+		}
+		saved, err := d.Records.ReadRemovedMember(ctx, group, id)
+		if err != nil {
+			return nil, err
+		}
+		if saved != nil && saved.State.Phase == c.State.Members[id] && !saved.State.Created.After(c.State.Enabled) {
+			return saved, nil
+		}
+	}
+	return fallback, nil
 }
 
 // reusesID reports whether t is a later transfer with the id of a member that completed and was removed.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/actors/internal/base/entity"
+	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
@@ -17,24 +18,28 @@ func IsHeld(ctx context.Context, through entity.Requester, group, id string, fin
 	return err != nil || (g.HasMember(id) && g.HoldsMember(finished, time.Now()))
 }
 
-// CheckPurge refuses to delete a transfer that its completion group still needs. Once the group has recorded
-// how its members ended, users may delete them, unless the task needs their destinations.
-func CheckPurge(ctx context.Context, s *Requests, id string) error {
+// PreparePurge refuses to delete a transfer that its completion group still needs. Once the group has recorded how
+// its members ended, users may delete them, unless the task submits transfers for them. If the group's event is still
+// to be delivered, PreparePurge saves what that event says about the transfer.
+func PreparePurge(ctx context.Context, s *Requests, records *record.Store, id string) error {
 	view, err := s.cluster.Get(ctx, id)
 	if err != nil {
 		return err
 	}
 	t := &view.State
 	g, err := lookUp(ctx, s.cluster, t.Spec.CompletionGroup, id)
-	submits := g.Spec.Task != nil && g.Spec.Task.Kind == task.Submit
 	switch {
 	case !g.HasMember(id):
 		return err
 	case g.Phase.Undecided():
 		return undecidedError("delete", t)
-	case submits && t.Phase == transfer.PhaseCompleted && g.HoldsMember(t.Finished, time.Now()):
+	case g.Spec.Task == nil, !t.Phase.Terminal(), !g.HoldsMember(t.Finished, time.Now()):
+		return nil
+	case g.Spec.Task.Kind != task.Submit:
+		return records.SaveRemovedMember(ctx, g.Spec.ID, view)
+	case t.Phase == transfer.PhaseCompleted:
 		e := errcode.Errorf(errcode.State, "the --submit task of completion group %s still needs this transfer; "+
-			"wait for the group, retry it or remove it", g.Spec.ID)
+			"wait for the group, or remove it with 'godwit completion rm'", g.Spec.ID)
 		e.Reason = errcode.HeldByGroup
 		return e
 	}

@@ -59,7 +59,7 @@ func hasWritten(s *transfer.State) bool {
 }
 
 func (in *Intake) purge(ctx context.Context, id string, ev transfer.Purge, etag string) (*record.View, error) {
-	if err := groups.CheckPurge(ctx, in.Groups, id); err != nil {
+	if err := groups.PreparePurge(ctx, in.Groups, in.Records, id); err != nil {
 		return nil, err
 	}
 	view, err := in.Router.Command(ctx, id, ev, etag)
