@@ -43,7 +43,7 @@ func (s *simulation) countingServer() *countingServer {
 // download starts more downloads from a folder than a test waits for.
 func (s *countingServer) download(c *client.Client, folder string, limits *pb.HostLimits) {
 	s.Helper()
-	for i := range 150 {
+	for i := range 240 {
 		id := fmt.Sprint("f", i)
 		t := nodetest.Between(id, folder+id, "s3://results/"+id)
 		t.Source.HostLimits = limits
@@ -83,6 +83,17 @@ func TestRequestRateOfAServiceIsReloaded(t *testing.T) {
 			file.Hosts = map[string]config.HostLimits{nodetest.ServersIP: {RequestRate: rate}}
 			if err := s.Nodes["10.0.0.1"].Reload(); (err != nil) != (rate < 0) {
 				s.Errorf("reloading the rate %v: got the error %v", rate, err)
+			}
+			server.wantRate(3)
+		}
+
+		// A mistake in another setting also rejects the valid rate.
+		valid := config.Config{Hosts: map[string]config.HostLimits{nodetest.ServersIP: {RequestRate: 9}}}
+		for _, spoil := range []func(){func() { file.LimitRate = "fast" }, func() { file.LogLevel = "loud" }} {
+			file = valid
+			spoil()
+			if err := s.Nodes["10.0.0.1"].Reload(); err == nil {
+				s.Errorf("reloading %+v returned no error", file)
 			}
 			server.wantRate(3)
 		}

@@ -78,7 +78,7 @@ func unchanged(a, b os.FileInfo) bool {
 }
 
 // Reload rereads the secrets keys, the token file, the certificate and the limits of links and hosts, and
-// reopens the audit log. A setting that cannot be read keeps its old value.
+// reopens the audit log. A file that cannot be read, or has an invalid setting, changes nothing.
 func (n *Node) Reload() error {
 	failures := []error{n.audit.Reopen()}
 	if n.tokens != nil {
@@ -113,24 +113,29 @@ func (n *Node) reloadLimits() error {
 		return err
 	}
 	ignored, err := n.cfg.NeedRestart(cfg)
-	if len(ignored) > 0 {
-		n.warn(warnRestart, fmt.Errorf("restart required to apply changed settings: %s", strings.Join(ignored, ", ")))
-	} else if err == nil {
-		n.warn(warnRestart, nil)
+	if err != nil {
+		return err
 	}
-	return errors.Join(err, n.setLimits(&cfg))
+	if err := n.setLimits(&cfg); err != nil {
+		return err
+	}
+	var restart error
+	if len(ignored) > 0 {
+		restart = fmt.Errorf("restart required to apply changed settings: %s", strings.Join(ignored, ", "))
+	}
+	n.warn(warnRestart, restart)
+	return nil
 }
 
-// setLimits applies the limits of links and those of hosts. A mistake in one does not hold back the other.
+// setLimits applies the limits of links and hosts. If any of them is invalid, it changes nothing.
 func (n *Node) setLimits(cfg *config.Config) error {
 	links, linksErr := cfg.Limits()
-	if linksErr == nil {
-		n.links.Set(links)
-	}
 	rules, hostsErr := cfg.HostRules()
-	if hostsErr == nil {
-		n.hostRules.Store(rules)
-		n.hostLimits.Store(cfg.HostLimitsHash())
+	if err := errors.Join(linksErr, hostsErr); err != nil {
+		return err
 	}
-	return errors.Join(linksErr, hostsErr)
+	n.links.Set(links)
+	n.hostRules.Store(rules)
+	n.hostLimits.Store(cfg.HostLimitsHash())
+	return nil
 }
