@@ -26,8 +26,10 @@ const (
 	throughputDecay = time.Second
 	trafficDecay    = 3 * time.Second
 	headroomDecay   = 500 * time.Millisecond
-	// recoveryTime is how long after congestion the window grows at full speed again.
-	recoveryTime = 15 * time.Second
+	// After congestion, growth takes recoveryFactor times as long as the congestion lasted to return to full speed, up
+	// to maxRecovery. A few chance losses therefore cost little.
+	recoveryFactor = 10
+	maxRecovery    = 15 * time.Second
 	// maxSampleGap is how much time one sample can account for. Samples are rare while no request waits.
 	maxSampleGap = 250 * time.Millisecond
 	// idleReset is how long a window stays valid without samples.
@@ -41,6 +43,7 @@ type Window struct {
 	recent           Sample
 	// congested is the time of the last sample that showed congestion.
 	updated, congested time.Time
+	recovery           time.Duration
 }
 
 // Load describes the requests that a window limits.
@@ -85,6 +88,10 @@ func (w *Window) Update(now time.Time, sample Sample, load Load) {
 
 	elapsed = min(elapsed, maxSampleGap)
 	if sample.Bytes > 0 && w.recent.showsCongestion() && !load.Elsewhere {
+		if now.Sub(w.congested) > maxRecovery {
+			w.recovery = 0
+		}
+		w.recovery = min(w.recovery+recoveryFactor*elapsed, maxRecovery)
 		w.congested = now
 		w.headroom *= decay(elapsed, headroomDecay)
 		return
@@ -94,10 +101,14 @@ func (w *Window) Update(now time.Time, sample Sample, load Load) {
 
 // grow adds headroom, unless most of the window is unused and therefore untested.
 func (w *Window) grow(headroom float64, requests int) {
-	if 2*requests > w.Size() {
-		recovered := min(w.updated.Sub(w.congested).Seconds()/recoveryTime.Seconds(), 1)
-		w.headroom += headroom * recovered * recovered
+	if 2*requests <= w.Size() {
+		return
 	}
+	if calm := w.updated.Sub(w.congested); calm < w.recovery {
+		recovered := calm.Seconds() / w.recovery.Seconds()
+		headroom *= recovered * recovered
+	}
+	w.headroom += headroom
 }
 
 func (s Sample) showsCongestion() bool {
