@@ -26,7 +26,7 @@
 //     Requests whose context has no gate, such as webhooks, never wait.
 //  2. The request joins its host's queue. Namespaces are scheduled by weighted fair queuing, and requests within a
 //     namespace are FIFO. A nested request whose call already holds a connection, such as an upload opening its
-//     source, skips the queue but is still subject to limits and pauses.
+//     source, skips the queue but is still subject to limits and pauses. So does a write that follows its check.
 //  3. After each state change, the gate scans the queue from the front. It admits every request whose login is not
 //     paused and whose limiters all have a free connection and rate budget. A blocked request does not block those
 //     behind it. Timeouts from [WithTimeout] and [AfterFunc] are suspended while the request waits.

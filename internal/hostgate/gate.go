@@ -132,6 +132,13 @@ func (g *gate) enqueue(p *Pass, weight int, now time.Time) {
 	namespace := p.call.Login.Namespace
 	p.rank = max(g.rank, g.lastRank[namespace]) + 1/float64(weight)
 	g.lastRank[namespace] = p.rank
+	if last := p.call.latest.Load(); last != nil && last.gate == g && p.call.Writes && last.served && !last.keptRank {
+		// An upload checks its name and then writes. At the back of a long queue, the write would follow the checks of
+		// all other files, and its own check would be stale. Only every other request keeps its rank, so that a long
+		// series of requests cannot starve the queue.
+		p.rank = last.rank
+		p.keptRank = true
+	}
 	if outer := p.call.outer; outer != nil {
 		// The outer request holds a connection and makes no progress until this request is served. This
 		// request therefore skips the queue, before the server of the outer request times out.

@@ -270,3 +270,43 @@ func TestExtraRequestDoesNotWaitForAConnection(t *testing.T) {
 		enterAfter(kept, t, never)
 	})
 }
+
+func TestWriteKeepsThePlaceOfItsCheck(t *testing.T) {
+	const files = 3
+	for name, tc := range map[string]struct {
+		call    Call
+		outcome hostlimit.Outcome
+		// want has the file of each request, in the order of admission.
+		want string
+	}{
+		"write":         {write, hostlimit.Served, "010120212"},
+		"read":          {read, hostlimit.Served, "012012012"},
+		"refused write": {write, hostlimit.Forbidden, "012012012"},
+	} {
+		t.Run(name, inBubble(func(t *testing.T) {
+			gates := withShare(oneConnection)
+			admitted := make(chan rune, len(tc.want))
+			for file := range rune(files) {
+				ctx := gates.Context(t.Context(), tc.call)
+				go func() {
+					for range len(tc.want) / files {
+						pass, _ := Enter(ctx, Request{})
+						admitted <- '0' + file
+						time.Sleep(time.Second)
+						pass.Report(tc.outcome)
+						pass.Leave()
+					}
+				}()
+				synctest.Wait()
+			}
+			time.Sleep(never)
+			got := ""
+			for range tc.want {
+				got += string(<-admitted)
+			}
+			if got != tc.want {
+				t.Errorf("order = %s, want %s", got, tc.want)
+			}
+		}))
+	}
+}

@@ -50,8 +50,10 @@ type Pass struct {
 	// usesLink is set while the request counts against the congestion windows. isLoan is set if it was admitted
 	// beyond the node's window.
 	usesLink, isLoan bool
-	// rank is the position in the queue. Lower ranks are admitted first.
-	rank float64
+	// rank is the position in the queue. Lower ranks are admitted first. keptRank is set if the rank is that of the
+	// call's previous request.
+	rank     float64
+	keptRank bool
 	// isProbe is set if the request was sent during a ban, to find out whether the ban has ended.
 	isProbe bool
 	// answered is set once there is a response. served and retryAfter describe it.
