@@ -105,6 +105,9 @@ func (p *Path) Sample(nearest Baseline) (sample Sample) {
 	return sample
 }
 
+// Sockets returns the number of tracked connections.
+func (p *Path) Sockets() int { return len(p.sockets) }
+
 // SettleTime returns how long a request must run before the samples show whether it congests the link.
 func (p *Path) SettleTime() time.Duration {
 	if p.dials > 0 || p.rtt == 0 {

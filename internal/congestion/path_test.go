@@ -37,7 +37,7 @@ func TestStatsOfARealConnection(t *testing.T) {
 	}
 	client.Close()
 	path.Sample(Baseline{})
-	if len(path.sockets) != 0 {
+	if path.Sockets() != 0 {
 		t.Error("the closed connection is still tracked")
 	}
 }

@@ -36,7 +36,7 @@ const (
 	idleReset = time.Minute
 )
 
-// Window is a limit on concurrent requests. The zero value is ready to use. It is not safe for concurrent use.
+// Window is a limit on concurrent requests. It is not safe for concurrent use.
 type Window struct {
 	// earned is the number of requests justified by recent throughput and completions.
 	earned, headroom float64
@@ -56,18 +56,14 @@ type Load struct {
 	Elsewhere bool
 }
 
+// NewWindow returns the window for a link of unknown speed.
+func NewWindow(now time.Time) Window { return Window{headroom: initialHeadroom, updated: now} }
+
 // Size returns how many requests may be in progress.
-func (w *Window) Size() int {
-	if w.updated.IsZero() {
-		return minRequests + initialHeadroom
-	}
-	return minRequests + int(w.earned+w.headroom)
-}
+func (w *Window) Size() int { return minRequests + int(w.earned+w.headroom) }
 
 // Congested reports whether congestion has recently limited the window.
-func (w *Window) Congested() bool {
-	return !w.congested.IsZero() && w.updated.Sub(w.congested) < trafficDecay
-}
+func (w *Window) Congested() bool { return w.updated.Sub(w.congested) < trafficDecay }
 
 // Complete records the successful end of one of the given number of requests.
 func (w *Window) Complete(requests int) {
@@ -79,7 +75,7 @@ func (w *Window) Complete(requests int) {
 func (w *Window) Update(now time.Time, sample Sample, load Load) {
 	elapsed := now.Sub(w.updated)
 	if elapsed > idleReset {
-		*w = Window{headroom: initialHeadroom}
+		*w = NewWindow(now)
 	}
 	w.updated = now
 	w.earned *= decay(elapsed, throughputDecay)

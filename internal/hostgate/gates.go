@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"godwit/internal/congestion"
 	"godwit/internal/invariants"
 	"godwit/transfer/hostlimit"
 )
@@ -171,6 +172,7 @@ func (gs *Gates) gateFor(host hostlimit.Key, w work) *gate {
 		own:          w.limits,
 		defaultShare: defaultShare(key, w.limits),
 		shared:       limiter{used: now},
+		window:       hostWindow{Window: congestion.NewWindow(now)},
 		logins:       map[Login]*login{},
 		lastRank:     map[string]float64{},
 	})

@@ -11,8 +11,10 @@ import (
 )
 
 const (
-	// sampleInterval is the minimum time between two readings of the sockets' statistics.
+	// sampleInterval is the minimum time between two readings of the sockets' statistics. Each reading takes a
+	// system call, so the interval is also at least socketInterval for each socket.
 	sampleInterval = checkInterval / 2
+	socketInterval = time.Millisecond
 	// unreadAfter is how long a body must have been unread before its request stops counting against the windows.
 	unreadAfter = time.Second
 	// unansweredAfter is the same for a read that has no response yet, because its server is slow or dead.
@@ -33,9 +35,9 @@ type nodeWindow struct {
 	requests, loans int
 	// waiting has the gates that wait for room in the window, in order of arrival. turn is the gate that may admit one
 	// request ahead of them, or nil.
-	waiting           []*gate
-	turn              *gate
-	sampled, admitted time.Time
+	waiting              []*gate
+	turn                 *gate
+	nextSample, admitted time.Time
 }
 
 // hostWindow is the congestion window of one host.
@@ -52,7 +54,9 @@ type hostWindow struct {
 }
 
 // EnableWindow limits concurrent requests to what the network link carries. Call it before the first request.
-func (gs *Gates) EnableWindow() { gs.window = &nodeWindow{nearest: congestion.Baseline{}} }
+func (gs *Gates) EnableWindow() {
+	gs.window = &nodeWindow{Window: congestion.NewWindow(time.Now()), nearest: congestion.Baseline{}}
+}
 
 // TrackDial includes a new connection in the congestion measurements, if it is opened for a request that passed a gate.
 // Call it before dialing, and call done with the connection, or with nil if the dial failed.
@@ -74,13 +78,12 @@ func TrackDial(ctx context.Context) (done func(net.Conn)) {
 
 // sample updates the windows of the node and of all active hosts, unless it did so recently.
 func (w *nodeWindow) sample(gs *Gates, now time.Time) {
-	if w == nil || now.Sub(w.sampled) < sampleInterval {
+	if w == nil || now.Before(w.nextSample) {
 		return
 	}
-	w.sampled = now
 	var total congestion.Sample
 	var settled float64
-	strainedHosts := 0
+	var strainedHosts, sockets int
 	for _, g := range gs.gates {
 		h := &g.window
 		if len(h.holders)+len(g.queue) > 0 {
@@ -89,6 +92,7 @@ func (w *nodeWindow) sample(gs *Gates, now time.Time) {
 			h.Update(now, sample, load)
 			total = total.Plus(sample)
 			settled += load.Settled
+			sockets += h.path.Sockets()
 			if sample.Losses+sample.Queued > 0 {
 				h.strained = now
 			}
@@ -97,6 +101,7 @@ func (w *nodeWindow) sample(gs *Gates, now time.Time) {
 			strainedHosts++
 		}
 	}
+	w.nextSample = now.Add(max(sampleInterval, time.Duration(sockets)*socketInterval))
 	// If only one host is strained, the bottleneck may be at its end. Its own window then limits it.
 	w.Update(now, total, congestion.Load{Requests: w.requests, Settled: settled, Elsewhere: strainedHosts < 2})
 }
