@@ -10,8 +10,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"godwit/node/nodetest"
+	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -137,6 +139,40 @@ func TestLateNamesOfABatchKeepEachOther(t *testing.T) {
 				content, _ := os.ReadFile(filepath.Join(b.root, "r.csv"))
 				if len(completed) != 1 || !strings.HasSuffix(string(content), completed[0]) {
 					t.Errorf("%q have completed, and the file has %q; want only its own transfer", completed, content)
+				}
+			})
+		})
+	}
+}
+
+func TestLateNamesOnSeveralNodesKeepEachOther(t *testing.T) {
+	for _, policy := range []pb.ExistsPolicy_IfExists{pb.ExistsPolicy_SKIP, pb.ExistsPolicy_OVERWRITE} {
+		t.Run(policy.String(), func(t *testing.T) {
+			simulate(t, func(s *simulation) {
+				c := s.StartNodes(3)
+				site := &faultySite{repaired: make(chan struct{})}
+				addr, err := s.Servers.Serve(":8080", site)
+				s.Check(err)
+				req := &pb.CreateTransfersRequest{}
+				for i := range 12 {
+					req.Transfers = append(req.Transfers, &pb.Transfer{
+						Id:          fmt.Sprint("t", i),
+						Source:      &pb.Endpoint{Url: fmt.Sprintf("http://%s/download?as=r.csv&fault=silent&doc=%d", addr, i)},
+						Destination: &pb.Endpoint{Url: "file://" + s.Shared.Root + "/"},
+						IfExists:    policy,
+						ListId:      new("list"),
+					})
+				}
+				s.Must(c.CreateMany(s.Context(), req))
+				time.Sleep(time.Second) // in virtual time; every node is now waiting for a response
+				site.repair(t)
+				time.Sleep(time.Minute)
+				for i, want := range req.Transfers {
+					got := s.Get(c, want.Id)
+					content, _ := os.ReadFile(strings.TrimPrefix(got.GetDestination().GetUrl(), "file://"))
+					if got.GetStatus() != pb.Transfer_COMPLETED || !strings.HasSuffix(string(content), fmt.Sprint("doc=", i)) {
+						s.Errorf("the file has %q, want its own content: %v", content, got)
+					}
 				}
 			})
 		})

@@ -1,7 +1,6 @@
 package intake
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -31,33 +30,39 @@ func (in *Intake) AskName(ctx context.Context, spec request.Spec) (string, error
 // CheckName fails with name.collision if a transfer of another source writes to the destination of spec, or if the
 // result of such a transfer is still there.
 func (in *Intake) CheckName(ctx context.Context, spec request.Spec) error {
+	_, err := in.checkName(ctx, spec)
+	return err
+}
+
+// checkName is like [Intake.CheckName], and also returns the transfer that causes a collision.
+func (in *Intake) checkName(ctx context.Context, spec request.Spec) (*transfer.State, error) {
 	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
-		return e
+		return nil, e
 	}
 	q := sameDestination(&transfer.State{Spec: spec})
 	if q.Destination == "" {
-		return nil
+		return nil, nil
 	}
 	q.Descending = true
 	last, err := in.first(ctx, q, func(s *transfer.State) bool {
 		return s.Spec.ID != spec.ID && (!s.Phase.Terminal() || (s.Phase == transfer.PhaseCompleted && hasWritten(s)))
 	})
 	if last == nil {
-		return err
+		return nil, err
 	}
 	rec, unread := in.Records.Read(ctx, last.State.Spec.ID) // in a list, the URLs from other nodes have no query
 	if unread != nil {
-		return unread
+		return nil, unread
 	}
 	other := rec.State()
 	spec.Site = other.Spec.Site
 	if sameSource(other.Spec, &spec) || (other.Phase == transfer.PhaseCompleted && in.Inspector.ResultMissing(ctx, &spec, other)) {
-		return nil
+		return nil, nil
 	}
 	if other.YieldsToMirror(&transfer.State{Spec: spec, Phase: transfer.PhaseQueued, Created: time.Now()}) {
-		return nil
+		return nil, nil
 	}
-	return errcode.Invalid(errcode.NameCollision, "destination.url",
+	return other, errcode.Invalid(errcode.NameCollision, "destination.url",
 		"%s was downloaded from a different URL by transfer %s; choose another name or folder, "+
 			"or replace the file with --if-exists overwrite (without --if-newer)",
 		spec.Destination.NameInFolder(), other.Spec.ID)
@@ -83,38 +88,27 @@ func (in *Intake) LockName(destination string) (unlock func()) {
 // Name gives a running download the destination of spec, after the checks that a new download would get. If another
 // URL of the same list has that name, it adds a hash. The argument ordered is the time of its [transfer.State.Order].
 func (in *Intake) Name(ctx context.Context, spec request.Spec, ordered time.Time) error {
-	err := in.claimName(ctx, spec, ordered)
-	if !errcode.Has(err, errcode.NameCollision) || spec.ListID == "" {
+	other, err := in.claimName(ctx, spec, ordered)
+	if other == nil || spec.ListID == "" || other.Spec.ListID != spec.ListID {
 		return err
-	}
-	sibling, listErr := in.first(ctx, sameDestination(&transfer.State{Spec: spec}), func(s *transfer.State) bool {
-		return s.Spec.ID != spec.ID && s.Spec.ListID == spec.ListID
-	})
-	if sibling == nil {
-		return cmp.Or(listErr, err)
 	}
 	spec.Destination.Place = spec.Destination.WithName(place.HashedName(spec.Destination.NameInFolder(), spec.Source.URL()))
-	return in.claimName(ctx, spec, ordered)
+	_, err = in.claimName(ctx, spec, ordered)
+	return err
 }
 
-// claimName is like [Intake.Name], but tries only one name.
-func (in *Intake) claimName(ctx context.Context, spec request.Spec, ordered time.Time) error {
+// claimName is like [Intake.Name], but tries only one name. If another transfer has that name, it is returned too.
+func (in *Intake) claimName(ctx context.Context, spec request.Spec, ordered time.Time) (other *transfer.State, err error) {
 	defer in.LockName(spec.Destination.Qualified())()
-	checkName := func() error {
-		err := in.CheckName(ctx, spec)
-		if errcode.Has(err, errcode.NameCollision) && spec.Replaces() && !spec.KeepOtherURL {
-			return nil
-		}
-		return err
-	}
-	if err := checkName(); err != nil {
-		return err
+	if other, err := in.checkLateName(ctx, spec); err != nil {
+		return other, err
 	}
 	t := &transfer.State{Spec: spec, Phase: transfer.PhaseRunning, Created: time.Now(), SubmittedAt: ordered}
 	writer, err := in.first(ctx, sameDestination(t), func(s *transfer.State) bool { return s.Spec.ID != spec.ID && !s.Phase.Terminal() })
 	switch {
 	case err != nil:
 	case writer != nil && !in.displace(ctx, writer.State.Spec.ID, t, true):
+		other = &writer.State
 		err = errcode.Errorf(errcode.DestBusy, "transfer %s is writing to %s", writer.State.Spec.ID, spec.Destination.NameInFolder())
 	case spec.IfExists == request.IfExistsFail:
 		err = in.checkFree(ctx, t)
@@ -122,14 +116,26 @@ func (in *Intake) claimName(ctx context.Context, spec request.Spec, ordered time
 		there, exists := in.Inspector.Destination(ctx, &spec)
 		t.Skipped = exists && !there.Hidden
 	}
+	if err == nil && t.Skipped { // a transfer on another node may have written that file since the first check
+		other, err = in.checkLateName(ctx, spec)
+	}
 	if err != nil {
-		return err
+		return other, err
 	}
 	if _, err := in.Router.Command(ctx, spec.ID, transfer.Named{As: t}, ""); err != nil {
-		return err
+		return nil, err
 	}
 	// The lock covers only this node. If two nodes claim a name at once, at least one of them sees the other now.
-	return checkName()
+	return in.checkLateName(ctx, spec)
+}
+
+// checkLateName is like checkName, but accepts a collision if the download may overwrite the file of another URL.
+func (in *Intake) checkLateName(ctx context.Context, spec request.Spec) (*transfer.State, error) {
+	other, err := in.checkName(ctx, spec)
+	if other != nil && spec.Replaces() && !spec.KeepOtherURL {
+		return nil, nil
+	}
+	return other, err
 }
 
 // sameSource reports whether two transfers ask for the same file, although it may have changed between them.
