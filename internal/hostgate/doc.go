@@ -48,15 +48,15 @@
 // request, and doubles its connections every 100ms while all are held by long requests and others are waiting. The
 // limits are lowered when requests for three different files get status 429 or 503 and more than 10% of recent
 // responses are rejections, so a single broken file does not cause throttling. The limits then recover gradually; see
-// [hostlimit.Learn].
+// [hostlimit.Learn]. The cuts are undone if rejections go on well below a rate that the host has been serving.
 //
 // A pause delays all of a login's requests, regardless of class. There are two kinds:
 //
 //   - A Retry-After header pauses the login until the given time. Requests wait for as long as it takes.
 //   - A ban starts when requests for three different files get 429 or 503 with no success in between. For buckets, a
-//     503 counts only with Retry-After. The gate then sends single probe requests with exponential backoff from 500ms
-//     to 90s. The first successful probe ends the ban. Once a ban has lasted longer than a request's
-//     [Call.MaxBanWait], the request fails with a transient error without being sent.
+//     503 counts only with Retry-After, and retries of broken files do not count. The gate then sends single probe
+//     requests with exponential backoff from 500ms to 90s. The first successful probe ends the ban. Once a ban has
+//     lasted longer than a request's [Call.MaxBanWait], the request fails with a transient error without being sent.
 //
 // An [AfterCheck] request, or a write under [WithCheckedWrites], also fails if a pause would delay it by more than 10s,
 // because its check would be stale by then.

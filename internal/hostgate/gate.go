@@ -290,10 +290,13 @@ func (g *gate) onTimer() {
 // learn updates the limits and the pause of a login after a response or another event.
 func (g *gate) learn(l *login, e hostlimit.Event) {
 	lowered := l.learner.Lowered
+	refused := e.Outcome == hostlimit.TooManyRequests || e.Outcome == hostlimit.Unavailable
+	brokenFile := refused && !l.pause.IsBan() && !l.learner.MayBeginBan(e)
 	l.set(hostlimit.Learn(l.learner, e))
 	// A bucket responds with 503 when one prefix gets too many requests. Unless that response has a
 	// Retry-After, it does not count toward a ban, which would also stop the work on all other prefixes.
-	if !g.host.IsBucket() || e.Outcome != hostlimit.Unavailable || e.RetryAfter > 0 {
+	busyPrefix := g.host.IsBucket() && e.Outcome == hostlimit.Unavailable
+	if e.RetryAfter > 0 || (!busyPrefix && !brokenFile) {
 		l.pause.Observe(e)
 	}
 	if l.learner.IsRefusal(e.Outcome) {

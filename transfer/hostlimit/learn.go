@@ -91,9 +91,10 @@ type Learner struct {
 	alarmed, widened time.Time
 
 	served, refused Meter
-	// pending has the subjects that were refused since the limits were lowered, and earlier a sample of all.
+	cuts            cutCheck
+	// pending has the subjects that were refused since the limits were lowered.
 	pending [refusalsToLower]uint64
-	earlier [64]uint64
+	earlier refusedFiles
 
 	// ceiling is the number of connections that the server has accepted, or 0. It is raised at heldUntil.
 	ceiling   int
@@ -151,19 +152,20 @@ func (l *Learner) forget(now time.Time) {
 	if l.rate == 0 || l.rate >= cautiousRate {
 		l.rate = 0
 		l.throttles = false
+		l.cuts = cutCheck{shared: l.cuts.shared}
 	}
 }
 
 func (l *Learner) onServed(e Event) {
 	l.served = l.served.Add(e.Now)
-	if slot := l.slot(e.Subject); *slot == e.Subject {
-		*slot = 0
+	if l.earlier.remove(e.Subject) {
 		l.throttles = true // the file was not the cause
 	}
 	if !e.Began.After(l.Lowered) {
 		return
 	}
 	l.progressed = true
+	l.cuts.add(e.Outcome)
 	l.raiseCeiling(e.Now)
 	switch {
 	case l.rate == 0:
@@ -186,32 +188,46 @@ func (l *Learner) setRate(rate float64) {
 }
 
 // WasRefused reports whether the last request for a subject is remembered as refused.
-func (l *Learner) WasRefused(subject uint64) bool { return *l.slot(subject) == subject }
+func (l *Learner) WasRefused(subject uint64) bool { return l.earlier.contains(subject) }
 
-func (l *Learner) slot(subject uint64) *uint64 { return &l.earlier[subject%uint64(len(l.earlier))] }
+// isBrokenFile reports whether e is another 429 or 503 for the same file, at a host that has served hardly any retry.
+// Such a refusal says nothing about the load of the host.
+func (l *Learner) isBrokenFile(e Event) bool {
+	return e.Outcome != Forbidden && l.earlier.failedRetries >= 0 && l.WasRefused(e.Subject)
+}
+
+// hasBrokenFiles reports whether the host serves requests, but keeps refusing the files that it has refused once.
+func (l *Learner) hasBrokenFiles(now time.Time) bool {
+	return l.earlier.failedRetries >= servedRetryWeight && l.served.Rate(now) >= 1
+}
+
+// MayBeginBan reports whether a refusal counts toward a new ban. It does not if broken files explain it, because their
+// retries would also be the probes of the ban, and the good files would wait.
+func (l *Learner) MayBeginBan(e Event) bool { return !l.isBrokenFile(e) && !l.hasBrokenFiles(e.Now) }
 
 func (l *Learner) onRefused(e Event) {
 	counts := l.counts(e)
-	*l.slot(e.Subject) = e.Subject
+	l.earlier.add(e.Subject)
 	if !counts {
 		return
 	}
 	l.alarmed = e.Now
 	l.throttles = l.throttles || e.Outcome == TooManyRequests
 	l.refused = l.refused.Add(e.Now)
+	l.cuts.add(e.Outcome)
 	copy(l.pending[1:], l.pending[:])
 	l.pending[0] = e.Subject
 
 	refused := l.refused.Rate(e.Now)
 	share := refused / (refused + l.served.Rate(e.Now))
-	if share > toleratedShare && !slices.Contains(l.pending[:], 0) {
+	if share > toleratedShare && !l.cuts.tolerates() && !slices.Contains(l.pending[:], 0) {
 		l.lower(e)
 	}
 }
 
 // counts reports whether a refusal says something new about the current limits.
 func (l *Learner) counts(e Event) bool {
-	if !e.Began.After(l.Lowered) || slices.Contains(l.pending[:], e.Subject) {
+	if !e.Began.After(l.Lowered) || slices.Contains(l.pending[:], e.Subject) || l.isBrokenFile(e) {
 		return false
 	}
 	served := l.served.Rate(e.Now)
@@ -223,6 +239,9 @@ func (l *Learner) counts(e Event) bool {
 func (l *Learner) lower(e Event) {
 	served := l.served.Rate(e.Now)
 	switch {
+	case l.cuts.shouldUndo(e, l.rate, l.progressed && l.hasBrokenFiles(e.Now)):
+		l.rate = 0
+		l.connections = max(l.connections, firstServerConnections)
 	case l.rate == 0:
 		// A burst says little about the rate that is allowed, so the search for it goes on quickly.
 		l.rate = max(decrease*served, cautiousRate)
@@ -290,6 +309,7 @@ func (l *Learner) onStuck(now time.Time) {
 // onWarned spares a node its own first refusals. One that has limits keeps them, because the nodes would
 // otherwise lower them several times for one overload.
 func (l *Learner) onWarned(e Event) {
+	l.cuts.shared = e.Now
 	if l.rate > 0 || e.Limits.RequestRate == 0 {
 		return
 	}

@@ -1,6 +1,8 @@
 package hostlimit
 
 import (
+	"cmp"
+	"math"
 	"testing"
 	"time"
 )
@@ -68,5 +70,33 @@ func TestLimitOnConnectionsIsTestedEverMoreRarely(t *testing.T) {
 		if held != want {
 			t.Errorf("the limit was held for %v, want %v", held, want)
 		}
+	}
+}
+
+func TestLimitSharedWithOtherNodesNeedsMoreEvidenceAgainstCuts(t *testing.T) {
+	lowestRate := func(warned bool) float64 {
+		h := afterBurst()
+		lowest := math.Inf(1)
+		for subject := uint64(1); subject < 1000; subject++ {
+			e := Event{Outcome: Served, Subject: subject, InUse: 8}
+			if subject%4 == 0 {
+				e.Outcome = TooManyRequests
+			}
+			h.add(time.Duration(float64(time.Second)/cmp.Or(h.rate, 100)), e)
+			if h.rate == 0 && !h.Lowered.IsZero() {
+				return lowest
+			}
+			if h.rate > 0 {
+				lowest = min(lowest, h.rate)
+			}
+			if warned && h.rate > 0 {
+				h.add(0, Event{Outcome: Warned})
+			}
+		}
+		t.Fatalf("the cuts were not undone; warned by other nodes: %t", warned)
+		return 0
+	}
+	if alone, shared := lowestRate(false), lowestRate(true); shared >= alone {
+		t.Errorf("the cuts were undone at %.1f/s beside other nodes, want a lower rate than %.1f/s", shared, alone)
 	}
 }
