@@ -76,7 +76,17 @@ func (s *series) trial(ctx context.Context, t *target, writes int) error {
 			return err
 		}
 	}
-	if t.system == "vfat" && !t.unattended {
+	switch {
+	case t.system != "vfat":
+	case t.unattended:
+		// Linux frees the surplus clusters of the files that it has read, so the cut is judged on a copy.
+		card := disks[1]
+		card.image = s.machine.path("copy.img")
+		if err := call(ctx, "cp", "--sparse=always", disks[1].image, card.image); err != nil {
+			return err
+		}
+		s.last.disks = []disk{disks[0], card}
+	default:
 		if err := s.boot(ctx, nil, order{}); err != nil { // judge the disks as the cut left them
 			return err
 		}
