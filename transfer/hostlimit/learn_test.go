@@ -96,7 +96,8 @@ func TestLimitSharedWithOtherNodesNeedsMoreEvidenceAgainstCuts(t *testing.T) {
 		t.Fatalf("the cuts were not undone; warned by other nodes: %t", warned)
 		return 0
 	}
-	if alone, shared := lowestRate(false), lowestRate(true); shared >= alone {
+	alone := lowestRate(false)
+	if shared := lowestRate(true); shared >= alone {
 		t.Errorf("the cuts were undone at %.1f/s beside other nodes, want a lower rate than %.1f/s", shared, alone)
 	}
 }
