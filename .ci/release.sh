@@ -32,6 +32,7 @@ packages() {
 # A git URL that is redirected to this repository provides both. It also compiles a client generated from the OpenAPI file.
 external_module() {
 	local generator
+	[[ -z $(git status --porcelain) ]] || skipped 'uncommitted changes, because this step builds the last commit'
 	git init --quiet --bare --initial-branch main "$work/godwit.git"
 	git -C "$work/godwit.git" config receive.shallowUpdate true
 	git push --quiet "$work/godwit.git" HEAD:refs/heads/main
