@@ -1,6 +1,7 @@
 package completionactor
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 
@@ -23,12 +24,13 @@ func (a *aggregator) adopt(ctx actor.Context, ids []string) {
 	}
 	a.adopting = true
 	inherited := a.state.Inherited
+	parent := a.state.Spec.Parent
 	report := a.Reporter(ctx)
 	a.Go(ctx, func(c context.Context) any {
 		for _, completed := range []bool{false, true} {
 			panics.ForEach(c, parallelAdoptions, ids, func(_ int, id string) {
 				if inherited[id] == completed {
-					a.adoptMember(c, id, report)
+					a.adoptMember(c, parent, id, report)
 				}
 			})
 		}
@@ -38,7 +40,7 @@ func (a *aggregator) adopt(ctx actor.Context, ids []string) {
 
 // adoptMember moves one member, and reports that to the actor. A transfer that cannot be moved still
 // becomes a member, and the next check finds its state.
-func (a *aggregator) adoptMember(ctx context.Context, id string, report func(any)) {
+func (a *aggregator) adoptMember(ctx context.Context, parent, id string, report func(any)) {
 	var phase transfer.Phase
 	err := retryTransient(ctx, func() error {
 		t, err := groups.SetGroup(ctx, a.cfg.Cluster, a.At.ID, id)
@@ -49,6 +51,9 @@ func (a *aggregator) adoptMember(ctx context.Context, id string, report func(any
 	})
 	if phase == transfer.PhaseFailed {
 		_ = a.cfg.command(ctx, id, transfer.Retry{}) // a user may have retried it meanwhile
+	}
+	if phase != transfer.PhaseCompleted { // a user may have removed it after it completed
+		err = cmp.Or(retryTransient(ctx, func() error { return a.cfg.Records.CopyRemovedMember(ctx, parent, a.At.ID, id) }), err)
 	}
 	if ctx.Err() != nil {
 		return

@@ -77,7 +77,9 @@ func removedMemberKey(completion, id string) string {
 // SaveRemovedMember stores the view of a member whose record is about to be deleted, for the event of its group.
 // It keeps a view that is already stored.
 func (w *Store) SaveRemovedMember(ctx context.Context, completion string, member *View) error {
-	body, err := proto.Marshal(EncodeView(member, w.Sealer, true))
+	snapshot := EncodeView(member, w.Sealer, false)
+	snapshot.Transfer.Sealed = nil // a key rotation would not seal it again
+	body, err := proto.Marshal(snapshot)
 	if err != nil {
 		return err
 	}
@@ -102,6 +104,15 @@ func (w *Store) ReadRemovedMember(ctx context.Context, completion, id string) (*
 		return nil, nil //nolint:nilerr // the event then has only the member's ID and status
 	}
 	return DecodeView(&snapshot, w.Sealer), nil
+}
+
+// CopyRemovedMember gives a retry the view that its parent group has of a removed member, if there is one.
+func (w *Store) CopyRemovedMember(ctx context.Context, parent, retry, id string) error {
+	member, err := w.ReadRemovedMember(ctx, parent, id)
+	if member == nil {
+		return err
+	}
+	return w.SaveRemovedMember(ctx, retry, member)
 }
 
 // RemoveMembers deletes the pages, markers and removed members of a completion group.

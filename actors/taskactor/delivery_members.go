@@ -267,23 +267,14 @@ func (d *Deliverer) readMember(ctx context.Context, c *groups.Completion, id str
 	return member, nil
 }
 
-// removedMemberOr returns a member as it was when a user removed it, or fallback if that was not saved. The member may
-// have been removed from the group that c retries.
+// removedMemberOr returns a member as it was when a user removed it, or fallback if that was not saved.
 func (d *Deliverer) removedMemberOr(ctx context.Context, c *groups.Completion, fallback *record.View) (*record.View, error) {
 	id := fallback.State.Spec.ID
-	for _, group := range []string{c.State.Spec.ID, c.State.Spec.Parent} {
-		if group == "" {
-			continue
-		}
-		saved, err := d.Records.ReadRemovedMember(ctx, group, id)
-		if err != nil {
-			return nil, err
-		}
-		if saved != nil && saved.State.Phase == c.State.Members[id] && !saved.State.Created.After(c.State.Enabled) {
-			return saved, nil
-		}
+	saved, err := d.Records.ReadRemovedMember(ctx, c.State.Spec.ID, id)
+	if saved == nil || saved.State.Phase != c.State.Members[id] {
+		return fallback, err
 	}
-	return fallback, nil
+	return saved, nil
 }
 
 // reusesID reports whether t is a later transfer with the id of a member that completed and was removed.
