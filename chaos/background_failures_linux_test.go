@@ -302,6 +302,38 @@ func TestSyncWaitsForANetwork(t *testing.T) {
 	l.reads("ended", "COMPLETED\n")
 }
 
+// TestOnlyAMachineWithoutANetworkWaits runs in a namespace whose links lead nowhere.
+func TestOnlyAMachineWithoutANetworkWaits(t *testing.T) {
+	speedtest.Program(t, "unshare")
+	speedtest.Program(t, "ip")
+	const (
+		gateway4 = "ip route add default via 192.0.2.1;"
+		gateway6 = "ip route add default via 2001:db8::1;"
+	)
+	for name, c := range map[string]struct{ setup, host, want string }{
+		"only a bridge":      {"", "198.51.100.7", "net.offline"},
+		"cable is unplugged": {gateway4 + "ip link set peer down;", "198.51.100.7", "net.offline"},
+		"host is off":        {gateway4, "192.0.2.7", "net.connect"},
+		"only IPv6":          {gateway6, "198.51.100.7", "no IPv4 route"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLaptop(t)
+			l.needNamespaces()
+			// Unlike get, a sync reports the error instead of waiting for a network.
+			l.writeText("script", `
+				ip link set lo up
+				ip link add eth0 type veth peer name peer
+				ip link set eth0 up
+				ip link set peer up
+				ip address add 192.0.2.2/24 dev eth0
+				ip address add 2001:db8::2/64 dev eth0 nodad
+				`+c.setup+`
+				! godwit sync http://`+c.host+`/ mirror/ --retries 0 2>&1`)
+			l.says(l.run("unshare --map-root-user --net sh -e script"), c.want)
+		})
+	}
+}
+
 func TestUpgradeDuringATransfer(t *testing.T) {
 	l := newLaptop(t)
 	install := "mkdir -p bin; cp " + binary(t) + " new; mv new bin/godwit; "

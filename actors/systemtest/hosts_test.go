@@ -39,6 +39,7 @@ func TestDownloadsFromAHostThatDoesNotRespond(t *testing.T) {
 	reset := actorstest.Answer{Err: errcode.Errorf(errcode.Reset, "lost")}
 	timeout := actorstest.Answer{Err: errcode.Errorf(errcode.Timeout, "timed out"), Delay: 30 * time.Second}
 	offline := actorstest.Answer{Err: errcode.Errorf(errcode.Offline, "no route")}
+	unreachable := actorstest.Answer{Err: &errcode.Error{Code: errcode.Connect, Reason: errcode.NoRoute}}
 	for name, tc := range map[string]struct {
 		answer actorstest.Answer
 		outage time.Duration
@@ -56,7 +57,8 @@ func TestDownloadsFromAHostThatDoesNotRespond(t *testing.T) {
 		"long, only host": {reset, 9 * time.Minute, 0, 0, usual, 10 * time.Minute, transfer.PhaseCompleted, 3 * files},
 		"more retries":    {reset, 5 * time.Minute, 5, 0, 100, 11 * time.Minute, transfer.PhaseCompleted, 100 * files},
 		"silent network":  {timeout, 5 * time.Minute, 5, 0, usual, 11 * time.Minute, transfer.PhaseCompleted, 100 * files},
-		"no route":        {offline, 12 * time.Minute, 5, 0, usual, 14 * time.Minute, transfer.PhaseCompleted, 100 * files},
+		"unreachable":     {unreachable, always, 5, 0, usual, 4 * time.Minute, transfer.PhaseFailed, 2 * files},
+		"no network":      {offline, 12 * time.Minute, 5, 0, usual, 14 * time.Minute, transfer.PhaseCompleted, 100 * files},
 	} {
 		t.Run(name, func(t *testing.T) {
 			InBubble(t, 1, func(b *Bubble) {
@@ -96,38 +98,47 @@ func TestDownloadsFromAHostThatDoesNotRespond(t *testing.T) {
 	}
 }
 
-func TestHostWithoutARoute(t *testing.T) {
+func TestLongRetryListWithoutARoute(t *testing.T) {
 	t.Parallel()
+	unreachable := &errcode.Error{Code: errcode.Connect, Reason: errcode.NoRoute}
 	for name, tc := range map[string]struct {
+		err    *errcode.Error
 		listed bool
 		// beside is the number of downloads that other hosts serve meanwhile.
 		beside int
 		want   transfer.Phase
 	}{
-		"in a list":         {true, 5, transfer.PhaseFailed},
-		"lost network":      {true, 0, transfer.PhasePaused},
-		"a single download": {false, 5, transfer.PhasePaused},
+		"one host":          {unreachable, true, 5, transfer.PhaseFailed},
+		"lost uplink":       {unreachable, true, 0, transfer.PhaseQueued},
+		"lost network":      {errcode.Errorf(errcode.Offline, "no route"), true, 0, transfer.PhasePaused},
+		"a single download": {unreachable, false, 5, transfer.PhaseQueued},
 	} {
 		t.Run(name, func(t *testing.T) {
 			InBubble(t, 1, func(b *Bubble) {
 				b.Source.Script = func(_ int, req backend.Request) actorstest.Answer {
 					if strings.Contains(req.URL, "bad") {
-						return actorstest.Answer{Err: errcode.Errorf(errcode.Offline, "no route")}
+						return actorstest.Answer{Err: tc.err}
 					}
 					return actorstest.Answer{Delay: time.Second}
 				}
 				b.Config = func(c *actors.Config) { c.OnDemand = true }
 				sys := b.Node()
-				b.createAt(sys, "earlier", 5, request.DefaultRetries)
+				create := func(host string, n int) {
+					for i := range n {
+						b.Create(sys, b.Spec(fmt.Sprint(host, i), OneConnection, func(s *request.Spec) {
+							s.Source.Place = place.Of(fmt.Sprint("https://", host, ".example/", i))
+							s.Retries = request.DefaultRetries
+							s.RetryFor = 24 * time.Hour
+							s.Listed = tc.listed
+						}), true)
+					}
+				}
+				create("earlier", 5)
 				Settle(2 * time.Second)
-				b.Create(sys, b.Spec("a", func(s *request.Spec) {
-					s.Source.Place = place.Of("https://bad.example/a")
-					s.Retries = request.DefaultRetries
-					s.Listed = tc.listed
-				}), true)
-				b.createAt(sys, "sound", tc.beside, request.DefaultRetries)
-				Settle(6 * time.Minute)
-				b.Want(sys, "a", tc.want)
+				create("bad", 1)
+				create("sound", tc.beside)
+				Settle(20 * time.Minute)
+				b.Want(sys, "bad0", tc.want)
 			})
 		})
 	}

@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -61,6 +60,7 @@ func (f failure) classify() *errcode.Error {
 		return &errcode.Error{Code: code, Message: message, Err: safeCause(f.err)}
 	}
 	peer := f.peer()
+	var missing *familyError
 	switch {
 	case isTimeout(f.err):
 		return fail(errcode.Timeout, peer+" timed out")
@@ -68,6 +68,11 @@ func (f failure) classify() *errcode.Error {
 		return fail(errcode.TLSHandshake, "TLS handshake with "+peer+" failed")
 	case isOffline(f.err):
 		return fail(errcode.Offline, "no route to "+peer)
+	case errors.Is(f.err, errUnreachable):
+		return &errcode.Error{Code: errcode.Connect, Reason: errcode.NoRoute, Message: "no route to " + peer}
+	case errors.As(f.err, &missing):
+		message := "no route to " + peer + ": it has only " + missing.family + " addresses, and " + missing.Error()
+		return &errcode.Error{Code: errcode.Connect, Reason: errcode.NoRoute, Message: message}
 	case isConnect(f.err):
 		return fail(errcode.Connect, peer+" cannot be reached")
 	case violation(f.err) != "":
@@ -111,7 +116,7 @@ func (f failure) nameError(err *net.DNSError) *errcode.Error {
 	if err.IsNotFound {
 		return &errcode.Error{Code: errcode.DNS, Message: "no such host: " + name, Err: err}
 	}
-	if unreachableText(err.Err) {
+	if isResolverOffline(err) {
 		return &errcode.Error{Code: errcode.Offline, Message: "no route to the DNS resolver", Err: err}
 	}
 	return &errcode.Error{Code: errcode.DNSTemporary, Message: "DNS lookup of " + name + " failed", Err: err}
@@ -163,18 +168,6 @@ func isConnect(err error) bool {
 	var op *net.OpError
 	return (errors.As(err, &op) && (op.Op == "dial" || op.Op == "socks connect" || op.Op == "proxyconnect")) ||
 		errors.Is(err, syscall.ECONNREFUSED)
-}
-
-// isOffline reports whether this machine has no network or no route, as opposed to a server that
-// does not respond.
-func isOffline(err error) bool {
-	return errors.Is(err, syscall.ENETUNREACH) || errors.Is(err, syscall.ENETDOWN) || errors.Is(err, syscall.EHOSTUNREACH)
-}
-
-// unreachableText is like isOffline for resolver errors, of which package net keeps only the text.
-func unreachableText(text string) bool {
-	unreachable := []syscall.Errno{syscall.ENETUNREACH, syscall.ENETDOWN, syscall.EHOSTUNREACH}
-	return slices.ContainsFunc(unreachable, func(n syscall.Errno) bool { return strings.Contains(text, n.Error()) })
 }
 
 // violation describes the defect of an invalid response, and returns "" for any other error.

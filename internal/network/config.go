@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"net"
 	"net/netip"
+	"syscall"
 	"time"
 
 	"godwit/internal/network/cookies"
@@ -94,6 +95,9 @@ type Config struct {
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
 	// Dial connects to one address that was resolved and checked; nil for TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Route returns nil if this machine has a working route to an address, and otherwise the reason. If Route is nil,
+	// the system's routing table is used, or an empty one if Dial is set.
+	Route func(to netip.Addr) error
 	// Observer, if not nil, sees each connection to a server.
 	Observer Observer
 
@@ -135,6 +139,12 @@ func (c Config) withDefaults() Config {
 	}
 	if c.failed == nil {
 		c.failed = new(failedAddresses)
+	}
+	if c.Route == nil {
+		c.Route = systemRoute
+		if c.Dial != nil {
+			c.Route = func(netip.Addr) error { return syscall.ENETUNREACH }
+		}
 	}
 	if c.Lookup == nil {
 		c.Lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {

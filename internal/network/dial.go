@@ -76,7 +76,7 @@ func (d *dialer) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 	var dns *net.DNSError
 	switch {
 	case errors.As(err, &dns):
-		return nil, dns
+		return nil, d.explainLookup(dns)
 	case err != nil:
 		return nil, &net.DNSError{Err: "lookup failed", Name: host, IsTemporary: true}
 	case len(addrs) == 0:
@@ -116,7 +116,7 @@ func (d *dialer) connect(ctx context.Context, network string, target netip.AddrP
 	conn, err := d.open(ctx, network, target.String())
 	dialed(conn)
 	if err != nil {
-		return nil, err
+		return nil, d.explainRoute(err, target)
 	}
 	return newEndConn(conn, target.Addr(), &d.config), nil
 }

@@ -50,7 +50,7 @@ func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrP
 				panics.Go(ctx, func() { drop(results, running) })
 				return r.conn, nil
 			}
-			if firstErr == nil || isOffline(firstErr) {
+			if firstErr == nil || lacksRoute(firstErr) {
 				// Prefer any other error to "no route", which says little if the other address
 				// family has a route.
 				firstErr = r.err

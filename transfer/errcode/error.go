@@ -54,7 +54,7 @@ func (e *Error) Text() string {
 // except for public ones, and those without which a long-retry job would not wait.
 func (e *Error) Attribute(op string) {
 	e.Op = op
-	if !e.Reason.ConcernsLogin() && e.Reason != Unproved && !e.Reason.Public() {
+	if !e.Reason.ConcernsLogin() && e.Reason != Unproved && e.Reason != NoRoute && !e.Reason.Public() {
 		e.Reason = ""
 	}
 }

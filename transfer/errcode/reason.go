@@ -19,6 +19,8 @@ const (
 	// MaybeLapsed is like Lapsed, but the credentials may also have been wrong from the start. The backend cannot tell
 	// after a restart, so the job decides; see [RetryPolicy.Underway].
 	MaybeLapsed Reason = "check login"
+	// NoRoute means that a host is unreachable although this machine has a network. Its router may have lost the uplink.
+	NoRoute Reason = "find route"
 	// Unproved means that a response is not what its server would send, and that no certificate proves who has sent it.
 	Unproved Reason = "pass portal"
 	// HeldByGroup means that a transfer cannot be deleted, because the task of its completion group needs the record.

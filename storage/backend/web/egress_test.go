@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"godwit/internal/network"
@@ -41,6 +42,7 @@ func TestNamesAreJudgedWhenDialled(t *testing.T) {
 	} {
 		c := newClient(t, o, func(c *network.Config) {
 			c.Policy = network.ServerPolicy(tc.allow, nil)
+			c.Route = func(netip.Addr) error { return syscall.ENETUNREACH }
 			c.Lookup = func(context.Context, string) ([]netip.Addr, error) {
 				for i, a := range tc.addrs {
 					if !a.IsValid() {

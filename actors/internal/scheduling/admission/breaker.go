@@ -20,8 +20,6 @@ const (
 	minResponses        = 5 // responses from other hosts needed to conclude that the local network works
 	// forgetAfter is how long the failures of an unused host are remembered. It is short so that the next command starts afresh.
 	forgetAfter = 4 * time.Second
-	// noRoutePause is the maximum time a download waits before retrying when there is no route to its host.
-	noRoutePause = 70 * time.Second
 	// responseLag is the maximum delay between receiving a response and reporting it to the scheduler.
 	responseLag = 500 * time.Millisecond
 )
@@ -126,6 +124,10 @@ func (bs *breakers) record(a *Attempt, listHasNoSuccess bool, now time.Time) {
 	}
 	key := a.breakerKey()
 	failed := a.Err != nil && !a.Err.MayConcernOneFile()
+	if failed && a.Err.Code == errcode.Offline { // the host is not to blame, and starts afresh once the network is back
+		bs.lastOutage = now
+		failed = false
+	}
 	if last, ok := bs.lastFailure[a.ID]; ok && (!failed || last.key != key) {
 		delete(bs.lastFailure, a.ID)
 		bs.close(last.key, now)
@@ -158,17 +160,12 @@ func (bs *breakers) recordFailure(b *breaker, a *Attempt, listHasNoSuccess bool,
 		bs.close(b.breakerKey, now)
 		return
 	}
-	noRoute := a.Err.Code == errcode.Offline
-	if offline || (!noRoute && b.err != nil && b.err.Code == errcode.Offline) {
+	if offline {
 		b.unresponsiveSince = time.Time{} // time spent offline does not count against the host
 	}
 	bs.lastFailure[a.ID] = hostFailure{b.breakerKey, a.Abandonable}
 	b.err = a.Err
-	if noRoute {
-		b.keepUntil = now.Add(noRoutePause)
-	} else {
-		b.failures++
-	}
+	b.failures++
 	if b.state == breakerClosed && b.failures >= failureThreshold {
 		b.open(now)
 	}
@@ -179,13 +176,10 @@ func (bs *breakers) recordFailure(b *breaker, a *Attempt, listHasNoSuccess bool,
 
 // abandonIfOverdue gives up on a host that has been unresponsive for too long.
 func (bs *breakers) abandonIfOverdue(b *breaker, listHasNoSuccess bool, now time.Time) {
-	noRoute := b.err.Code == errcode.Offline
-	if b.unresponsiveSince.IsZero() && (!b.longRetry || noRoute || (bs.neverResponded(b.host) && !listHasNoSuccess)) {
+	if b.unresponsiveSince.IsZero() && (!b.longRetry || (bs.neverResponded(b.host) && !listHasNoSuccess)) {
 		b.unresponsiveSince = now
 	}
-	// "No route to host" may mean that this machine is offline. Blame the host only if other hosts are still responding.
-	online := !noRoute || (bs.lastResponse.Sub(b.unresponsiveSince) > responseLag && bs.lastResponse.After(bs.lastOutage))
-	if deadline := bs.deadline(b); online && !listHasNoSuccess && !deadline.IsZero() && !now.Before(deadline) {
+	if deadline := bs.deadline(b); !listHasNoSuccess && !deadline.IsZero() && !now.Before(deadline) {
 		bs.abandon(b)
 	}
 }
@@ -210,17 +204,19 @@ func (bs *breakers) neverResponded(host string) bool {
 // mayBeOffline reports whether a failure may be due to a local network problem.
 func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	code := a.Err.Code
-	if code != errcode.Offline && code != errcode.Timeout && code != errcode.DNS && code != errcode.DNSTemporary {
+	// A router that lost its uplink reports every host as unreachable. Only long-retry jobs wait for it.
+	noRoute := a.Err.Reason == errcode.NoRoute && b.longRetry
+	if !noRoute && code != errcode.Timeout && code != errcode.DNS && code != errcode.DNSTemporary {
 		return false // a refused or reset connection proves that the network is up
 	}
 	if bs.hasResponded[b.host] {
 		bs.lastOutage = now
 	}
 	lost := bs.lastOutage.After(bs.lastResponse)
-	switch code {
-	case errcode.Offline: // downloads wait for a route indefinitely, so one unroutable host could block a URL list forever
-		return !a.Listed || bs.hasResponded[b.host]
-	case errcode.DNS: // the resolver responded, but names also disappear when a VPN drops
+	switch {
+	case noRoute: // such attempts are too brief for another host to respond meanwhile
+		return lost || bs.lastResponse.Sub(b.since) <= responseLag
+	case code == errcode.DNS: // the resolver responded, but names also disappear when a VPN drops
 		return lost
 	}
 	// If no other host responded either, the local network is probably down. Make an exception for a host that was already

@@ -23,7 +23,7 @@ var rewrite = flag.Bool("rewrite", false, "rewrite the scenarios in testdata")
 // TestBreakerScenarios runs the scheduler against simulated hosts. A scenario is a text file with these commands:
 //
 //	> node command|service           only the node of a command abandons hosts
-//	> host NAME ok|silent|CODE|STATUS  sets the outcome of all further requests
+//	> host NAME OUTCOME              sets the outcome of all further requests: ok, silent, no-route, a code or a status
 //	> submit N HOST [long-retry]     adds downloads of a list, which retry without a limit
 //	> cancel                         removes all downloads
 //	> wait DURATION
@@ -197,6 +197,9 @@ func (sc *scenario) continueAttempt(j *scenarioJob) {
 		if j.LongRetry {
 			a.Err = &errcode.Error{Code: errcode.StatusRetry, Status: status}
 		}
+	case j.outcome == "no-route":
+		a.Err = &errcode.Error{Code: errcode.Connect, Reason: errcode.NoRoute}
+		a.Abandonable = true
 	default:
 		a.Err = &errcode.Error{Code: errcode.Code(j.outcome)}
 		a.Abandonable = true

@@ -1,0 +1,117 @@
+package network
+
+import (
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// The system reports the same errors whether this machine is offline or only one host has no route. Transfers wait
+// indefinitely in the first case, and use up their retries in the second. The routing table tells them apart: a
+// machine is online if it has a default route, for either address family, over a link that is up. Interfaces alone
+// prove nothing, since those of containers and VPNs stay up on a laptop that loses its Wi-Fi.
+
+// family is an address family.
+type family struct {
+	name string
+	// remote is reserved for documentation, so only a default route leads to it. Nothing is sent to it.
+	remote netip.Addr
+}
+
+var (
+	ipv4 = family{"IPv4", netip.MustParseAddr("203.0.113.1")}
+	ipv6 = family{"IPv6", netip.MustParseAddr("2001:db8:ffff::1")}
+)
+
+// routeErrnos are the errors for a missing route.
+var routeErrnos = []syscall.Errno{syscall.ENETUNREACH, syscall.ENETDOWN, syscall.EHOSTUNREACH}
+
+// errUnreachable is the cause of a dial error if this machine is online, but cannot reach the address.
+var errUnreachable = errors.New("no route to host")
+
+// familyError is the cause of a dial error if this machine has a route only for the other address family.
+type familyError struct{ family string }
+
+func (e *familyError) Error() string { return "this machine has no " + e.family + " route" }
+
+// isOffline reports whether err is the system's error for a missing route. For a dial, see [dialer.explainRoute].
+func isOffline(err error) bool {
+	return slices.ContainsFunc(routeErrnos, func(n syscall.Errno) bool { return errors.Is(err, n) })
+}
+
+// isResolverOffline is like isOffline for resolver errors, of which package net keeps only the text.
+func isResolverOffline(err *net.DNSError) bool {
+	return slices.ContainsFunc(routeErrnos, func(n syscall.Errno) bool { return strings.Contains(err.Err, n.Error()) })
+}
+
+// lacksRoute reports whether a dial failed because this machine has no route for the address family.
+func lacksRoute(err error) bool { return isOffline(err) || errors.As(err, new(*familyError)) }
+
+// explainRoute replaces the error of a dial to target, if a route is missing although this machine is online.
+func (d *dialer) explainRoute(err error, target netip.AddrPort) error {
+	// A machine on which IPv6 is turned off has no address to send from.
+	if !isOffline(err) && !errors.Is(err, syscall.EADDRNOTAVAIL) {
+		return err
+	}
+	own := ipv4
+	other := ipv6
+	if !target.Addr().Unmap().Is4() {
+		own = ipv6
+		other = ipv4
+	}
+	failed := &net.OpError{Op: "dial", Net: "tcp", Addr: net.TCPAddrFromAddrPort(target)}
+	switch defaultErr := d.config.Route(own.remote); {
+	case defaultErr == nil && isOffline(err):
+		failed.Err = errUnreachable
+	case errors.Is(defaultErr, syscall.ENETUNREACH) && errors.Is(err, syscall.EHOSTUNREACH):
+		failed.Err = errUnreachable // a more specific route applied, as in a local network without a gateway
+	case defaultErr != nil && d.config.Route(other.remote) == nil:
+		failed.Err = &familyError{own.name}
+	default:
+		return err
+	}
+	return failed
+}
+
+// explainLookup replaces the error of a lookup, if the resolver has no route although this machine is online.
+func (d *dialer) explainLookup(err *net.DNSError) *net.DNSError {
+	if isResolverOffline(err) && (d.config.Route(ipv4.remote) == nil || d.config.Route(ipv6.remote) == nil) {
+		return &net.DNSError{Err: "resolver cannot be reached", Name: err.Name, Server: err.Server, IsTemporary: true}
+	}
+	return err
+}
+
+// systemRoute is the default for [Config.Route].
+func systemRoute(to netip.Addr) error {
+	const discardPort = 9
+	// Connecting a UDP socket selects a route and a source address, and sends no packet.
+	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(to, discardPort)))
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	// Routes may outlast their link, as when a cable is unplugged.
+	if source := conn.LocalAddr().(*net.UDPAddr).IP; !source.IsGlobalUnicast() || isLinkDown(source) {
+		return syscall.ENETDOWN
+	}
+	return nil
+}
+
+// isLinkDown reports whether a local address is known to belong to an interface without a carrier.
+func isLinkDown(local net.IP) bool {
+	isLocal := func(a net.Addr) bool {
+		prefix, ok := a.(*net.IPNet)
+		return ok && prefix.IP.Equal(local)
+	}
+	interfaces, _ := net.Interfaces()
+	return slices.ContainsFunc(interfaces, func(i net.Interface) bool {
+		if i.Flags&net.FlagRunning != 0 {
+			return false
+		}
+		addrs, _ := i.Addrs()
+		return slices.ContainsFunc(addrs, isLocal)
+	})
+}
