@@ -120,16 +120,25 @@ func (t *transferActor) newReport(delivered bool) *admission.Attempt {
 		ReplyTo:   t.args.Reports,
 		LongRetry: t.state.SharesProbes(),
 		Began:     t.slot.granted,
-		Listed:    spec.Listed,
+		List:      listOf(spec),
 		Delivered: delivered,
 	}
-	if spec.Listed || spec.CompletionGroup != "" {
-		report.List = cmp.Or(spec.ListID, spec.CompletionGroup)
-		if delivered {
-			report.Canary = t.cfg.canary(&t.state)
-		}
+	if delivered && report.List != "" {
+		report.Canary = t.cfg.canary(&t.state)
 	}
 	return report
+}
+
+// listOf returns the value for [admission.Attempt.List]. In a URL list, any host's files are evidence that a link is
+// dead. The members of a completion group are compared only with those on the same host, since the group may need all.
+func listOf(spec *request.Spec) string {
+	switch {
+	case spec.Listed:
+		return "list " + cmp.Or(spec.ListID, spec.CompletionGroup)
+	case spec.CompletionGroup != "":
+		return "group " + spec.CompletionGroup + " " + string(spec.HostKey())
+	}
+	return ""
 }
 
 // canary returns the value for [admission.Attempt.Canary] after a delivery. The function outlives the actor.

@@ -83,6 +83,40 @@ func TestListEndsDespiteBrokenLinksAtItsEnd(t *testing.T) {
 	}
 }
 
+func TestListEndsInSecondsDespiteALinkToAPage(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		server := startBrokenServer(t, portalPage)
+		n := startPatientNode(t)
+		n.startList(server.url, "good", 3)
+		n.startList(server.url, "bad", 1)
+		time.Sleep(45 * time.Second) // the longest backoffs of six attempts add up to 31 s
+		n.expect("bad0", pb.Transfer_FAILED, true)
+	})
+}
+
+func TestGroupMemberIsComparedOnlyWithItsOwnHost(t *testing.T) {
+	nodetest.InVirtualTime(t, func(t *testing.T) {
+		healthy := startBrokenServer(t, respondWith(http.StatusBadGateway))
+		down := startUnsteadyServer(t, 80, respondWith(http.StatusBadGateway))
+		n := startPatientNode(t)
+		group := &pb.CompletionGroup{Id: "all", Webhook: &pb.Webhook{Url: healthy.url}}
+		if _, err := n.CreateCompletionGroup(t.Context(), group); err != nil {
+			t.Fatal(err)
+		}
+		for id, url := range map[string]string{"good": healthy.url, "bad": healthy.url, "waiting": down.url} {
+			member := n.download(id, url+"/"+id+".zip")
+			member.CompletionGroup = group.GetId()
+			n.start(member)
+		}
+		time.Sleep(time.Hour)
+		n.expect("bad", pb.Transfer_FAILED, true)
+		n.expect("waiting", pb.Transfer_QUEUED, true)
+		down.instead.Store(nil)
+		time.Sleep(10 * time.Minute)
+		n.expect("waiting", pb.Transfer_COMPLETED, false)
+	})
+}
+
 // startBrokenServer starts a server on which another handler responds for the names that begin with "bad".
 func startBrokenServer(t *testing.T, broken http.HandlerFunc) *unsteadyServer {
 	server := startUnsteadyServer(t, 80, nil)

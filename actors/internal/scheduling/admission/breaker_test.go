@@ -187,7 +187,7 @@ func (sc *scenario) continueAttempt(j *scenarioJob) {
 	if j.outcome == "silent" || time.Since(began) < durations[j.outcome] {
 		return
 	}
-	a := &Attempt{ID: j.ID, Host: j.Host, LongRetry: j.LongRetry, Began: began, Listed: true}
+	a := &Attempt{ID: j.ID, Host: j.Host, LongRetry: j.LongRetry, Began: began, List: "list"}
 	switch status, _ := strconv.Atoi(j.outcome); {
 	case j.outcome == "ok":
 		sc.s.setProgress(&Progress{ID: j.ID})

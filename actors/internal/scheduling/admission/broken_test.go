@@ -13,6 +13,7 @@ import (
 func TestBrokenFileDetectionRequiresHealthyHost(t *testing.T) {
 	// Each word is an attempt at a file, which fails unless it has a plus sign. The file z is on a host of its own.
 	// A dot is ten seconds. Canary requests pass after "up", which is the default, and fail after "down".
+	const page = 200 // a web page instead of the file
 	rounds := func(n int, round string) string { return strings.Repeat(" . "+round+" ", n) }
 	for name, c := range map[string]struct {
 		status           int
@@ -28,7 +29,16 @@ func TestBrokenFileDetectionRequiresHealthyHost(t *testing.T) {
 		"after an outage":            {502, false, "+a down" + rounds(9, "x y") + "up +y" + rounds(7, "x"), "x"},
 		"the last upload":            {500, true, "+a +b x" + rounds(7, "x"), "x"},
 		"two of ten uploads":         {500, true, "+a +b x y +c +d +e +f +g +h" + rounds(7, "x y"), "x y"},
+		"a page":                     {page, false, "+a x +b x +c x", "x"},
+		"a page at the last link":    {page, false, "+a x . x x . x x", "x"},
+		"a parked domain":            {page, false, "z +a z +b z . . . +c z", "z"},
 
+		"a page for one moment":           {page, false, "+a x +b x +x", ""},
+		"a portal":                        {page, false, "+a +b down" + rounds(20, "x y"), ""},
+		"a portal from the start":         {page, false, "down" + rounds(20, "x y"), ""},
+		"a page on more and more links":   {page, false, "+a x +b y +c x y down" + rounds(20, "x y"), ""},
+		"a page while a VPN connects":     {page, false, "z +a z +b z . . +c z +z", ""},
+		"a page on one of two hosts":      {page, false, "+a down" + rounds(20, "+z x"), ""},
 		"within the grace period":         {500, false, "+a x +a x +a x +a x +a x +a x", ""},
 		"too few strikes":                 {500, false, "+a x . . . . . . . +a x +a x +a x", ""},
 		"nothing delivered":               {500, false, "down" + rounds(20, "x"), ""},
@@ -57,7 +67,7 @@ func TestBrokenFileDetectionRequiresHealthyHost(t *testing.T) {
 				continue
 			}
 			id, delivered := strings.CutPrefix(word, "+")
-			a := &Attempt{ID: id, Host: "h", LongRetry: true, Listed: true, Began: now.Add(time.Millisecond), Delivered: delivered}
+			a := &Attempt{ID: id, Host: "h", LongRetry: true, List: "list", Began: now.Add(time.Millisecond), Delivered: delivered}
 			if id == "z" {
 				a.Host = "other"
 			}
@@ -66,6 +76,9 @@ func TestBrokenFileDetectionRequiresHealthyHost(t *testing.T) {
 			}
 			if !delivered {
 				a.Err = &errcode.Error{Code: errcode.StatusRetry, Status: c.status}
+				if c.status == page {
+					a.Err.Code = errcode.WebPage
+				}
 				a.MayBeBroken = true
 			}
 			now = now.Add(10 * time.Millisecond)
@@ -95,11 +108,11 @@ func TestCanaryRequestsBackOffDuringOutage(t *testing.T) {
 		"destination": {nil, 0, 0},
 	} {
 		ls := newLists()
-		ls.record(&Attempt{ID: "a", Host: "h", LongRetry: true, Listed: true, Delivered: true, Canary: fail}, at(0))
+		ls.record(&Attempt{ID: "a", Host: "h", LongRetry: true, List: "list", Delivered: true, Canary: fail}, at(0))
 		sent := 0
 		for age := time.Minute; age < 14*24*time.Hour; age += time.Minute {
 			now := at(0).Add(age)
-			a := &Attempt{ID: "x", Host: "h", LongRetry: true, Listed: true, Began: now, MayBeBroken: true, Canary: c.canary}
+			a := &Attempt{ID: "x", Host: "h", LongRetry: true, List: "list", Began: now, MayBeBroken: true, Canary: c.canary}
 			a.Err = errcode.Errorf(errcode.WebPage, "a page")
 			if _, canary := ls.record(a, now); canary != nil {
 				sent++

@@ -126,8 +126,8 @@ type (
 		FailedHost string
 		// Abandonable is true if the job should fail, rather than keep retrying, if the host never responds.
 		Abandonable bool
-		Listed      bool   // whether the job comes from a URL list
-		List        string // name of the job's list or group, if any
+		// List names the jobs whose successes show that this job's URL is broken, or is empty if there are none.
+		List string
 		// Delivered is true if the attempt transferred data.
 		Delivered bool
 		// MayBeBroken is true if a broken URL could have caused Err.
