@@ -91,8 +91,10 @@ func (b *breaker) open(now time.Time) {
 
 // abandon gives up on the host, so that its downloads fail instead of retrying.
 func (bs *breakers) abandon(b *breaker) {
-	b.state = breakerAbandoned
-	bs.wakeups[b.breakerKey] = true
+	if b.state != breakerAbandoned {
+		b.state = breakerAbandoned
+		bs.wakeups[b.breakerKey] = true
+	}
 }
 
 // close removes a host's circuit breaker.
@@ -128,7 +130,7 @@ func (bs *breakers) record(a *Attempt, listHasNoSuccess bool, now time.Time) {
 		bs.lastOutage = now
 		failed = false
 	}
-	if last, ok := bs.lastFailure[a.ID]; ok && (!failed || last.key != key) {
+	if last := bs.lastFailure[a.ID]; !failed || last.key != key {
 		delete(bs.lastFailure, a.ID)
 		bs.close(last.key, now)
 	}
@@ -155,13 +157,10 @@ func (bs *breakers) recordResponse(id, host string, now time.Time) {
 }
 
 func (bs *breakers) recordFailure(b *breaker, a *Attempt, listHasNoSuccess bool, now time.Time) {
-	offline := a.Abandonable && bs.mayBeOffline(b, a, now)
+	offline := bs.mayBeOffline(b, a, now)
 	if offline && (!a.LongRetry || b.state == breakerAbandoned) { // a local network outage must not fail all remaining downloads
 		bs.close(b.breakerKey, now)
 		return
-	}
-	if offline {
-		b.unresponsiveSince = time.Time{} // time spent offline does not count against the host
 	}
 	bs.lastFailure[a.ID] = hostFailure{b.breakerKey, a.Abandonable}
 	b.err = a.Err
@@ -169,17 +168,21 @@ func (bs *breakers) recordFailure(b *breaker, a *Attempt, listHasNoSuccess bool,
 	if b.state == breakerClosed && b.failures >= failureThreshold {
 		b.open(now)
 	}
-	if a.Abandonable && !offline && b.state != breakerAbandoned {
-		bs.abandonIfOverdue(b, listHasNoSuccess, now)
+	if offline {
+		b.unresponsiveSince = time.Time{} // time spent offline does not count against the host
+	} else if a.Abandonable && !listHasNoSuccess {
+		bs.abandonIfOverdue(b, now)
 	}
 }
 
-// abandonIfOverdue gives up on a host that has been unresponsive for too long.
-func (bs *breakers) abandonIfOverdue(b *breaker, listHasNoSuccess bool, now time.Time) {
-	if b.unresponsiveSince.IsZero() && (!b.longRetry || (bs.neverResponded(b.host) && !listHasNoSuccess)) {
-		b.unresponsiveSince = now
+// abandonIfOverdue gives up on a host that has been unresponsive for too long. Long-retry jobs give up only on a host
+// that has never responded.
+func (bs *breakers) abandonIfOverdue(b *breaker, now time.Time) {
+	if b.longRetry && !bs.neverResponded(b.host) {
+		return
 	}
-	if deadline := bs.deadline(b); !listHasNoSuccess && !deadline.IsZero() && !now.Before(deadline) {
+	b.unresponsiveSince = cmp.Or(b.unresponsiveSince, now)
+	if deadline := bs.deadline(b); !deadline.IsZero() && !now.Before(deadline) {
 		bs.abandon(b)
 	}
 }
@@ -190,7 +193,7 @@ func (bs *breakers) deadline(b *breaker) time.Time {
 	case b.unresponsiveSince.IsZero():
 	case bs.neverResponded(b.host):
 		return b.unresponsiveSince.Add(abandonUnknownAfter)
-	case b.state == breakerOpen && !b.longRetry:
+	case b.state == breakerOpen:
 		return b.unresponsiveSince.Add(abandonAfter)
 	}
 	return time.Time{}

@@ -22,11 +22,24 @@ var rewrite = flag.Bool("rewrite", false, "rewrite the scenarios in testdata")
 
 // TestBreakerScenarios runs the scheduler against simulated hosts. A scenario is a text file with these commands:
 //
-//	> node command|service           only the node of a command abandons hosts
-//	> host NAME OUTCOME              sets the outcome of all further requests: ok, silent, no-route, a code or a status
-//	> submit N HOST [long-retry]     adds downloads of a list, which retry without a limit
-//	> cancel                         removes all downloads
+//	> node command|service     only the node of a command abandons hosts
+//	> host NAME OUTCOME        sets the outcome of all further requests; the host "local" stands for local disks
+//	> submit N HOST [OPTION…]  adds downloads of a list, which retry without a limit
+//	> resume                   ends the backoff of all waiting downloads, as a user can
+//	> cancel                   removes all downloads
 //	> wait DURATION
+//
+// An outcome is an error code, an HTTP status, or one of these:
+//
+//	ok          a success after 1 s
+//	slow        a response whose body never ends
+//	silent      no response to a request that was sent
+//	throttled   a refusal, followed by a wait in the host limiter
+//	unsent      a request that the host limiter never admits
+//	no-route    an unreachable host
+//	to:NAME     a redirect to a host that resets the connection
+//
+// The options are long-retry, second-list, and single for a download that is in no list and is never abandoned.
 //
 // Each wait is followed by the transitions of the breakers, indented, and by a summary of each host. Lines that begin
 // with "#" are comments. To accept changed output, pass -rewrite.
@@ -73,6 +86,8 @@ type scenarioHost struct {
 
 type scenarioJob struct {
 	Request
+	host         *scenarioHost
+	list         string // empty for a single download
 	failures     int
 	failingSince time.Time
 	// outcome and pass describe the current attempt.
@@ -115,10 +130,14 @@ func (sc *scenario) execute(words []string) {
 			sc.t.Fatal(err)
 		}
 		for range n {
-			sc.lastID++
-			r := Request{ID: fmt.Sprint(sc.lastID), ReplyTo: shardPID(1), Host: words[2], LongRetry: slices.Contains(words, "long-retry")}
-			sc.jobs[r.ID] = &scenarioJob{Request: r}
-			sc.s.add(r)
+			j := sc.newJob(words[2], words[3:])
+			sc.jobs[j.ID] = j
+			sc.s.add(j.Request)
+		}
+	case "resume":
+		for _, id := range slices.Sorted(maps.Keys(sc.s.byID)) {
+			sc.jobs[id].NotBefore = time.Time{}
+			sc.s.add(sc.jobs[id].Request)
 		}
 	case "cancel":
 		for _, j := range sc.jobs {
@@ -136,6 +155,27 @@ func (sc *scenario) execute(words []string) {
 	}
 }
 
+func (sc *scenario) newJob(host string, options []string) *scenarioJob {
+	sc.lastID++
+	j := &scenarioJob{Request: Request{ID: fmt.Sprint(sc.lastID), ReplyTo: shardPID(1), Host: host}, host: sc.hosts[host], list: "first"}
+	if host == "local" {
+		j.Host = localDisks
+	}
+	for _, option := range options {
+		switch option {
+		case "long-retry":
+			j.LongRetry = true
+		case "second-list":
+			j.list = "second"
+		case "single":
+			j.list = ""
+		default:
+			sc.t.Fatalf("unknown option %q", option)
+		}
+	}
+	return j
+}
+
 // wait simulates the slots actor and the transfers until the given time.
 func (sc *scenario) wait(end time.Time) {
 	for time.Now().Before(end) {
@@ -145,7 +185,9 @@ func (sc *scenario) wait(end time.Time) {
 		}
 		abandoned := sc.s.abandonedJobs(time.Now())
 		for _, msg := range abandoned {
-			sc.fail(sc.jobs[msg.ID])
+			if j := sc.jobs[msg.ID]; j.list != "" {
+				sc.fail(j)
+			}
 		}
 		sc.s.requeueBlocked(time.Now())
 		for _, r := range sc.s.admit(time.Now()) {
@@ -172,10 +214,13 @@ func (sc *scenario) startAttempt(r *Request) {
 	case sc.s.abandonErr(r, false) != nil:
 		sc.fail(j)
 	default:
-		sc.hosts[j.Host].requests++
-		j.outcome = sc.hosts[j.Host].outcome
-		if j.outcome == "silent" {
+		j.host.requests++
+		j.outcome = j.host.outcome
+		if j.outcome == "silent" || j.outcome == "throttled" {
 			j.pass, _ = hostgate.Enter(sc.s.limiters.Context(sc.t.Context(), hostgate.Call{Host: hostlimit.Key(j.Host)}), hostgate.Request{})
+		}
+		if j.outcome == "throttled" {
+			j.pass.Report(hostlimit.TooManyRequests)
 		}
 	}
 }
@@ -184,34 +229,60 @@ func (sc *scenario) startAttempt(r *Request) {
 func (sc *scenario) continueAttempt(j *scenarioJob) {
 	began := sc.s.running[j.ID].since
 	durations := map[string]time.Duration{"ok": time.Second, string(errcode.Timeout): 30 * time.Second}
-	if j.outcome == "silent" || time.Since(began) < durations[j.outcome] {
+	if time.Since(began) < durations[j.outcome] {
 		return
 	}
-	a := &Attempt{ID: j.ID, Host: j.Host, LongRetry: j.LongRetry, Began: began, List: "list"}
-	switch status, _ := strconv.Atoi(j.outcome); {
-	case j.outcome == "ok":
+	switch j.outcome {
+	case "silent", "throttled", "unsent":
+		return
+	case "slow":
 		sc.s.setProgress(&Progress{ID: j.ID})
+		return
+	case "ok":
+		sc.s.setProgress(&Progress{ID: j.ID})
+	}
+	a := j.report(began)
+	broken := false
+	if j.LongRetry || j.list != "" || a.Responded { // as in the transfer actor
+		broken, _ = sc.s.lists.record(a, time.Now())
+		sc.s.recordAttempt(a, time.Now())
+	}
+	switch {
+	case a.Delivered:
+		j.host.completed++
+		sc.remove(j)
+	case broken:
+		sc.fail(j)
+	default:
+		sc.retry(j)
+	}
+}
+
+// report returns what a transfer would report after the current attempt.
+func (j *scenarioJob) report(began time.Time) *Attempt {
+	a := &Attempt{ID: j.ID, Host: j.Host, LongRetry: j.LongRetry, Began: began, List: j.list}
+	status, _ := strconv.Atoi(j.outcome)
+	target, redirected := strings.CutPrefix(j.outcome, "to:")
+	switch {
+	case j.outcome == "ok":
 		a.Delivered = true
 	case status != 0:
 		a.Responded = true
+		a.MayBeBroken = true
 		if j.LongRetry {
 			a.Err = &errcode.Error{Code: errcode.StatusRetry, Status: status}
 		}
+	case redirected:
+		a.Responded = true
+		a.FailedHost = target
+		a.Err = &errcode.Error{Code: errcode.Reset}
 	case j.outcome == "no-route":
 		a.Err = &errcode.Error{Code: errcode.Connect, Reason: errcode.NoRoute}
-		a.Abandonable = true
 	default:
 		a.Err = &errcode.Error{Code: errcode.Code(j.outcome)}
-		a.Abandonable = true
 	}
-	sc.s.lists.record(a, time.Now())
-	sc.s.recordAttempt(a, time.Now())
-	if a.Delivered {
-		sc.hosts[j.Host].completed++
-		sc.remove(j)
-	} else {
-		sc.retry(j)
-	}
+	a.Abandonable = a.Err != nil && !a.Responded && j.list != ""
+	return a
 }
 
 func (sc *scenario) retry(j *scenarioJob) {
@@ -232,7 +303,7 @@ func (sc *scenario) fail(j *scenarioJob) {
 	if j.outcome == "" {
 		sc.t.Errorf("job %s failed without an attempt", j.ID)
 	}
-	sc.hosts[j.Host].failed++
+	j.host.failed++
 	sc.remove(j)
 }
 

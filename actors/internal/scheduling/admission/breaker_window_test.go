@@ -101,6 +101,19 @@ func TestOutageOfAHostExcludesTheWaitForTheWindow(t *testing.T) {
 	}
 }
 
+func TestWaitForTheWindowDoesNotStartAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := schedulerWithWindow(t, true)
+		attempt := &Attempt{ID: "1", Host: "a", LongRetry: true, Err: &errcode.Error{Code: errcode.Reset}}
+		s.recordAttempt(attempt, time.Now())
+		enterAfterLongWait(t, s, true)
+		s.recordAttempt(attempt, time.Now())
+		if deadline := s.breakers.deadline(s.breakers.byKey[attempt.breakerKey()]); !deadline.IsZero() {
+			t.Errorf("the host will be abandoned at %v", deadline)
+		}
+	})
+}
+
 func TestCanaryTimeoutExcludesTheWaitForTheWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := schedulerWithWindow(t, true)

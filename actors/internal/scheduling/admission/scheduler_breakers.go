@@ -100,7 +100,7 @@ func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 func (s *scheduler) capBackoff(e *waiter, now time.Time) {
 	r := &e.request
 	b := s.breakers.byKey[r.breakerKey()]
-	if b == nil || (b.unresponsiveSince.IsZero() && b.state != breakerAbandoned) {
+	if b == nil {
 		return
 	}
 	switch deadline := s.breakers.deadline(b); {
@@ -143,7 +143,7 @@ func (s *scheduler) recordAttempt(a *Attempt, now time.Time) {
 // abandonedJobs returns a cancellation message for each running job whose host is considered dead.
 func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 	for _, g := range s.running {
-		if g.hasResponse() || now.Sub(g.since) < abandonedTimeout {
+		if g.hasResponse() {
 			continue
 		}
 		gate := s.limiterUsage(g.Host)
@@ -154,7 +154,7 @@ func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 		if silence >= abandonUnknownAfter && s.breakers.neverResponded(g.Host) && !s.lists.hasNoSuccessYet(g.ID) {
 			b := s.breakers.get(g.breakerKey(), now)
 			// Blame the host only if the request was really sent, and is not just waiting in the rate limiter.
-			if gate.InUse > 0 && gate.TotalRefusals == 0 && b.state != breakerAbandoned {
+			if gate.InUse > 0 && gate.TotalRefusals == 0 {
 				b.err = errcode.Errorf(errcode.Timeout, "no response from %s; pass --first-byte-timeout to wait longer", g.Host)
 				s.breakers.abandon(b)
 			}
