@@ -19,4 +19,6 @@
 //
 // If a connection times out or keeps getting the status 503, its address counts as failed (addresses.go). New
 // connections try that address last, and the kept HTTP connections to it are replaced (conn_tracker.go).
+//
+// A missing route counts as a lost network only if the routing table agrees (offline.go).
 package network
