@@ -175,8 +175,7 @@ func (o *Backend) createUpload(p *objectFolder, id string, size int64) error {
 	var journal *os.File
 	err = reserve(partial, size)
 	if err == nil && o.syncs.isFAT(p.handle) {
-		// The first sync writes the allocation table, and the second the entry that points into it.
-		err = errors.Join(p.handle.Sync(), partial.Sync())
+		err = o.syncClusters(p, partial)
 	}
 	if err == nil {
 		o.markDurable(partial, 0)

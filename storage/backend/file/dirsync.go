@@ -38,6 +38,8 @@ type dirSync struct {
 	queues map[queueKey]*dirQueue
 	// parents has the directories with a subdirectory that may not be durable yet, guarded by mu.
 	parents map[string]*newSubdir
+	// reserving keeps a writer on FAT from using clusters that another writer has reserved but not yet synced.
+	reserving sync.Mutex
 	// The system calls, replaced in tests.
 	sync       func(dir string) error
 	syncFile   func(*os.File) error

@@ -1,6 +1,7 @@
 package file
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -14,7 +15,9 @@ import (
 // Reading, continuing or removing it then makes Linux remount the disk read-only, or destroys the file that received
 // those clusters next. This cannot be detected safely, so partial files are treated in two ways:
 //
-//   - A large file of known size has all its clusters allocated and synced before it is written, and can always resume.
+//   - A large file of known size has its clusters allocated and synced before they are written, so it can resume. Begin
+//     reserves all of them. That reservation does not outlast the mount, so a resumed file reserves them part by part.
+//     Only a cut during that sync of the allocation table can damage it.
 //   - Any other file has a tag in its name that identifies the current boot. After a reboot, it is never touched again.
 
 // bootTagPattern matches the end of a partial file's name that has a boot tag.
@@ -38,9 +41,21 @@ func (o *Backend) growingName(p *objectFolder, token string) string {
 	return taggedPartialName(p.base, token, p.bootTag)
 }
 
+func hasBootTag(id string) bool {
+	return strings.Contains(id, "~") && bootTagPattern().MatchString(id)
+}
+
+func hasOtherBootTag(id string, currentTag func() string) bool {
+	return hasBootTag(id) && !strings.HasSuffix(id, currentTag()+partSuffix)
+}
+
+// IsFromEarlierBoot reports whether an upload grew on FAT before the last reboot. [Backend.Abort] succeeds for such an
+// upload, but leaves its files.
+func IsFromEarlierBoot(up backend.Upload) bool { return hasOtherBootTag(up.ID, currentBootTag) }
+
 // mayBeDamaged reports whether the partial file of an upload exists and has the tag of an earlier boot.
 func (o *Backend) mayBeDamaged(p *objectFolder, up backend.Upload) bool {
-	if !strings.Contains(up.ID, "~") || !bootTagPattern().MatchString(up.ID) || strings.HasSuffix(up.ID, o.bootTag()+partSuffix) {
+	if !hasOtherBootTag(up.ID, o.bootTag) {
 		return false
 	}
 	_, err := p.Lstat(up.ID)
@@ -58,4 +73,29 @@ func (o *Backend) trimClusters(p *objectFolder, id string) {
 			_ = f.Close()
 		}
 	}
+}
+
+// reserveAgain reserves and syncs the clusters up to the offset end, if a large partial file on FAT has lost them.
+func (o *Backend) reserveAgain(p *objectFolder, op string, up backend.Upload, partial *os.File, end int64) error {
+	if hasBootTag(up.ID) || !o.syncs.isFAT(p.handle) {
+		return nil
+	}
+	o.syncs.reserving.Lock()
+	defer o.syncs.reserving.Unlock()
+	if isReserved(partial, end) {
+		return nil
+	}
+	reserveErr := reserve(partial, end) // may add some clusters even if it fails
+	if err := o.syncClusters(p, partial); err != nil {
+		return o.discardParts(p, op, up, err)
+	}
+	if reserveErr != nil {
+		return o.fail(op, up.Name, reserveErr)
+	}
+	return nil
+}
+
+// syncClusters writes the allocation table, and then the file's entry, which points into it.
+func (o *Backend) syncClusters(p *objectFolder, partial *os.File) error {
+	return errors.Join(o.syncs.syncFile(p.handle), o.syncs.syncFile(partial))
 }

@@ -73,6 +73,12 @@ func reserve(f *os.File, size int64) error {
 	return nil
 }
 
+// isReserved reports whether at least size bytes are allocated for a file.
+func isReserved(f *os.File, size int64) bool {
+	var stat unix.Stat_t
+	return unix.Fstat(int(f.Fd()), &stat) == nil && stat.Blocks*512 >= size
+}
+
 // startWriteback asks the system to begin writing a range, so that less is left to write when the
 // object is synced. Errors are ignored, because nothing depends on it.
 func startWriteback(f *os.File, offset, size int64) {

@@ -25,6 +25,8 @@ func reserve(*os.File, int64) error { return nil }
 
 func startWriteback(*os.File, int64, int64) {}
 
+func isReserved(*os.File, int64) bool { return false }
+
 // renameNew is unsupported, because without a special system call a rename may replace a file.
 func renameNew(*folder, string, string) error { return errors.ErrUnsupported }
 

@@ -83,6 +83,11 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 		_ = p.Close()
 		return nil, noUpload(op, up, err)
 	}
+	if err := o.reserveAgain(p, op, up, file, beginning.Offset+size); err != nil {
+		_ = file.Close()
+		_ = p.Close()
+		return nil, err
+	}
 	buf, err := o.buffers.Get(ctx, backend.StreamBuffer)
 	if err != nil {
 		_ = file.Close()
