@@ -167,6 +167,11 @@ func (c *checker) checkLeftovers(ctx context.Context) error {
 		if why == "" {
 			continue
 		}
+		if s.pending != nil && place.SchemeNamed(s.scheme).IsLocal() && file.IsFromEarlierBoot(s.pending.Upload) {
+			why += "; left alone because a power cut may have damaged it on FAT: " +
+				"run fsck on the disk, then delete the file and its .godwit-journal"
+			deletable = false
+		}
 		f := Finding{Severity: SeverityWarning, Subject: s.url(), Detail: why, Size: s.size()}
 		if c.Repair && deletable && claims.unreadable == 0 {
 			if f.Removed, err = c.remove(ctx, s); err != nil {
