@@ -11,8 +11,8 @@
 //   - One request for each 64 KiB per second of throughput, and one for every four requests completed per second. On a
 //     fast link, this term exceeds the number of requests in progress, so the window has no effect even if the link is full.
 //   - Headroom, which starts at 6 and vanishes within about a second of congestion. Without congestion, it grows like
-//     TCP's slow start: with each completed request, and with time while requests are slow for other reasons. After
-//     congestion, growth resumes gradually.
+//     TCP's slow start: with each completed request, and with time while requests are slow for other reasons. Growth
+//     slows as the link nears congestion, and resumes gradually afterwards.
 //
 // A link is congested if a quarter of its recent traffic waited in a queue, or if it loses more packets than a poor
 // wireless link does. Statistics are available on Linux and macOS. On other systems, a window only grows.

@@ -41,6 +41,8 @@ type Window struct {
 	// earned is the number of requests justified by recent throughput and completions.
 	earned, headroom float64
 	recent           Sample
+	// strain is how close the link is to congestion, from 0 to 1. It slows growth.
+	strain float64
 	// congested is the time of the last sample that showed congestion.
 	updated, congested time.Time
 	recovery           time.Duration
@@ -82,8 +84,14 @@ func (w *Window) Update(now time.Time, sample Sample, load Load) {
 	w.earned += sample.Bytes / bytesPerRequest / max(elapsed, throughputDecay).Seconds()
 	w.recent = w.recent.times(decay(elapsed, trafficDecay)).Plus(sample)
 
+	w.strain *= decay(elapsed, throughputDecay)
+	hasEvidence := sample.Bytes > 0 && !load.Elsewhere
+	if hasEvidence { // the latest sample shows a new queue before the average does
+		w.strain = min(max(w.recent.severity(), sample.severity()), 1)
+	}
+
 	elapsed = min(elapsed, maxSampleGap)
-	if sample.Bytes > 0 && w.recent.showsCongestion() && !load.Elsewhere {
+	if hasEvidence && w.recent.severity() > 1 {
 		if now.Sub(w.congested) > maxRecovery {
 			w.recovery = 0
 		}
@@ -104,12 +112,15 @@ func (w *Window) grow(headroom float64, requests int) {
 		recovered := calm.Seconds() / w.recovery.Seconds()
 		headroom *= recovered * recovered
 	}
-	w.headroom += headroom
+	w.headroom += headroom * (1 - w.strain)
 }
 
-func (s Sample) showsCongestion() bool {
+// severity returns the queuing or the loss in a sample that has traffic, relative to the level that means congestion.
+func (s Sample) severity() float64 {
 	const chanceLosses = 1
-	return s.Queued > maxQueuedShare*s.Bytes || s.Losses > chanceLosses+maxLossShare*s.Bytes/packetSize
+	queuedShare := s.Queued / s.Bytes
+	lossShare := (s.Losses - chanceLosses) / (s.Bytes / packetSize)
+	return max(queuedShare/maxQueuedShare, lossShare/maxLossShare)
 }
 
 func decay(elapsed, constant time.Duration) float64 {

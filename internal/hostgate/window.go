@@ -113,7 +113,8 @@ func (w *nodeWindow) loadOf(h *hostWindow, now time.Time) (load congestion.Load)
 		age := now.Sub(p.began)
 		unanswered := !p.call.Writes && !p.answered && age >= max(unansweredAfter, settleTime)
 		w.setUsesLink(p, !unanswered && !p.isIdleSince(now.Add(-unreadAfter)))
-		if p.usesLink && age >= settleTime {
+		// A multiplexed request may be waiting for a login or for other requests, which says nothing about the link.
+		if p.usesLink && age >= settleTime && !p.request.Multiplexed {
 			load.Settled += 1 / settleTime.Seconds()
 		}
 	}

@@ -269,6 +269,21 @@ func TestExtraRequestIsDeclinedOnlyOnAFullLink(t *testing.T) {
 	}
 }
 
+func TestMultiplexedRequestsDoNotOpenTheWindowWhileTheyWait(t *testing.T) {
+	for multiplexed, want := range map[bool]int{true: 8, false: 64} {
+		synctest.Test(t, func(t *testing.T) {
+			gates := windowedGates()
+			for range 64 {
+				go Enter(gates.Context(t.Context(), write), Request{Multiplexed: multiplexed})
+			}
+			time.Sleep(never)
+			if got := gates.UsageOf(host).InUse; got != want {
+				t.Errorf("multiplexed %v: %d requests in progress, want %d", multiplexed, got, want)
+			}
+		})
+	}
+}
+
 func TestUnresponsiveHostsLeaveTheWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gates := windowedGates()
