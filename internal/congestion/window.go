@@ -12,8 +12,8 @@ const (
 	bytesPerRequest = 64 << 10
 	// completionWeight is how many requests are justified by one completion per second.
 	completionWeight = 0.25
-	// completionGrowth is the headroom that a completed request adds, so the window quadruples with each round.
-	completionGrowth = 3
+	// completionGrowth is the headroom that a completed request adds, which takes a window to 256 in two rounds.
+	completionGrowth = 5
 	// settledGrowth is the headroom that a settled request adds in each [Path.SettleTime].
 	settledGrowth = 2
 

@@ -88,10 +88,10 @@ func (w *nodeWindow) sample(gs *Gates, now time.Time) {
 		h := &g.window
 		if len(h.holders)+len(g.queue) > 0 {
 			sample := h.path.Sample(w.nearest)
-			load := w.loadOf(h, now)
+			load, multiplexed := w.loadOf(h, now)
 			h.Update(now, sample, load)
 			total = total.Plus(sample)
-			settled += load.Settled
+			settled += load.Settled + multiplexed
 			sockets += h.path.Sockets()
 			if sample.Losses+sample.Queued > 0 {
 				h.strained = now
@@ -106,20 +106,25 @@ func (w *nodeWindow) sample(gs *Gates, now time.Time) {
 	w.Update(now, total, congestion.Load{Requests: w.requests, Settled: settled, Elsewhere: strainedHosts < 2})
 }
 
-// loadOf determines which requests of a host use the link, and returns their load.
-func (w *nodeWindow) loadOf(h *hostWindow, now time.Time) (load congestion.Load) {
+// loadOf determines which requests of a host use the link, and returns their load. It reports the part of
+// Settled that is due to multiplexed requests separately. Those may only be waiting for a login, so they make room for
+// other hosts, but not for more of their kind.
+func (w *nodeWindow) loadOf(h *hostWindow, now time.Time) (load congestion.Load, multiplexed float64) {
 	settleTime := h.path.SettleTime()
 	for _, p := range h.holders {
 		age := now.Sub(p.began)
 		unanswered := !p.call.Writes && !p.answered && age >= max(unansweredAfter, settleTime)
 		w.setUsesLink(p, !unanswered && !p.isIdleSince(now.Add(-unreadAfter)))
-		// A multiplexed request may be waiting for a login or for other requests, which says nothing about the link.
-		if p.usesLink && age >= settleTime && !p.request.Multiplexed {
+		switch {
+		case !p.usesLink || age < settleTime:
+		case p.request.Multiplexed:
+			multiplexed += 1 / settleTime.Seconds()
+		default:
 			load.Settled += 1 / settleTime.Seconds()
 		}
 	}
 	load.Requests = h.requests
-	return load
+	return load, multiplexed
 }
 
 func (w *nodeWindow) setUsesLink(p *Pass, usesLink bool) {

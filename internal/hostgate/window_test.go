@@ -269,7 +269,7 @@ func TestExtraRequestIsDeclinedOnlyOnAFullLink(t *testing.T) {
 	}
 }
 
-func TestMultiplexedRequestsDoNotOpenTheWindowWhileTheyWait(t *testing.T) {
+func TestMultiplexedRequestsDoNotOpenTheWindowOfTheirHost(t *testing.T) {
 	for multiplexed, want := range map[bool]int{true: 8, false: 64} {
 		synctest.Test(t, func(t *testing.T) {
 			gates := windowedGates()
@@ -279,6 +279,10 @@ func TestMultiplexedRequestsDoNotOpenTheWindowWhileTheyWait(t *testing.T) {
 			time.Sleep(never)
 			if got := gates.UsageOf(host).InUse; got != want {
 				t.Errorf("multiplexed %v: %d requests in progress, want %d", multiplexed, got, want)
+			}
+			other := gates.Context(t.Context(), Call{Host: "other.example"})
+			for range 4 {
+				enterAfter(other, t, 0)
 			}
 		})
 	}
