@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/syncs"
@@ -92,7 +93,8 @@ func (x *side) prepareFolder(ctx context.Context, folder string, model *side, or
 			return nil
 		}
 	}
-	mode, found, err := model.folderMode(ctx, original)
+	// The finished downloads of the folder wait for this lookup, so it must not queue behind all other downloads.
+	mode, found, err := model.folderMode(hostgate.WithClass(ctx, hostgate.Urgent), original)
 	if !found {
 		return err
 	}
