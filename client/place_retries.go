@@ -9,7 +9,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-type placeRetriesKey struct{}
+type (
+	placeRetriesKey     struct{}
+	retryUnavailableKey struct{}
+)
 
 // placeRetries has the arguments of [WithPlaceRetries].
 type placeRetries struct {
@@ -24,17 +27,26 @@ func WithPlaceRetries(ctx context.Context, retries int32, waiting func(*pb.Retry
 	return context.WithValue(ctx, placeRetriesKey{}, placeRetries{retries, waiting})
 }
 
+// WithRetryUnavailable returns a context that says whether the retries of [WithPlaceRetries] also apply while a place is
+// unavailable, for example because it refuses connections. Servers of release 0.9.0 ignore it.
+func WithRetryUnavailable(ctx context.Context, enabled bool) context.Context {
+	return context.WithValue(ctx, retryUnavailableKey{}, enabled)
+}
+
 func placeRetriesOf(ctx context.Context) placeRetries {
 	r, _ := ctx.Value(placeRetriesKey{}).(placeRetries)
 	return r
 }
 
-// withPlaceRetries returns a copy of a request that has the field retries, with the number from the context.
+// withPlaceRetries returns a copy of a request that has the retry fields, with the values from the context.
 func withPlaceRetries[Request proto.Message](ctx context.Context, req Request) Request {
 	req = proto.CloneOf(req)
 	m := req.ProtoReflect()
 	if field := m.Descriptor().Fields().ByName("retries"); m.IsValid() && !m.Has(field) {
 		m.Set(field, protoreflect.ValueOfInt32(placeRetriesOf(ctx).retries))
+	}
+	if enabled, _ := ctx.Value(retryUnavailableKey{}).(bool); enabled && m.IsValid() {
+		m.Set(m.Descriptor().Fields().ByName("retry_unavailable"), protoreflect.ValueOfBool(true))
 	}
 	return req
 }

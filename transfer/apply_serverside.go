@@ -40,9 +40,10 @@ func (m *machine) onCopyFailed(ev CopyFailed) {
 	if !m.active() {
 		return
 	}
-	transient := ev.Err.Code.Class() == errcode.Transient
+	// Fall back within the retries, because a command may stop waiting after them.
+	mayRepeat := ev.Err.Code.Class() == errcode.Transient && m.Outages < min(maxServerSideOutages, m.Spec.Retries)
 	switch {
-	case ev.Exists, ev.MaxParts > 0, m.CancelWanted, transient && m.Outages < maxServerSideOutages:
+	case ev.Exists, ev.MaxParts > 0, m.CancelWanted, mayRepeat:
 		m.onStoreFailed(ev.StoreFailed)
 		return
 	case ev.Err.Code == errcode.SourceChanged && m.Changes < errcode.MaxRestarts:

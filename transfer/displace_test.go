@@ -37,6 +37,14 @@ func TestDisplacementBy(t *testing.T) {
 	}
 	keepsFile := func(s *State) { s.Spec.IfExists = request.IfExistsFail }
 	upload := func(s *State) { s.Spec.Direction = request.Upload }
+	input := func(retries int, retryFor time.Duration) func(*State) {
+		return func(s *State) {
+			s.Spec.IfExists = request.IfExistsFail
+			s.Spec.Outgoing.Spooled = true
+			s.Spec.Retries = retries
+			s.Spec.RetryFor = retryFor
+		}
+	}
 	for name, c := range map[string]struct {
 		earlier, later func(*State)
 		events         []Event
@@ -53,6 +61,7 @@ func TestDisplacementBy(t *testing.T) {
 		"its cancel awaits a store":  {earlier: publishing, events: []Event{storeAway, Cancel{}}, later: keepsFile, want: DisplacedStalled},
 		"a newer download is named":  {events: outage, later: named(tomorrow), want: DisplacedStalled},
 		"a rename has failed":        {earlier: renamed, events: outage, want: DisplacedStalled},
+		"input of a script":          {earlier: input(2, 0), events: outage, later: input(2, 0), want: DisplacedStalled},
 		"paused upload":              {earlier: upload, events: []Event{Pause{}}, later: keepsFile, want: DisplacedPaused},
 		"paused upload of a sync":    {earlier: upload, events: []Event{Pause{}}, ofSync: true, want: DisplacedPaused},
 		"paused, and then a command": {events: []Event{Pause{}}, later: func(s *State) { s.Spec.ID = request.DeriveID("a", "b") }, want: DisplacedPaused},
@@ -74,6 +83,10 @@ func TestDisplacementBy(t *testing.T) {
 		"not overwriting":            {events: outage, later: keepsFile},
 		"upload, not overwriting":    {earlier: upload, events: []Event{crash}, later: keepsFile},
 		"skipping":                   {events: outage, later: func(s *State) { s.Spec.IfExists = request.IfExistsSkip }},
+		"input that is running":      {earlier: input(2, 0), later: input(2, 0)},
+		"input, default retries":     {earlier: input(10, 0), events: outage, later: input(2, 0)},
+		"input with --retry-for":     {earlier: input(2, time.Hour), events: outage, later: input(2, 0)},
+		"input, and then a file":     {earlier: input(2, 0), events: outage, later: keepsFile},
 		"overwriting tomorrow":       {events: outage, later: func(s *State) { s.Spec.Start = tomorrow }},
 		"not started":                {events: outage, later: func(s *State) { s.Phase = PhaseIdle }},
 	} {

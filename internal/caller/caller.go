@@ -1,4 +1,4 @@
-// Package caller stores the caller's name and namespace in a request context.
+// Package caller stores the caller's name, namespace and preferences in a request context.
 package caller
 
 import (
@@ -11,6 +11,7 @@ type (
 	namespaceKey struct{}
 	nameKey      struct{}
 	userKey      struct{}
+	queueKey     struct{}
 )
 
 // WithNamespace returns a context for work in the namespace ns, which must be a valid name.
@@ -50,3 +51,11 @@ func User(ctx context.Context) string {
 	user, _ := ctx.Value(userKey{}).(string)
 	return user
 }
+
+// WithQueueing returns a context in which a new transfer is queued, instead of rejected, if its bucket is unavailable.
+func WithQueueing(ctx context.Context) context.Context {
+	return context.WithValue(ctx, queueKey{}, true)
+}
+
+// WantsQueueing reports whether ctx comes from [WithQueueing].
+func WantsQueueing(ctx context.Context) bool { return ctx.Value(queueKey{}) != nil }

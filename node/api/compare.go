@@ -16,7 +16,7 @@ func (s *service) ComparePlaces(ctx context.Context, req *connect.Request[pb.Com
 	defer out.close()
 	announce := func(wait *pb.RetryWait) error { return out.send(&pb.ComparePlacesResponse{Wait: wait}) }
 	ctx = out.watchDotFiles(ctx, &pb.ComparePlacesResponse{HidesDotFiles: new(true)})
-	busy, retriesErr := whileBusy(req.Msg.GetRetries(), announce)
+	busy, retriesErr := retryPolicy(req.Msg, announce)
 	from, fromErr := s.locate(ctx, req.Msg.GetSource(), false, "source")
 	to, toErr := s.locate(ctx, req.Msg.GetDestination(), false, "destination")
 	spec, specErr := translate.ToComparison(req.Msg)

@@ -43,6 +43,9 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 
 // create is like createOrFind, and also adds an existing transfer to its completion group.
 func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (*record.View, error) {
+	if w.queueIfUnavailable {
+		ctx = caller.WithQueueing(ctx)
+	}
 	view, err := s.createOrFind(ctx, w, start, replace)
 	if errcode.Has(err, errcode.IDConflict) && w.NameLater {
 		// The existing transfer may have received its name during this call.
@@ -126,6 +129,8 @@ type wanted struct {
 	brief bool
 	// deferJoin means that the client adds an existing transfer to its completion group.
 	deferJoin bool
+	// queueIfUnavailable means that an unavailable bucket does not fail the call.
+	queueIfUnavailable bool
 	// firstSent is when the client first sent the request.
 	firstSent time.Time
 	// readUntil is when the call stops reading an earlier result.
@@ -182,8 +187,18 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		return nil, translate.WithField(e, "transfer.")
 	}
 	spec.NameLater = t.GetNameLater() && spec.CanNameLater()
+	w.queueIfUnavailable = queuesIfUnavailable(t)
 	w.Spec = spec.In(caller.Namespace(ctx))
 	return w, nil
+}
+
+// queuesIfUnavailable returns the field queue_if_unavailable, or its default. A derived ID comes from a command, which
+// repeats the call itself.
+func queuesIfUnavailable(t *pb.Transfer) bool {
+	if t.QueueIfUnavailable != nil {
+		return t.GetQueueIfUnavailable()
+	}
+	return t.GetRetries() > 0 && !request.IsDerivedID(t.GetId())
 }
 
 // setDefaultRetryFor gives the node's patience to a transfer or template that does not say how long to try.

@@ -86,7 +86,7 @@ func batchOf(first *pb.Entry, more <-chan *pb.Entry) []*pb.Entry {
 	return batch
 }
 
-// listEntries calls send for each entry of a listing; see whileBusy for announce.
+// listEntries calls send for each entry of a listing; see retryPolicy for announce.
 func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, announce func(*pb.RetryWait) error, send func(*pb.Entry) error) error {
 	place := req.GetPlace()
 	if place == nil {
@@ -102,7 +102,7 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 	if e != nil {
 		return e
 	}
-	busy, e := whileBusy(req.GetRetries(), announce)
+	busy, e := retryPolicy(req, announce)
 	if e != nil {
 		return e
 	}

@@ -24,7 +24,7 @@ func (s *service) PlanRemoval(ctx context.Context, req *connect.Request[pb.PlanR
 	defer out.close()
 	announce := func(wait *pb.RetryWait) error { return out.send(&pb.PlanRemovalResponse{Wait: wait}) }
 	ctx = out.watchDotFiles(ctx, &pb.PlanRemovalResponse{HidesDotFiles: new(true)})
-	busy, retriesErr := whileBusy(req.Msg.GetRetries(), announce)
+	busy, retriesErr := retryPolicy(req.Msg, announce)
 	at, placeErr := s.locate(ctx, req.Msg.GetPlace(), true, "place")
 	spec, specErr := translate.ToSelection(req.Msg.GetFilter(), req.Msg.GetConnections())
 	wildcard, wildcardErr := translate.ToSelection(req.Msg.GetWildcard(), 0)

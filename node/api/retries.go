@@ -16,10 +16,21 @@ import (
 	"godwit/transfer/request"
 )
 
-// whileBusy returns the policy of a call that waits for a busy place. It passes each wait to announce, which
-// may be nil.
-func whileBusy(retries int32, announce func(*pb.RetryWait) error) (retry.Policy, *errcode.Error) {
-	policy := retry.Policy{Retries: int(retries), Retryable: backend.IsBusy}
+// retriedRequest is a request that lists or compares places.
+type retriedRequest interface {
+	GetRetries() int32
+	GetRetryUnavailable() bool
+}
+
+// retryPolicy returns the retry policy of a request. It passes each wait to announce, which may be nil.
+func retryPolicy(req retriedRequest, announce func(*pb.RetryWait) error) (retry.Policy, *errcode.Error) {
+	policy := retry.Policy{Retries: int(req.GetRetries()), Retryable: backend.IsBusy}
+	if req.GetRetryUnavailable() {
+		policy.Retryable = func(err error) bool {
+			e := backend.AsError(err)
+			return backend.IsBusy(err) || errcode.WorthRetrying(e.Code, e.Reason)
+		}
+	}
 	if announce != nil {
 		policy.Waiting = func(cause error, delay time.Duration) {
 			wait := &pb.RetryWait{Cause: translate.ErrorMessage(backend.AsError(cause)), Delay: durationpb.New(delay)}

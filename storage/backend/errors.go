@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"net"
 	"net/http"
 	"path"
 	"syscall"
@@ -38,6 +39,9 @@ func StoreError(err error) *errcode.Error {
 	if pause, ok := errors.AsType[*PauseError](err); ok {
 		e.Status = pause.Status
 		e.RetryAfter = pause.RetryAfter
+	}
+	if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound {
+		e.Reason = errcode.UnknownHost
 	}
 	switch se.Kind {
 	case storage.ErrDenied:

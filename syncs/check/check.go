@@ -40,8 +40,8 @@ type Finding struct {
 }
 
 // Compare compares two files or folders with the filter and the options of spec, and changes nothing. It
-// passes the findings to report, many at a time. A missing destination counts as empty. The policy is for
-// the errors of [backend.IsBusy].
+// passes the findings to report, many at a time. A missing destination counts as empty. The policy selects the errors
+// that are retried.
 func Compare(
 	ctx context.Context, backends *backend.Resolver, from, to backend.Location, spec Spec, busy retry.Policy, report func([]Finding) error,
 ) error {
@@ -173,7 +173,7 @@ func (c *checker) compareFolders(ctx context.Context, report func([]Finding) err
 	return failure
 }
 
-// compareFiles returns a finding for each entry. It repeats the files that a busy server has refused.
+// compareFiles returns a finding for each entry. It repeats the files whose errors the policy retries.
 func (c *checker) compareFiles(ctx context.Context, entries []plan.Entry) ([]Finding, error) {
 	found := make([]Finding, len(entries))
 	var pending []int
@@ -187,10 +187,14 @@ func (c *checker) compareFiles(ctx context.Context, entries []plan.Entry) ([]Fin
 	var stopped error
 	policy := c.busy
 	policy.Progressed = func() bool { return len(pending) < attempted }
+	mayRetry := backend.IsBusy
+	if policy.Retryable != nil {
+		mayRetry = policy.Retryable
+	}
 	_ = retry.Do(ctx, policy, func() error { // the error is in stopped or in a finding
 		attempted = len(pending)
 		stopped = c.judgeAll(ctx, entries, found, pending)
-		pending = slices.DeleteFunc(pending, func(i int) bool { return found[i].Err == nil || !backend.IsBusy(found[i].Err) })
+		pending = slices.DeleteFunc(pending, func(i int) bool { return found[i].Err == nil || !mayRetry(found[i].Err) })
 		if stopped != nil || len(pending) == 0 {
 			return stopped
 		}

@@ -23,7 +23,7 @@ type Selection struct {
 	Wildcard filter.Filter
 	// Recursive allows At to be a folder, and includes the folders that become empty.
 	Recursive bool
-	// Busy is the policy for the errors of [backend.IsBusy].
+	// Busy is the retry policy for a busy or unavailable place.
 	Busy retry.Policy
 }
 

@@ -31,3 +31,9 @@ func IsUnmounted(err error) bool { return Has(err, DestUnmounted) || Has(err, So
 func (c Code) IsHeldBack() bool {
 	return c == WorkPaused || c == WorkInterrupted || c == WorkNotStarted
 }
+
+// WorthRetrying reports whether a new request retries an error. An unknown host name counts as an outage for a running
+// job, but in a new request it is most likely a typing mistake.
+func WorthRetrying(code Code, reason Reason) bool {
+	return code.Class() == Transient && reason != UnknownHost
+}

@@ -39,11 +39,17 @@ const (
 	UnknownField Reason = "unknown_field"
 	// ContentChanged means that the result of a completed transfer has its size, but other content.
 	ContentChanged Reason = "content_changed"
+	// UnknownHost means that a bucket is unavailable because the host name of its endpoint does not exist.
+	UnknownHost Reason = "unknown_host"
 )
 
 // Public reports whether the API shows the reason.
 func (r Reason) Public() bool {
-	return r == PasswordRefused || r == AtJumpHost || r == NoRetry || r == UnknownField || r == ContentChanged
+	switch r {
+	case PasswordRefused, AtJumpHost, NoRetry, UnknownField, ContentChanged, UnknownHost:
+		return true
+	}
+	return false
 }
 
 // The reasons for which a record was set aside. [Error.Noun] says what the record describes.

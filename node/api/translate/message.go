@@ -67,6 +67,7 @@ func fillOptional(m *pb.Transfer, view *record.View) {
 	m.CanceledByUser = nonzero(st.CanceledByUser)
 	m.CancelReason = namespace.PlainText(ns, st.CancelReason)
 	m.Stalled = nonzero(st.IsStalled(time.Now()))
+	m.Outages = nonzero(int32(st.Outages))
 	if view.Displaced != "" {
 		m.Displaced = new(namespace.Plain(view.Displaced))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"godwit/actors/internal/copying/ends"
 	"godwit/actors/internal/copying/send"
 	"godwit/actors/record"
 	"godwit/storage"
@@ -62,7 +63,7 @@ func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
 	if err == nil {
 		_, err = s.pinSource(ctx, spec)
 	}
-	if err != nil && (errors.Is(err, backend.ErrBusy) || spec.RetryPolicy().Accepts(err)) {
+	if err != nil && (errors.Is(err, backend.ErrBusy) || ends.MayQueue(ctx, spec, err)) {
 		err = nil // the transfer retries
 	}
 	if err == nil {

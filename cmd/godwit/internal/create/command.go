@@ -32,6 +32,7 @@ type command struct {
 // newCommand gives cmd the flags of its kind.
 func newCommand(a *cli.App, k kind, cmd *cobra.Command) *command {
 	inv := newInvocation(a)
+	inv.kind = k
 	inv.addFlags(k, cmd)
 	return assemble(inv)
 }
@@ -101,6 +102,7 @@ func (c *command) handler(run func(context.Context, []string) error) func(*cobra
 				return err
 			}
 			defer c.places.Connect(ctx, c.App, &c.Target)()
+			ctx = client.WithRetryUnavailable(ctx, c.retriesUnavailable())
 			return run(client.WithPlaceRetries(ctx, c.retries, c.waitPrinter()), args)
 		})
 	}

@@ -52,7 +52,7 @@ func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at 
 			d.App.Warn(line)
 		}
 	}
-	found, err := submit.InspectWhileBusy(ctx, s, template, &pb.InspectSourceRequest{ReadBytes: maxDocument}, warn)
+	found, err := submit.InspectWithRetries(ctx, s, template, &pb.InspectSourceRequest{ReadBytes: maxDocument}, d.retriesUnavailable(), warn)
 	if len(found.GetContent()) < maxDocument {
 		return found.GetContent(), err
 	}

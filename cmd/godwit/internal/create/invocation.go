@@ -57,6 +57,7 @@ const (
 type invocation struct {
 	submit.Runner
 	options
+	kind kind
 	// flagSet has the flags of the command, and rows their rows of the table, by name.
 	flagSet *pflag.FlagSet
 	rows    map[string]flag

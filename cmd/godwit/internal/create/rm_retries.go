@@ -9,11 +9,12 @@ import (
 
 	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/submit"
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 )
 
-// removeEntries removes the entries of a request, and repeats those that a busy place has refused. It sets the
+// removeEntries removes the entries of a request, and repeats those that [removal.mayRetry] allows. It sets the
 // error of each entry that stays, or returns an error if nothing was removed.
 func (r *removal) removeEntries(ctx context.Context, req *pb.RemoveEntriesRequest) error {
 	pending := req.GetEntries()
@@ -21,7 +22,7 @@ func (r *removal) removeEntries(ctx context.Context, req *pb.RemoveEntriesReques
 	var refusal *client.Error
 	policy := retry.Policy{
 		Retries:    int(r.retries),
-		Retryable:  func(err error) bool { return errors.As(err, &refusal) && refusal.Busy },
+		Retryable:  func(err error) bool { return errors.As(err, &refusal) && r.mayRetry(refusal) },
 		Backoff:    func(failures int) time.Duration { return max(retry.LikeTransfer(failures), refusal.RetryAfter) },
 		Progressed: func() bool { return len(pending) < attempted },
 		Waiting:    r.retryPrinter(),
@@ -43,6 +44,11 @@ func (r *removal) removeEntries(ctx context.Context, req *pb.RemoveEntriesReques
 	return nil
 }
 
+// mayRetry reports whether to repeat a removal that failed with e.
+func (r *removal) mayRetry(e *client.Error) bool {
+	return e.Busy || (r.retriesUnavailable() && submit.WorthRetrying(e))
+}
+
 // removeOnce makes one call for some entries of a request. It returns those that have no result yet, with the reason.
 func (r *removal) removeOnce(ctx context.Context, req *pb.RemoveEntriesRequest, entries []*pb.Entry) (pending []*pb.Entry, err error) {
 	part := proto.CloneOf(req)
@@ -56,12 +62,20 @@ func (r *removal) removeOnce(ctx context.Context, req *pb.RemoveEntriesRequest, 
 	}
 	for i, result := range results {
 		e := result.GetError()
-		if e.GetRetryAfter() == nil {
+		failure := &client.Error{
+			Code:       e.GetCode(),
+			Reason:     e.GetReason(),
+			Message:    e.GetMessage(),
+			Retryable:  e.GetRetryable(),
+			Busy:       e.GetRetryAfter() != nil,
+			RetryAfter: e.GetRetryAfter().AsDuration(),
+		}
+		if e == nil || !r.mayRetry(failure) {
 			entries[i].Error = e
 			continue
 		}
 		pending = append(pending, entries[i])
-		err = &client.Error{Code: e.GetCode(), Message: e.GetMessage(), Retryable: true, Busy: true, RetryAfter: e.GetRetryAfter().AsDuration()}
+		err = failure
 	}
 	return pending, err
 }

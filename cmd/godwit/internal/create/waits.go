@@ -11,6 +11,15 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
+// retriesUnavailable reports whether the command's own lookups and removals retry a place that is unavailable, and not
+// only a busy one. A submission must not wait for its source.
+func (inv *invocation) retriesUnavailable() bool {
+	if inv.kind&(lsCmd|checkCmd|rmCmd) != 0 {
+		return inv.flagSet.Changed("retries")
+	}
+	return inv.kind&(fileCmds|syncCmd) != 0 && !inv.Detached()
+}
+
 // silentWait is how long a command may wait for a busy place without saying so.
 const silentWait = 2 * time.Second
 

@@ -10,6 +10,7 @@ import (
 	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
 	"godwit/internal/retry"
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs/filter"
@@ -38,6 +39,7 @@ func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesReque
 // literal name and at least one file matches. It waits out an outage, as the transfer of a file with that
 // name would.
 func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
+	ctx = client.WithRetryUnavailable(ctx, false) // the loop below also works with a server of 0.9.0
 	policy := retry.Policy{Retries: int(m.retries), Retryable: isTransient, Waiting: m.retryPrinter()}
 	expands, err := retry.Get(ctx, policy, func() (bool, error) { return m.expandsNow(ctx, s, w, to) })
 	if err != nil && ctx.Err() != nil {
@@ -49,7 +51,7 @@ func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wi
 // isTransient reports whether a listing has failed with a temporary error for which the node has not waited.
 func isTransient(err error) bool {
 	e, ok := errors.AsType[*client.Error](err)
-	return ok && errcode.Code(e.Code).Retryable() && !e.Busy
+	return ok && submit.WorthRetrying(e) && !e.Busy
 }
 
 // expandsNow is one attempt of expands.

@@ -32,6 +32,7 @@ type Bars struct {
 	w      io.Writer
 	p      *mpb.Progress
 	layout layout
+	waits  waitNotices
 
 	mu        sync.Mutex // guards the fields below
 	drawn     map[string]*bar
@@ -84,6 +85,9 @@ func (s *Bars) Show(t *pb.Transfer) {
 	s.mu.Unlock()
 	if note != "" {
 		s.Note(note)
+	}
+	if notice := s.waits.next(t); notice != "" {
+		s.Note(notice)
 	}
 }
 

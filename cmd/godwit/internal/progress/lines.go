@@ -31,6 +31,7 @@ type Lines struct {
 	omitsFailures bool
 	// everyState reports that routine states get a line too; see [Lines.isRoutine].
 	everyState bool
+	waits      waitNotices
 
 	mu    sync.Mutex // guards the fields below
 	seen  map[string]*line
@@ -72,6 +73,9 @@ func (l *Lines) Show(t *pb.Transfer) {
 		l.showFailure(t)
 	default:
 		l.showOne(t)
+	}
+	if notice := l.waits.next(t); notice != "" {
+		fmt.Fprintln(l.w, notice)
 	}
 	if l.sum.expected > 1 {
 		l.showTotal()

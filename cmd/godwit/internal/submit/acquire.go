@@ -127,6 +127,10 @@ type acquirer struct {
 	lastUploads map[string]int
 	// mustJoin is true if the command must add a reused transfer to the completion group itself.
 	mustJoin bool
+	// inScript is true if the command runs without a terminal.
+	inScript bool
+	// outage is shared by the files of a list, and is nil for a single file.
+	outage *sharedOutage
 }
 
 // acquire finds or creates the requested transfer and starts it.
@@ -136,6 +140,10 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	ctx, cancel := withGrace(ctx, time.Second)
 	defer cancel()
 	deferJoin(want)
+	if want.GetRetries() > 0 {
+		// A foreground command repeats the call instead, because a queued transfer could wait for a wrong port for a day.
+		want.QueueIfUnavailable = new(q.detached)
+	}
 	found, err := q.choose(ctx, want)
 	if group := want.GetCompletionGroup(); err == nil && q.mustJoin && group != "" {
 		found.transfer.DeferJoin = nil
@@ -322,7 +330,7 @@ func explainConflict(conflict *pb.Error, t *pb.Transfer) error {
 
 // changeOptions applies the options in want to an unfinished upload and reports whether it succeeded.
 func (q *acquirer) changeOptions(ctx context.Context, t, want *pb.Transfer) (_ *pb.Transfer, same bool, _ error) {
-	changed, err := q.whileBusy(ctx, want, func() (*pb.Transfer, error) { return q.session.Replace(ctx, want, q.start) })
+	changed, err := q.submitWithRetries(ctx, want, func() (*pb.Transfer, error) { return q.session.Replace(ctx, want, q.start) })
 	if code := errcode.Code(client.CodeOf(err)); code == errcode.IDConflict || code == errcode.State {
 		return t, false, nil // the upload has different content or has already started
 	}

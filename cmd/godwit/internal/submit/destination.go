@@ -86,7 +86,7 @@ func (q *acquirer) pauseForRecheck(ctx context.Context, t, want *pb.Transfer) (*
 	if q.detached {
 		return q.awaitEndOrFailure(ctx, t)
 	}
-	return followOne(ctx, q.session, acquired{transfer: t}, &progress.Silent{Notes: io.Discard, Errors: io.Discard}, false)
+	return followOne(ctx, q.session, acquired{transfer: t}, &progress.Silent{Notes: io.Discard, Errors: io.Discard}, false, q.newWaitLimit(want, t))
 }
 
 // awaitEndOrFailure waits until t finishes or an attempt fails, and returns its state.

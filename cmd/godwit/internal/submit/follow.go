@@ -16,6 +16,7 @@ import (
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -35,7 +36,8 @@ func restartCause(t *pb.Transfer) string {
 }
 
 // followOne displays a transfer's progress until it finishes, and returns its final state. A failed transfer is not an error.
-func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, longRetry bool) (*pb.Transfer, error) {
+// It returns early with an error that wraps [errGaveUp] if limit, which may be nil, ends a wait.
+func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, longRetry bool, limit *waitLimit) (*pb.Transfer, error) {
 	t := found.transfer
 	restarts := found.restarts
 	why := ""
@@ -49,10 +51,15 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 			d.Note(waits)
 		}
 		if n := next.GetProgress().GetRestarts(); n > restarts {
-			d.Note(progress.Name(next) + ": restarting because " + restartCause(next))
+			if next.GetError().GetCode() != string(errcode.StoreUnavailable) { // the display names that cause
+				d.Note(progress.Name(next) + ": restarting because " + restartCause(next))
+			}
 			restarts = n
 		}
 		t = next
+		if err := limit.check(t); err != nil {
+			return t, err
+		}
 		d.Show(t)
 		if !longRetry && session.WouldHaveFailed(t) {
 			break
@@ -108,7 +115,7 @@ func (p *pipeWriter) Write(data []byte) (int, error) {
 
 // ToStdout streams a download to standard output, then deletes the transfer and its file.
 func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfer) error {
-	q := acquirer{session: s, note: r.note, start: true, derivedID: !r.CustomID}
+	q := acquirer{session: s, note: r.note, start: true, derivedID: !r.CustomID, inScript: !cli.IsTerminal(r.App.Stderr)}
 	found, err := q.acquire(ctx, want)
 	if err != nil {
 		return r.explain(want, err)
@@ -120,16 +127,23 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 	followCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	follower.Go(func() {
-		last, followErr = followOne(followCtx, s, found, &progress.Silent{Notes: io.Discard, Errors: r.App.Stderr}, true)
+		d := progress.NewDisplay(r.App, progress.Verbosity{Quiet: r.Quiet.Quiet, NoProgress: true}, 1)
+		last, followErr = followOne(followCtx, s, found, d, true, q.newWaitLimit(want, found.transfer))
+		if errors.Is(followErr, errGaveUp) {
+			stop()
+		}
 	})
 	// Catch SIGPIPE so that a reader such as head cannot kill the process before the transfer is deleted.
 	broken := make(chan os.Signal, 1)
 	signal.Notify(broken, syscall.SIGPIPE)
 	defer signal.Stop(broken)
 	out := &pipeWriter{w: r.App.Stdout}
-	if err := s.Cat(ctx, out, found.transfer.GetId(), 0); err != nil {
+	if err := s.Cat(followCtx, out, found.transfer.GetId(), 0); err != nil {
 		stop()
 		follower.Wait()
+		if errors.Is(followErr, errGaveUp) && !out.closed {
+			return r.giveUp(s, last, followErr)
+		}
 		last, _ = s.Get(ctx, found.transfer.GetId())
 		switch {
 		case out.closed:

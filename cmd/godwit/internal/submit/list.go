@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
 	"godwit/node/config"
@@ -62,6 +63,8 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 			onlyNewer:    r.OnlyNewer,
 			checkRemote:  r.CheckRemote,
 			continueFile: r.ContinueFile,
+			inScript:     !cli.IsTerminal(r.App.Stderr),
+			outage:       new(sharedOutage),
 		},
 		wait:      !r.Detached() && !r.NoStart,
 		paced:     paced,
@@ -84,6 +87,8 @@ func (r *Runner) RunAll(ctx context.Context, s *session.Session, all []*Request)
 	if ctx.Err() != nil {
 		l.stop(ctx, kept, rest)
 		l.refresh(ctx, kept)
+	} else {
+		l.pauseGivenUp(kept)
 	}
 	l.settleAll(kept)
 	display.Close()
@@ -321,6 +326,7 @@ func (l *listRun) begin(o *outcome, t *pb.Transfer) {
 	o.update(t)
 	o.id = t.GetId()
 	o.resumed = t.GetProgress().GetBytesDone()
+	o.limit = l.acquirer.newWaitLimit(o.want.Options, t)
 	if o.done || o.status != pb.Transfer_COMPLETED { // otherwise follow displays it
 		l.display.Show(t)
 	}
@@ -350,6 +356,7 @@ func (l *listRun) follow(ctx context.Context, all []*outcome) {
 			if session.WouldHaveFailed(t) && o.want.Options.GetRetryFor().AsDuration() == 0 {
 				o.err = TransferResult(t).Err
 			}
+			o.err = cmp.Or(o.err, o.limit.check(t))
 			if o.ended() {
 				delete(incomplete, o.id)
 				l.backlog.remove(o)

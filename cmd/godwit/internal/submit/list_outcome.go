@@ -49,6 +49,8 @@ type state struct {
 	err  error
 	// why is the reason that the transfer is waiting; see [lastReason].
 	why string
+	// limit ends the wait for the transfer. It may be nil.
+	limit *waitLimit
 }
 
 // update records the latest state of the transfer.

@@ -2,6 +2,7 @@ package submit
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -29,6 +30,19 @@ func (l *listRun) stop(ctx context.Context, all, rest []*outcome) {
 	}
 	for chunk := range slices.Chunk(rest, watchedChunkSize) { // the server completes the list on its own
 		l.submit(ctx, chunk)
+	}
+}
+
+// pauseGivenUp pauses the local transfers whose [waitLimit] ended their wait.
+func (l *listRun) pauseGivenUp(all []*outcome) {
+	var ids []string
+	for _, o := range all {
+		if errors.Is(o.err, errGaveUp) {
+			ids = append(ids, o.id)
+		}
+	}
+	if len(ids) > 0 {
+		l.session.PauseAll(ids...)
 	}
 }
 

@@ -91,14 +91,14 @@ func (q *acquirer) explainRefusal(ctx context.Context, last *pb.Transfer, err er
 
 // withNameConflictRetry invokes call, and retries it with overwriting enabled if the existing file came from a different URL.
 func (q *acquirer) withNameConflictRetry(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (*pb.Transfer, error) {
-	t, err := q.whileBusy(ctx, want, call)
+	t, err := q.submitWithRetries(ctx, want, call)
 	isListed := want.GetRefusePage()
 	// With --if-newer, the URLs may differ only in a session ID. In a list, though, one entry could overwrite another's file.
 	if client.CodeOf(err) != string(errcode.NameCollision) || !q.onlyNewer || isListed {
 		return t, err
 	}
 	want.ReplaceOtherUrl = new(true)
-	return q.whileBusy(ctx, want, call)
+	return q.submitWithRetries(ctx, want, call)
 }
 
 // createTransfer creates a transfer and prints a message if the node canceled a conflicting one.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"godwit/client"
@@ -45,14 +46,16 @@ func (q *acquirer) withRetries(ctx context.Context, want *pb.Transfer, retries f
 	return withReason(err, want, why)
 }
 
-// InspectWhileBusy inspects a transfer's source, retrying while the server is busy. It calls note before each retry.
-func InspectWhileBusy(
-	ctx context.Context, s *session.Session, want *pb.Transfer, req *pb.InspectSourceRequest, note func(line string),
+// InspectWithRetries inspects a transfer's source, retrying while the server is busy and, if unavailable is set, after
+// other temporary errors. It calls note before each retry.
+func InspectWithRetries(
+	ctx context.Context, s *session.Session, want *pb.Transfer, req *pb.InspectSourceRequest, unavailable bool, note func(line string),
 ) (found *pb.InspectSourceResponse, err error) {
 	q := acquirer{session: s, note: note}
 	name := place.FileName(want.GetSource().GetUrl()) // omit the query string from messages
 	named := &pb.Transfer{Destination: &pb.Endpoint{Url: name}, Retries: want.Retries}
-	err = q.withRetries(ctx, named, isBusy, func() (err error) {
+	retries := func(e *client.Error) bool { return e.Busy || (unavailable && WorthRetrying(e)) }
+	err = q.withRetries(ctx, named, retries, func() (err error) {
 		found, err = s.InspectSource(ctx, want, req)
 		return err
 	})
@@ -69,9 +72,45 @@ func isUnreachable(err error) bool {
 
 func isBusy(e *client.Error) bool { return e.Busy }
 
-// whileBusy invokes call, retrying while the source or destination server is busy.
-func (q *acquirer) whileBusy(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (t *pb.Transfer, err error) {
-	err = q.withRetries(ctx, want, isBusy, func() (err error) {
+// WorthRetrying reports whether a command retries an error that occurs before its job exists.
+func WorthRetrying(e *client.Error) bool {
+	return errcode.WorthRetrying(errcode.Code(e.Code), errcode.Reason(e.Reason))
+}
+
+// isBucketDown reports whether a bucket or disk is unavailable for a reason that may be temporary.
+func isBucketDown(e *client.Error) bool {
+	return e.Code == string(errcode.StoreUnavailable) && WorthRetrying(e)
+}
+
+// whileUnavailable calls fn, retrying while a bucket is busy or, unless the command is detached, down.
+func (q *acquirer) whileUnavailable(ctx context.Context, want *pb.Transfer, isDown func(*client.Error) bool, fn func() error) error {
+	retries := func(e *client.Error) bool {
+		return e.Busy || (isDown(e) && !q.detached && !q.outage.outlastedRetries())
+	}
+	err := q.withRetries(ctx, want, retries, fn)
+	e, failed := errors.AsType[*client.Error](err)
+	q.outage.record(failed && isDown(e))
+	return err
+}
+
+// sharedOutage lets the files of a list share their retries at an unavailable bucket, so that a long list ends. It is safe
+// for concurrent use. A nil value shares nothing.
+type sharedOutage struct{ exhausted atomic.Bool }
+
+func (o *sharedOutage) outlastedRetries() bool { return o != nil && o.exhausted.Load() }
+
+// record notes whether the last call failed because of an outage.
+func (o *sharedOutage) record(failed bool) {
+	if o != nil {
+		o.exhausted.Store(failed)
+	}
+}
+
+// submitWithRetries invokes a call that creates or replaces want, and retries it as [acquirer.whileUnavailable] does.
+func (q *acquirer) submitWithRetries(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (t *pb.Transfer, err error) {
+	// Without a field, the error is about the node's own state store.
+	isDown := func(e *client.Error) bool { return isBucketDown(e) && e.Field != "" }
+	err = q.whileUnavailable(ctx, want, isDown, func() (err error) {
 		t, err = call()
 		q.mustJoin = q.mustJoin || t.GetDeferJoin()
 		return err
@@ -80,4 +119,13 @@ func (q *acquirer) whileBusy(ctx context.Context, want *pb.Transfer, call func()
 		t.SourceNotAsked = nil // the command may still check the source; see [WithNotAsked]
 	}
 	return t, err
+}
+
+// verifyWithRetries is like [verifyResult], but retries as [acquirer.whileUnavailable] does.
+func (q *acquirer) verifyWithRetries(ctx context.Context, t, want *pb.Transfer) (inPlace bool, err error) {
+	err = q.whileUnavailable(ctx, want, isBucketDown, func() (err error) {
+		inPlace, err = verifyResult(ctx, q.session, t, want)
+		return err
+	})
+	return inPlace, err
 }

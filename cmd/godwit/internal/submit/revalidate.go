@@ -35,7 +35,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (acq
 	if overwrites(want) {
 		return q.findResult(ctx, last, want)
 	}
-	if inPlace, err := verifyResult(ctx, q.session, last, want); err != nil || !inPlace {
+	if inPlace, err := q.verifyWithRetries(ctx, last, want); err != nil || !inPlace {
 		return acquired{}, err
 	}
 	// Generated IDs are derived from the URLs, so comparing IDs compares the URLs.
@@ -55,7 +55,7 @@ func (q *acquirer) revalidateNamed(ctx context.Context, done, want *pb.Transfer)
 		return q.findResult(ctx, done, want)
 	}
 	// Check that the file still exists. The server skips this check if the user's ID happens to look like a generated one.
-	if inPlace, err := verifyResult(ctx, q.session, done, want); err != nil || !inPlace {
+	if inPlace, err := q.verifyWithRetries(ctx, done, want); err != nil || !inPlace {
 		return acquired{}, err
 	}
 	// A skipped download did not record the source's version, so there is nothing to compare against.

@@ -4,6 +4,7 @@ package submit
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -94,6 +95,7 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		checkRemote:  r.CheckRemote,
 		continueFile: r.ContinueFile,
 		laterID:      r.LaterID,
+		inScript:     !cli.IsTerminal(r.App.Stderr),
 	}
 	started := time.Now()
 	found, err := q.acquire(ctx, want)
@@ -119,8 +121,11 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 		return r.printID(found.transfer)
 	}
 	d := progress.NewDisplay(r.App, r.Quiet, 1)
-	last, err := followOne(ctx, s, found, d, want.GetRetryFor().AsDuration() > 0)
+	last, err := followOne(ctx, s, found, d, want.GetRetryFor().AsDuration() > 0, q.newWaitLimit(want, found.transfer))
 	d.Close()
+	if errors.Is(err, errGaveUp) {
+		return r.giveUp(s, last, err)
+	}
 	r.AwaitWebhook(ctx, s, last)
 	if err != nil {
 		if cli.StoppedWaiting(err) {

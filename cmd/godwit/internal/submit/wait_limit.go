@@ -1,0 +1,83 @@
+package submit
+
+import (
+	"errors"
+	"fmt"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// errGaveUp is the cause of the error with which a command stops following a transfer that keeps waiting.
+var errGaveUp = errors.New("retries exhausted")
+
+// waitLimit applies --retries to the attempts that find no network, no free space or an unavailable destination. The node
+// does not count these, because it cannot know whether anyone is there to fix the problem. A nil limit never ends a wait.
+type waitLimit struct {
+	retries int32
+	// failures counts the failed attempts since the command started or the transfer last made progress.
+	failures int32
+	// outages is the transfer's count in the previous update, and position its greatest progress in bytes.
+	outages  int32
+	position int64
+}
+
+// newWaitLimit returns the limit for a transfer with the options want and the state t. It returns nil unless a script
+// lowered --retries. People raise that flag to wait longer, and a user at a terminal can fix the problem.
+func (q *acquirer) newWaitLimit(want, t *pb.Transfer) *waitLimit {
+	lowered := want.Retries != nil && want.GetRetries() < request.DefaultRetries
+	if !lowered || want.GetRetryFor().AsDuration() > 0 || !q.inScript {
+		return nil
+	}
+	return &waitLimit{retries: want.GetRetries(), outages: t.GetOutages(), position: progress.Position(t)}
+}
+
+// check records an update of the transfer, and returns an error if its retries are exhausted.
+func (w *waitLimit) check(t *pb.Transfer) error {
+	if w == nil || client.Terminal(t.GetStatus()) {
+		return nil
+	}
+	if at := progress.Position(t); at > w.position {
+		w.position = at
+		w.failures = 0
+	}
+	if t.GetOutages() < w.outages { // the node started a new count
+		w.outages = 0
+	}
+	w.failures += t.GetOutages() - w.outages
+	w.outages = t.GetOutages()
+	if w.failures <= w.retries || t.GetError() == nil {
+		return nil
+	}
+	cause := errcode.WithoutAdvice(t.GetError().GetMessage())
+	return &cli.Error{
+		Code:    t.GetError().GetCode(),
+		Message: fmt.Sprintf("%s: %s (stopped waiting because of --retries %d)", progress.Name(t), cause, w.retries),
+		Advice:  progress.WaitAdvice(t) + " To resume, run the command again.",
+		Err:     errGaveUp,
+	}
+}
+
+// giveUp pauses a transfer whose [waitLimit] returned err, and adds the next steps to err.
+func (r *Runner) giveUp(s *session.Session, t *pb.Transfer, err error) error {
+	s.PauseAll(t.GetId())
+	next := "To resume, run the command again."
+	switch {
+	case !s.Embedded() || s.InBackground().Transfers[t.GetId()]:
+		next = "The transfer keeps trying without this command."
+	case t.GetUpload().GetSpooled():
+		next = "The input is kept. To resume: " + cli.QuoteAll(r.command("resume", t.GetId()))
+	}
+	cancel := cli.QuoteAll(r.command("cancel", t.GetId()))
+	cause := cli.Describe(err)
+	return &cli.Error{
+		Code:    cause.GetCode(),
+		Message: cause.GetMessage(),
+		Advice:  fmt.Sprintf("%s\n  %s\n  To cancel and delete the partial data: %s", progress.WaitAdvice(t), next, cancel),
+	}
+}

@@ -1,0 +1,91 @@
+//go:build integration || race
+
+package systemtest
+
+import (
+	"math"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"godwit/internal/speedtest"
+	"godwit/storage/backend/s3/s3test"
+)
+
+// failRequests makes the bucket drop its next n requests whose operation has a prefix. It returns the count of those requests.
+func (w *copyWorld) failRequests(op string, n int32) *atomic.Int32 {
+	var requests atomic.Int32
+	w.s3.SetFaults(func(c s3test.Call) s3test.Fault {
+		if !strings.HasPrefix(c.Op, op) || requests.Add(1) > n {
+			return s3test.Fault{}
+		}
+		return s3test.Fault{Drop: true}
+	})
+	return &requests
+}
+
+func TestBucketIsDownAtStart(t *testing.T) {
+	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
+	const backendAttempts = 4
+	for _, c := range []struct {
+		command, op string
+		code        int
+	}{
+		{"cp d/a s3://bucket/new", "HeadObject", 0},
+		{"mv s3://bucket/d/a moved", "GetObject", 0},
+		{"ls s3://bucket/d/ --retries 10", "List", 0},
+		{"check d s3://bucket/d/ --retries 1", "List", 0},
+		{"rm s3://bucket/d/a --retries 1", "HeadObject", 0},
+		{"cp d/a s3://bucket/new --retries 0", "HeadObject", 1},
+		{"ls s3://bucket/d/", "List", 1},
+		{"check d s3://bucket/d/", "List", 1},
+		{"rm s3://bucket/d/a", "HeadObject", 1},
+	} {
+		t.Run(c.command, func(t *testing.T) {
+			w := newThrottledWorld(t)
+			requests := w.failRequests(c.op, backendAttempts)
+			w.godwit(t, c.code, strings.Fields(c.command)...)
+			if got := requests.Load(); got < backendAttempts {
+				t.Errorf("got %d requests, want at least %d", got, backendAttempts)
+			}
+		})
+	}
+}
+
+func TestScriptStopsWaitingAndKeepsInput(t *testing.T) {
+	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
+	for next, want := range map[string]string{"resume": "first", "repeat": "second"} {
+		t.Run(next, func(t *testing.T) {
+			w := newCopyWorld(t)
+			put := func(id, input string) (int, string) {
+				var out lockedBuffer
+				args := []string{"put", "-", "s3://bucket/dump", "--id", id, "--retries", "0", "--data-dir", w.data}
+				return run(t.Context(), args, strings.NewReader(input), &out, &out), out.String()
+			}
+			requests := w.failRequests("", math.MaxInt32)
+			if code, out := put("one", "first"); code != 1 || !strings.Contains(out, "[store.unavailable]") || requests.Load() == 0 {
+				t.Fatalf("got exit code %d after %d requests, want 1 and store.unavailable:\n%s", code, requests.Load(), out)
+			}
+			if next == "resume" {
+				w.failRequests("", 0)
+				w.godwit(t, 0, "transfer", "resume", "one")
+			} else {
+				// The next run finds the bucket still down, and its input replaces the first.
+				if code, out := put("two", "second"); code != 1 {
+					t.Fatalf("got exit code %d, want 1:\n%s", code, out)
+				}
+				w.failRequests("", 0)
+				w.godwit(t, 0, "transfer", "resume", "two")
+			}
+			if got := w.godwit(t, 0, "get", "-q", "s3://bucket/dump", "-O", "-"); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
