@@ -13,7 +13,7 @@ const ackChecks = 4
 
 // watchAcks makes the kernel close the connection if the server does not acknowledge a request or its content within
 // the stall timeout. Otherwise TCP retransmits for about 15 minutes, and sends no keepalive probes meanwhile.
-func (c *endConn) watchAcks(ctx context.Context) {
+func (c *endConn) watchAcks() {
 	socket, ok := c.Conn.(syscall.Conn)
 	if !ok {
 		return
@@ -23,7 +23,7 @@ func (c *endConn) watchAcks(ctx context.Context) {
 		return
 	}
 	interval := c.stallAfter / ackChecks
-	c.ackTimer = time.AfterFunc(time.Hour, panics.Guard(ctx, func() {
+	c.ackTimer = time.AfterFunc(time.Hour, panics.Guard(context.Background(), func() {
 		if raw.Control(func(fd uintptr) { setAckTimeout(int(fd), c.stallAfter, c.awaitsResponse.Load()) }) == nil {
 			c.ackTimer.Reset(interval)
 		}

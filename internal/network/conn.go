@@ -34,7 +34,8 @@ type endConn struct {
 	address netip.Addr
 	failed  *failedAddresses
 	opened  time.Time
-	// ctx is the context of the dial or of the last HTTP request, whose cause tells Close about a timeout.
+	// ctx is the context whose cause tells Close about a timeout: that of the current HTTP request, or of the dial for
+	// other protocols. An idle HTTP connection has none, because it would keep the request's body in memory.
 	ctx atomic.Pointer[context.Context]
 	// awaitsResponse is set from an HTTP request to its response header. unavailableSince is nil unless the
 	// last responses had the status 503.
@@ -55,7 +56,14 @@ func newEndConn(conn net.Conn, address netip.Addr, config *Config) *endConn {
 	}
 }
 
-func (c *endConn) setContext(ctx context.Context) { c.ctx.Store(&ctx) }
+// WithStallTimeout returns a connection whose writes fail once they make no progress. The connections that this package
+// dials already do, and are returned unchanged.
+func WithStallTimeout(conn net.Conn) net.Conn {
+	if innermost(conn) != nil {
+		return conn
+	}
+	return newEndConn(conn, netip.Addr{}, new(Config{}.withDefaults()))
+}
 
 // Read implements io.Reader.
 func (c *endConn) Read(p []byte) (int, error) {

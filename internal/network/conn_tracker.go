@@ -22,6 +22,8 @@ const (
 type connTracker struct {
 	request *http.Request
 	began   time.Time
+	// ctx is the context of the request. Its address identifies the request in [endConn.ctx].
+	ctx context.Context
 	// dialed is the last connection that was opened for the request. used is the one that carries it, which is
 	// another if that became idle first.
 	dialed, used atomic.Pointer[endConn]
@@ -31,8 +33,8 @@ type connTrackerKey struct{}
 
 // trackConns returns a tracker for r. The caller sends the tracker's copy of r, and then calls finish.
 func trackConns(r *http.Request) *connTracker {
-	t := &connTracker{began: time.Now()}
-	trace := &httptrace.ClientTrace{GotConn: t.gotConn, TLSHandshakeDone: t.handshakeDone}
+	t := &connTracker{began: time.Now(), ctx: r.Context()}
+	trace := &httptrace.ClientTrace{GotConn: t.gotConn, PutIdleConn: t.putIdle, TLSHandshakeDone: t.handshakeDone}
 	t.request = r.WithContext(httptrace.WithClientTrace(context.WithValue(r.Context(), connTrackerKey{}, t), trace))
 	return t
 }
@@ -47,7 +49,7 @@ func (t *connTracker) gotConn(info httptrace.GotConnInfo) {
 		return
 	}
 	t.used.Store(c)
-	c.setContext(t.request.Context())
+	c.ctx.Store(&t.ctx)
 	c.awaitsResponse.Store(true)
 	if !info.Reused || !c.failed.lastFailure(c.address).After(c.opened) {
 		return
@@ -58,6 +60,13 @@ func (t *connTracker) gotConn(info httptrace.GotConnInfo) {
 		_ = c.Close()
 	} else {
 		t.request.Header.Set("Connection", "close")
+	}
+}
+
+// putIdle detaches the connection from the request, unless the next request has already taken it.
+func (t *connTracker) putIdle(error) {
+	if c := t.used.Load(); c != nil {
+		c.ctx.CompareAndSwap(&t.ctx, nil)
 	}
 }
 

@@ -58,10 +58,11 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 	if err != nil {
 		return nil, err
 	}
-	conn.setContext(ctx)
-	conn.watchAcks(ctx)
+	conn.watchAcks()
 	if t, ok := ctx.Value(connTrackerKey{}).(*connTracker); ok {
 		t.dialed.Store(conn)
+	} else {
+		conn.ctx.Store(&ctx)
 	}
 	return conn, nil
 }
