@@ -17,8 +17,6 @@ import (
 // Timeouts of the transport. Nothing may wait for ever on a silent server.
 const (
 	dialTimeout = 10 * time.Second
-	// writeStall is how long one piece of a request body may take.
-	writeStall = 30 * time.Second
 	// idleTimeout is shorter than what servers use (minio 30 s, AWS about
 	// 20 s), so that we close an idle connection before they do.
 	idleTimeout = 15 * time.Second
@@ -44,7 +42,7 @@ func NewTransport(dial Dialer, proxy func(*http.Request) (*url.URL, error), root
 			if err != nil {
 				return nil, err
 			}
-			return &deadlineConn{Conn: c}, nil
+			return &bodyConn{Conn: network.WithStallTimeout(c)}, nil
 		},
 		TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots},
 		TLSHandshakeTimeout:    dialTimeout,
@@ -70,30 +68,14 @@ func Direct(dial Dialer) Dialer {
 	}
 }
 
-// deadlineConn sets a deadline for every write, and sends a body in memory without copying it.
-type deadlineConn struct{ net.Conn }
+// bodyConn sends a body in memory without copying it.
+type bodyConn struct{ net.Conn }
 
 // NetConn returns the wrapped connection.
-func (c *deadlineConn) NetConn() net.Conn { return c.Conn }
-
-// Write sends p in pieces, each with its own deadline, so that a slow but steady connection does
-// not time out.
-func (c *deadlineConn) Write(p []byte) (n int, err error) {
-	for {
-		piece := p[n:min(n+writePiece, len(p))]
-		if err := c.SetWriteDeadline(time.Now().Add(writeStall)); err != nil {
-			return n, err
-		}
-		k, err := c.Conn.Write(piece)
-		n += k
-		if err != nil || n == len(p) {
-			return n, err
-		}
-	}
-}
+func (c *bodyConn) NetConn() net.Conn { return c.Conn }
 
 // ReadFrom is called by net/http with the request body.
-func (c *deadlineConn) ReadFrom(r io.Reader) (int64, error) {
+func (c *bodyConn) ReadFrom(r io.Reader) (int64, error) {
 	if limited, ok := r.(*io.LimitedReader); ok {
 		if body, ok := limited.R.(*payloadReader); ok && int64(len(body.unread)) <= limited.N {
 			n, err := body.WriteTo(c)

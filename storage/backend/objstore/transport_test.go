@@ -9,8 +9,10 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"godwit/internal/network"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -62,6 +64,40 @@ func TestRetryUsesAnotherAddressAfterATimeout(t *testing.T) {
 				}
 				if !slices.Equal(dialed, addresses) {
 					t.Errorf("dialed %v, want %v", dialed, addresses)
+				}
+			})
+		})
+	}
+}
+
+func TestWriteFailsOnlyWithoutProgress(t *testing.T) {
+	for name, tc := range map[string]struct {
+		// readInterval is the time between two reads of 1 KiB.
+		readInterval time.Duration
+		stalls       bool
+	}{
+		"1 KiB/s":              {readInterval: time.Second},
+		"long gaps":            {readInterval: 50 * time.Second},
+		"server stops reading": {readInterval: time.Hour, stalls: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				near, far := net.Pipe()
+				go func() {
+					for t.Context().Err() == nil {
+						_, _ = far.Read(make([]byte, 1<<10))
+						select {
+						case <-time.After(tc.readInterval):
+						case <-t.Context().Done():
+						}
+					}
+				}()
+				transport := NewTransport(func(context.Context, string) (net.Conn, error) { return near, nil }, nil, nil)
+				conn, _ := transport.DialContext(t.Context(), "tcp", "store.example:80")
+				defer conn.Close()
+				_, err := conn.Write(make([]byte, writePiece))
+				if (err != nil) != tc.stalls || errcode.Has(err, errcode.Stall) != tc.stalls {
+					t.Errorf("got %v, want a stall: %t", err, tc.stalls)
 				}
 			})
 		})
