@@ -10,6 +10,9 @@ import (
 type Stats struct {
 	// Bytes counts the data delivered in both directions.
 	Bytes uint64
+	// Sent counts the data delivered to the peer. It includes the SYN, so 0 means that the kernel keeps no count, as in
+	// some sandboxes.
+	Sent uint64
 	// Losses grows when a packet is retransmitted or arrives out of order. Its unit depends on the system.
 	Losses uint64
 	// RTT is the smoothed round-trip time. MinRTT is the best available estimate of that time without queuing.
@@ -23,11 +26,14 @@ type Socket interface {
 	Stats() (Stats, error)
 }
 
-// SocketOf returns conn as a Socket, or nil if conn is nil or has no statistics.
+// SocketOf returns conn as a Socket, or nil if conn is nil or has no statistics. A wrapped connection needs the method
+// NetConn, like a TLS connection.
 func SocketOf(conn net.Conn) Socket {
 	switch conn := conn.(type) {
 	case Socket:
 		return conn
+	case interface{ NetConn() net.Conn }:
+		return SocketOf(conn.NetConn())
 	case *net.TCPConn:
 		if raw, err := conn.SyscallConn(); err == nil {
 			return tcpSocket{conn, raw}

@@ -13,6 +13,7 @@ func readStats(fd int) (Stats, error) {
 	}
 	return Stats{
 		Bytes:  info.Bytes_acked + info.Bytes_received,
+		Sent:   info.Bytes_acked,
 		Losses: uint64(info.Total_retrans) + uint64(info.Rcv_ooopack),
 		RTT:    time.Duration(info.Rtt) * time.Microsecond,
 		MinRTT: time.Duration(info.Min_rtt) * time.Microsecond,

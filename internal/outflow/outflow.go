@@ -9,7 +9,8 @@ import (
 	"context"
 	"net"
 	"sync"
-	"syscall"
+
+	"godwit/internal/congestion"
 )
 
 // Meter adds up the flows of one file. The zero value is ready to use and safe for concurrent use.
@@ -54,7 +55,7 @@ type Flow struct {
 	meter      *Meter
 	size, sent int64
 	// socket is nil unless the flow follows one. start is what it had sent before.
-	socket syscall.Conn
+	socket congestion.Socket
 	start  int64
 }
 
@@ -82,7 +83,7 @@ func (f *Flow) Follow(conn net.Conn) {
 	}
 	f.meter.mu.Lock()
 	defer f.meter.mu.Unlock()
-	f.socket = socketOf(conn)
+	f.socket = congestion.SocketOf(conn)
 	var ok bool
 	if f.start, ok = bytesSent(f.socket); !ok {
 		f.sent = f.size
@@ -112,22 +113,11 @@ func (f *Flow) End(arrived bool) {
 	delete(f.meter.open, f)
 }
 
-// socketOf returns the socket below all wrappers of conn, or nil.
-func socketOf(conn net.Conn) syscall.Conn {
-	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
-		return socketOf(wrapper.NetConn())
-	}
-	socket, _ := conn.(syscall.Conn)
-	return socket
-}
-
 // bytesSent returns the kernel's count for a socket, which may be nil or closed.
-func bytesSent(socket syscall.Conn) (n int64, ok bool) {
+func bytesSent(socket congestion.Socket) (n int64, ok bool) {
 	if socket == nil {
 		return 0, false
 	}
-	if raw, err := socket.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { n, ok = kernelCount(int(fd)) }) // ok stays false after an error
-	}
-	return n, ok
+	stats, err := socket.Stats()
+	return int64(stats.Sent), err == nil && stats.Sent > 0
 }
