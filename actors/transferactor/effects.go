@@ -351,10 +351,10 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 		if mismatch != nil {
 			return transfer.StoreFailed{Err: mismatch}
 		}
-		if ev := newer.beforePublishing(c, &to); ev != nil {
+		c, ev := newer.beforePublishing(c, &to)
+		if ev != nil {
 			return ev
 		}
-		c = newer.forWrite(c)
 		if err := inherit(c, &to); err != nil {
 			return storeFailed(err)
 		}

@@ -58,7 +58,7 @@ func (t *transferActor) carryOutSending(ctx actor.Context, e any) bool {
 			if err := newer.destination(c, s.Size(), s.CRC64); err != nil {
 				return newer.yielded(err, s.Failed(c, err))
 			}
-			return s.Send(newer.forWrite(c), e.From)
+			return s.Send(newer.forWrite(c, s.Size(), s.CRC64), e.From)
 		})
 	case transfer.Digest:
 		digests := t.state.Digests()

@@ -86,10 +86,10 @@ func (t *transferActor) copyFile(ctx actor.Context, to filecopy.Target) {
 	to.NoMetadata = t.state.Spec.NoMetadata
 	newer := t.newerCheck()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
-		if ev := newer.beforePublishing(c, &to); ev != nil {
+		c, ev := newer.beforePublishing(c, &to)
+		if ev != nil {
 			return ev
 		}
-		c = newer.forWrite(c)
 		if err := inherit(c, &to); err != nil {
 			return storeFailed(err)
 		}

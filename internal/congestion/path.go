@@ -1,6 +1,7 @@
 package congestion
 
 import (
+	"maps"
 	"net"
 	"slices"
 	"time"
@@ -12,6 +13,8 @@ const (
 	// maxDetour is how much longer than the nearest host's a round trip can be because of distance alone. It reveals the
 	// queue to a host whose connections were all opened while the link was full.
 	maxDetour = 350 * time.Millisecond
+	// nearestMemory is how long a host counts as the nearest after it was last seen behind a queue.
+	nearestMemory = 5 * time.Minute
 	// A request needs settleTrips round trips, and at least minSettleTime, until its traffic shows in the statistics.
 	// dialSettleTime applies while the round-trip time is unknown, or a dial may be waiting in a queue.
 	settleTrips    = 8
@@ -36,22 +39,37 @@ func (s Sample) times(factor float64) Sample {
 	return Sample{Bytes: s.Bytes * factor, Queued: s.Queued * factor, Losses: s.Losses * factor}
 }
 
-// Baseline holds the shortest round-trip time for each local IP address, since another address means another network.
-type Baseline map[string]time.Duration
+// Nearest holds, for each local IP address, the shortest round-trip time among the hosts that were recently seen behind a
+// queue. A host that never waits in one, such as a server on the LAN, says nothing about the congested link.
+type Nearest map[string]sighting
 
-// update records a round-trip time and returns the shortest one.
-func (b Baseline) update(localIP string, rtt time.Duration) time.Duration {
-	if shortest, ok := b[localIP]; !ok || rtt < shortest {
-		b[localIP] = rtt
+type sighting struct {
+	rtt  time.Duration
+	seen time.Time
+}
+
+// record notes that a host whose shortest round trip is rtt is behind a queue.
+func (n Nearest) record(localIP string, rtt time.Duration, now time.Time) {
+	maps.DeleteFunc(n, func(_ string, s sighting) bool { return now.Sub(s.seen) > nearestMemory })
+	if s, ok := n[localIP]; !ok {
+		n[localIP] = sighting{rtt, now}
+	} else if rtt <= s.rtt+queueDelay {
+		n[localIP] = sighting{min(rtt, s.rtt), now}
 	}
-	return b[localIP]
+}
+
+// showsQueue reports whether a round trip is too long to be explained by distance.
+func (n Nearest) showsQueue(localIP string, rtt time.Duration, now time.Time) bool {
+	s := n[localIP]
+	return now.Sub(s.seen) <= nearestMemory && rtt > s.rtt+maxDetour+queueDelay
 }
 
 // Path tracks the connections to one host. The zero value is ready to use. It is not safe for concurrent use.
 type Path struct {
-	sockets  []*trackedSocket
-	dials    int
-	baseline Baseline
+	sockets []*trackedSocket
+	dials   int
+	// baseline has the shortest round-trip time for each local IP address, since another address means another network.
+	baseline map[string]time.Duration
 	// rtt is the longest round-trip time in the last sample that had traffic.
 	rtt time.Duration
 }
@@ -72,14 +90,14 @@ func (p *Path) EndDial(socket Socket) {
 		return
 	}
 	if p.baseline == nil {
-		p.baseline = Baseline{}
+		p.baseline = map[string]time.Duration{}
 	}
 	localIP, _, _ := net.SplitHostPort(socket.LocalAddr().String()) // addresses without a port share one baseline
 	p.sockets = append(p.sockets, &trackedSocket{Socket: socket, localIP: localIP})
 }
 
-// Sample reads the statistics of all connections. nearest is the baseline that all paths of the machine share.
-func (p *Path) Sample(nearest Baseline) (sample Sample) {
+// Sample reads the statistics of all connections. All paths of the machine share nearest.
+func (p *Path) Sample(nearest Nearest, now time.Time) (sample Sample) {
 	var longest time.Duration
 	p.sockets = slices.DeleteFunc(p.sockets, func(s *trackedSocket) (closed bool) {
 		stats, err := s.Stats()
@@ -88,8 +106,7 @@ func (p *Path) Sample(nearest Baseline) (sample Sample) {
 		}
 		bytes := float64(stats.Bytes - s.last.Bytes)
 		sample.Bytes += bytes
-		base := min(p.baseline.update(s.localIP, stats.MinRTT), nearest.update(s.localIP, stats.MinRTT)+maxDetour)
-		if stats.RTT > base+queueDelay {
+		if p.isQueued(s.localIP, stats, nearest, now) {
 			sample.Queued += bytes
 		}
 		if stats.Losses > s.last.Losses {
@@ -103,6 +120,20 @@ func (p *Path) Sample(nearest Baseline) (sample Sample) {
 		p.rtt = longest
 	}
 	return sample
+}
+
+// isQueued updates the baselines, and reports whether a connection waits in a queue.
+func (p *Path) isQueued(localIP string, stats Stats, nearest Nearest, now time.Time) bool {
+	base, ok := p.baseline[localIP]
+	if !ok || stats.MinRTT < base {
+		base = stats.MinRTT
+		p.baseline[localIP] = base
+	}
+	if stats.RTT > base+queueDelay {
+		nearest.record(localIP, base, now)
+		return true
+	}
+	return nearest.showsQueue(localIP, stats.RTT, now)
 }
 
 // Sockets returns the number of tracked connections.

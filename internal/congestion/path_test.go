@@ -32,11 +32,11 @@ func TestStatsOfARealConnection(t *testing.T) {
 	if _, err := io.CopyN(io.Discard, client, size); err != nil {
 		t.Fatal(err)
 	}
-	if sample := path.Sample(Baseline{}); sample.Bytes < size {
+	if sample := path.Sample(Nearest{}, time.Now()); sample.Bytes < size {
 		t.Errorf("sample = %+v, want at least %d bytes", sample, size)
 	}
 	client.Close()
-	path.Sample(Baseline{})
+	path.Sample(Nearest{}, time.Now())
 	if path.Sockets() != 0 {
 		t.Error("the closed connection is still tracked")
 	}
@@ -53,32 +53,37 @@ func (s fixedSocket) Stats() (Stats, error) { return s.stats, nil }
 func TestQueueIsMeasuredAgainstTheBaseline(t *testing.T) {
 	const ms = time.Millisecond
 	const wifi, phone = "192.0.2.1", "198.51.100.1"
-	// The first connection is from wifi and has a round trip of 20 ms.
+	// The first host is reached from wifi, and its shortest round trip is 20 ms.
 	for name, tc := range map[string]struct {
-		sameHost bool
-		localIP  string
-		rtt      time.Duration
-		queued   bool
+		firstRTT, pause time.Duration
+		sameHost        bool
+		localIP         string
+		rtt             time.Duration
+		queued          bool
 	}{
-		"same host behind a queue":    {true, wifi, 120 * ms, true},
-		"another host behind a queue": {false, wifi, 900 * ms, true},
-		"delayed ACK":                 {true, wifi, 60 * ms, false},
-		"distant host":                {false, wifi, 320 * ms, false},
-		"another network":             {true, phone, 600 * ms, false},
+		"same host behind a queue":          {20 * ms, 0, true, wifi, 120 * ms, true},
+		"another host behind the queue":     {900 * ms, time.Minute, false, wifi, 900 * ms, true},
+		"delayed ACK":                       {20 * ms, 0, true, wifi, 60 * ms, false},
+		"distant host":                      {900 * ms, 0, false, wifi, 320 * ms, false},
+		"another network":                   {900 * ms, 0, true, phone, 600 * ms, false},
+		"satellite beside a LAN host":       {20 * ms, 0, false, wifi, 600 * ms, false},
+		"satellite long after a full queue": {900 * ms, 10 * time.Minute, false, wifi, 600 * ms, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			nearest := Baseline{}
-			connect := func(p *Path, localIP string, rtt time.Duration) Sample {
+			nearest := Nearest{}
+			now := time.Now()
+			connect := func(p *Path, localIP string, minRTT, rtt time.Duration) Sample {
 				p.BeginDial()
-				p.EndDial(fixedSocket{localIP, Stats{Bytes: 1000, RTT: rtt, MinRTT: rtt}})
-				return p.Sample(nearest)
+				p.EndDial(fixedSocket{localIP, Stats{Bytes: 1000, RTT: rtt, MinRTT: minRTT}})
+				return p.Sample(nearest, now)
 			}
 			path := &Path{}
-			connect(path, wifi, 20*ms)
+			connect(path, wifi, 20*ms, tc.firstRTT)
+			now = now.Add(tc.pause)
 			if !tc.sameHost {
 				path = &Path{}
 			}
-			if sample := connect(path, tc.localIP, tc.rtt); (sample.Queued > 0) != tc.queued {
+			if sample := connect(path, tc.localIP, tc.rtt, tc.rtt); (sample.Queued > 0) != tc.queued {
 				t.Errorf("sample = %+v, want queued = %v", sample, tc.queued)
 			}
 		})
@@ -89,7 +94,7 @@ func TestDeadHostShowsNoCongestion(t *testing.T) {
 	var path Path
 	path.BeginDial()
 	path.EndDial(fixedSocket{stats: Stats{Losses: 5, RTT: time.Minute}})
-	if sample := path.Sample(Baseline{}); sample != (Sample{}) {
+	if sample := path.Sample(Nearest{}, time.Now()); sample != (Sample{}) {
 		t.Errorf("sample = %+v, want none", sample)
 	}
 }

@@ -69,14 +69,6 @@ func classOf(ctx context.Context) Class {
 	return Ordinary
 }
 
-type checkedWritesKey struct{}
-
-// WithCheckedWrites returns a context whose writes depend on an earlier check of their file. Like [AfterCheck] requests,
-// they fail instead of waiting for a long pause, so that the caller checks again. They keep their class.
-func WithCheckedWrites(ctx context.Context) context.Context {
-	return context.WithValue(ctx, checkedWritesKey{}, true)
-}
-
 // declines reports whether a queued request must fail instead of waiting. It takes the lock.
 func (p *Pass) declines() bool {
 	if p.class != Extra {

@@ -59,7 +59,7 @@
 //     lasted longer than a request's [Call.MaxBanWait], the request fails with a transient error without being sent.
 //
 // An [AfterCheck] request, or a write under [WithCheckedWrites], also fails if a pause would delay it by more than 10s,
-// because its check would be stale by then.
+// because its check would be stale by then. After any other wait of that length, the first such write repeats the check.
 //
 // # Congestion windows
 //
@@ -67,9 +67,10 @@
 // carries; see package congestion. Dialers register their connections with [TrackDial]. The bottleneck may also be at
 // the other end, so each host has a window of its own, and the node's window shrinks only if several hosts are affected.
 //
-// Room in the node's window goes to the waiting host with the fewest requests. If no request with the same host, login
-// and direction is in progress, a request may exceed its host's window, and also the node's once that has admitted
-// nothing for 5s. Urgent and nested requests never wait for a window, and an [Extra] request fails if the link is
+// Room in the node's window goes to the waiting host with the fewest requests. Requests compete if they have the same
+// host, login and kind: write, read or lookup ([ForLookup]). A request without a competitor may exceed its host's window,
+// and also the node's once the same requests have filled that for 5s. If all its competitors are older than 30s, one
+// request may do the same. Urgent and nested requests never wait for a window, and an [Extra] request fails if the link is
 // congested. A request does not count while its body is unread, or while its server takes seconds to answer a read.
 //
 // # Overdrafts
@@ -107,8 +108,9 @@
 // # Reading order
 //
 // Start with call.go and pass.go for the request lifecycle, gate.go for the queue, and limiter.go for the limits.
-// Special cases are in class.go, overdraft.go, pause.go and window.go. See response.go and forbidden.go for HTTP,
-// conn.go for idle connections, timer.go for timeouts, and gates.go and usage.go for the API used by package admission.
+// Special cases are in check.go, class.go, overdraft.go, pause.go and window.go. See response.go and forbidden.go for
+// HTTP, conn.go for idle connections, timer.go for timeouts, and gates.go and usage.go for the API used by package
+// admission.
 //
 // See docs/adr/gate.md for the design rationale.
 package hostgate

@@ -43,13 +43,14 @@ type Pass struct {
 	class Class
 	// continues is set if the request takes over the connection of a parked one.
 	continues bool
-	// checked is set if the request depends on an earlier check of its file.
-	checked bool
-	// beforeGET is set if the context comes from [BeforeGET].
-	beforeGET bool
-	// usesLink is set while the request counts against the congestion windows. isLoan is set if it was admitted
-	// beyond the node's window.
-	usesLink, isLoan bool
+	// check is nil unless the request is a write under [WithCheckedWrites].
+	check *check
+	// beforeGET and isLookup are set if the context comes from [BeforeGET] or [ForLookup].
+	beforeGET, isLookup bool
+	// usesLink is set while the request counts against the congestion windows. skipped is set if it was exempt from
+	// waiting for them.
+	usesLink, skipped bool
+	loan              loan
 	// rank is the position in the queue. Lower ranks are admitted first. keptRank is set if the rank is that of the
 	// call's previous request.
 	rank     float64
@@ -97,7 +98,14 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	parked := r.Continues
 	r.Continues = nil // otherwise each pass would keep all earlier ones in memory
 	p := &Pass{request: r, call: c, gate: g, class: classOf(ctx), continues: parked != nil}
-	p.checked = p.class == AfterCheck || (c.Writes && ctx.Value(checkedWritesKey{}) != nil)
+	if parked != nil {
+		p.loan = parked.loan
+	}
+	if c.Writes {
+		p.check, _ = ctx.Value(checkKey{}).(*check)
+	}
+	followsCheck := p.check != nil && !p.check.used.Swap(true)
+	p.isLookup = ctx.Value(lookupKey{}) != nil
 	p.beforeGET = ctx.Value(beforeGETKey{}) != nil
 	p.unreadSince.Store(awaitsServer)
 	for _, w := range c.works {
@@ -118,7 +126,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 		p.Leave()
 		return nil, errNoCapacity
 	}
-	err := p.await(ctx)
+	err := p.await(ctx, followsCheck)
 	if err == nil && c.Recheck != nil {
 		err = c.Recheck(ctx)
 	}
@@ -129,8 +137,9 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	return p, nil
 }
 
-// await waits until the request is admitted or refused, or until ctx ends.
-func (p *Pass) await(ctx context.Context) error {
+// await waits until the request is admitted or refused, or until ctx ends. If the request directly follows a check, a
+// long wait ends with a repetition of that check.
+func (p *Pass) await(ctx context.Context, followsCheck bool) error {
 	// A request with a timeout of seconds can wait for minutes behind a low rate or a Retry-After. If its
 	// timers kept running, it would fail with a timeout and use up a retry without ever being sent. The
 	// timers of all enclosing contexts therefore stop during the wait. TestWaitingIsNoTimeout shows this.
@@ -140,6 +149,9 @@ func (p *Pass) await(ctx context.Context) error {
 	}
 	select {
 	case <-p.ready:
+		if p.err == nil && followsCheck && p.Waited() > maxCheckAge {
+			return p.check.renew(ctx)
+		}
 		return p.err
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -233,8 +245,9 @@ func (p *Pass) Park() {
 	// An SFTP file stays open between two of its ranges, so its connection stays in use. If the request left
 	// the gate in between, the next request in the queue would open one connection more than the user has
 	// allowed. Under a stated limit the parked request therefore keeps its place.
-	// TestParkedRequestPassesItsPlaceOn shows this.
-	if !stated {
+	// TestParkedRequestPassesItsPlaceOn shows this. It also keeps a loan, which would otherwise go to one file after
+	// another while all of them continue.
+	if !stated && p.loan == (loan{}) {
 		p.Leave()
 	}
 }

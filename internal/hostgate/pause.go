@@ -11,9 +11,6 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxPauseAfterCheck is how long a pause may delay a request that depends on an earlier check of its file.
-const maxPauseAfterCheck = 10 * time.Second
-
 // longBan is how long a ban must have lasted before the gate chooses its probes. A low rate limit also causes
 // runs of refusals, but shorter ones.
 const longBan = 5 * time.Second
@@ -46,7 +43,7 @@ func (p *Pass) pauseError(now time.Time) error {
 	// long pause. Somebody may replace the file during the pause, and the delayed request would then remove a
 	// file that was never copied. The request fails instead, and the next attempt checks again.
 	// TestFirstNamedTimeHoldsItsLogin shows this.
-	staleCheck := p.checked && pause.Until().Sub(p.arrived) > maxPauseAfterCheck
+	staleCheck := (p.class == AfterCheck || p.check != nil) && pause.Until().Sub(p.arrived) > maxCheckAge
 	named := max(pause.Named().Sub(now), 0)
 	// Other requests always wait for a time that the host has named, but for a ban only up to a bound. A host
 	// that never recovers gets one probe in up to 90 s. Without the bound, each attempt of each file would

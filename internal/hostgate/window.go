@@ -21,23 +21,29 @@ const (
 	unansweredAfter = 3 * time.Second
 	// strainMemory is how long a host counts as strained after a loss or a delay.
 	strainMemory = 3 * time.Second
-	// windowLoanAfter is how long the node's window must have admitted nothing before it grants a loan. The time
+	// windowLoanAfter is how long the same requests must have filled the node's window before it grants a loan. The time
 	// doubles with each outstanding loan.
 	windowLoanAfter = 5 * time.Second
+	// largeFileAfter is the age from which requests count as large files, and loans are granted more readily. Medium
+	// files on a slow link end sooner, and more loans would only delay them.
+	largeFileAfter = 30 * time.Second
 )
 
 // nodeWindow is the congestion window that all hosts share. A nil nodeWindow admits every request.
 type nodeWindow struct {
 	congestion.Window
-	nearest congestion.Baseline
+	nearest congestion.Nearest
 	// requests is the sum of [hostWindow.requests] over all hosts. loans counts the requests that were admitted
 	// beyond the window.
 	requests, loans int
 	// waiting has the gates that wait for room in the window, in order of arrival. turn is the gate that may admit one
 	// request ahead of them, or nil.
-	waiting              []*gate
-	turn                 *gate
-	nextSample, admitted time.Time
+	waiting []*gate
+	turn    *gate
+	// moved is when a request last took room in the window, or a long one ended. Requests that skip the window do not
+	// count. lent is the time of the last loan.
+	moved, lent time.Time
+	nextSample  time.Time
 }
 
 // hostWindow is the congestion window of one host.
@@ -53,9 +59,18 @@ type hostWindow struct {
 	strained, heldBack time.Time
 }
 
+// loan records which windows have lent a place to a request.
+type loan struct{ fromHost, fromNode bool }
+
+type lookupKey struct{}
+
+// ForLookup returns a context whose requests only list or describe files. In the congestion windows, they do not compete
+// with downloads.
+func ForLookup(ctx context.Context) context.Context { return context.WithValue(ctx, lookupKey{}, true) }
+
 // EnableWindow limits concurrent requests to what the network link carries. Call it before the first request.
 func (gs *Gates) EnableWindow() {
-	gs.window = &nodeWindow{Window: congestion.NewWindow(time.Now()), nearest: congestion.Baseline{}}
+	gs.window = &nodeWindow{Window: congestion.NewWindow(time.Now()), nearest: congestion.Nearest{}}
 }
 
 // TrackDial includes a new connection in the congestion measurements, if it is opened for a request that passed a gate.
@@ -87,7 +102,7 @@ func (w *nodeWindow) sample(gs *Gates, now time.Time) {
 	for _, g := range gs.gates {
 		h := &g.window
 		if len(h.holders)+len(g.queue) > 0 {
-			sample := h.path.Sample(w.nearest)
+			sample := h.path.Sample(w.nearest, now)
 			load, multiplexed := w.loadOf(h, now)
 			h.Update(now, sample, load)
 			total = total.Plus(sample)
@@ -143,20 +158,25 @@ func (w *nodeWindow) setUsesLink(p *Pass, usesLink bool) {
 // allows reports whether the windows have room for a request. If only the node's window is in the way, the gate joins
 // the line for it.
 func (w *nodeWindow) allows(p *Pass, now time.Time) bool {
-	if w == nil || p.skipsWindow() {
+	p.skipped = p.skipsWindow()
+	if w == nil || p.skipped {
 		return true
 	}
 	g := p.gate
 	h := &g.window
-	if h.requests >= h.Size() && p.hasCompetitor() {
+	competes := slices.ContainsFunc(h.holders, p.competesWith)
+	exceedsHost := competes && h.requests >= h.Size()
+	if exceedsHost && !p.mayBorrow(now) {
 		return false
 	}
 	if w.hasRoom() && (w.turn == g || len(w.waiting) == 0) {
+		p.loan = loan{fromHost: exceedsHost}
 		return true
 	}
-	// Large files can fill the window for hours, which must not block all other hosts.
-	if !w.hasRoom() && now.Sub(w.admitted)>>w.loans >= windowLoanAfter && !p.hasCompetitor() {
-		p.isLoan = true
+	// Large files can fill the window for hours, which must not block all other requests. A request with competitors
+	// gets only the first loan, or queues of large files would take them all.
+	if w.mayLend(now) && (!competes || (w.loans == 0 && p.mayBorrow(now))) {
+		p.loan = loan{fromHost: competes, fromNode: true}
 		return true
 	}
 	if !h.inLine {
@@ -169,21 +189,40 @@ func (w *nodeWindow) allows(p *Pass, now time.Time) bool {
 	return false
 }
 
-// skipsWindow reports whether a request is urgent, or continues a request that was already admitted.
+// skipsWindow reports whether a request is urgent, continues a request that was already admitted, or depends on a check
+// that cannot be repeated.
 func (p *Pass) skipsWindow() bool {
 	outer := p.call.outer
-	return p.class >= Urgent || p.continues || (outer != nil && outer.latest.Load().state == admitted)
+	isNested := outer != nil && outer.latest.Load().state == admitted
+	return p.class >= Urgent || p.continues || isNested || (p.check != nil && p.check.repeat == nil)
 }
 
-// hasCompetitor reports whether a request with the same host, login and direction is in progress. A request without one
-// may exceed a window, so that a listing does not wait for uploads, nor one namespace for another.
-func (p *Pass) hasCompetitor() bool {
-	return slices.ContainsFunc(p.gate.window.holders, func(other *Pass) bool {
-		return p.login == other.login && p.call.Writes == other.call.Writes
-	})
+// competesWith reports whether two requests to a host have the same login and kind. A request without a competitor may
+// exceed a window, so that a listing waits for neither uploads nor downloads, nor one namespace for another.
+func (p *Pass) competesWith(other *Pass) bool {
+	return p.login == other.login && p.call.Writes == other.call.Writes && p.isLookup == other.isLookup
+}
+
+// mayBorrow reports whether a request may exceed a window although it has competitors. They must all be long requests,
+// and none may have a loan, so that a queue of large files adds only one.
+func (p *Pass) mayBorrow(now time.Time) bool {
+	for _, other := range slices.Backward(p.gate.window.holders) {
+		isRecent := !other.skipped && now.Sub(other.began) < largeFileAfter
+		if p.competesWith(other) && (isRecent || other.loan.fromHost) {
+			return false
+		}
+	}
+	return p.class != Extra
 }
 
 func (w *nodeWindow) hasRoom() bool { return w.requests < w.Size() }
+
+// mayLend reports whether the window is stuck. If large files fill it, a returned loan is available again at once.
+func (w *nodeWindow) mayLend(now time.Time) bool {
+	stuck := now.Sub(w.moved)
+	isDue := stuck >= largeFileAfter || now.Sub(w.lent)>>w.loans >= windowLoanAfter
+	return !w.hasRoom() && isDue && stuck>>w.loans >= windowLoanAfter
+}
 
 // serve gives the room in the node's window to the waiting gates, starting with the one that has the fewest requests.
 func (w *nodeWindow) serve(now time.Time) {
@@ -202,9 +241,11 @@ func (w *nodeWindow) admit(p *Pass, now time.Time) {
 		return
 	}
 	w.turn = nil
-	w.admitted = now
-	if p.isLoan {
+	if p.loan.fromNode {
 		w.loans++
+		w.lent = now
+	} else if !p.skipped {
+		w.moved = now
 	}
 	w.setUsesLink(p, true)
 	p.gate.window.holders = append(p.gate.window.holders, p)
@@ -220,8 +261,12 @@ func (w *nodeWindow) release(p *Pass, now time.Time) {
 		h.Complete(h.requests)
 		w.Complete(w.requests)
 	}
-	if p.isLoan {
+	if p.loan.fromNode {
 		w.loans--
+	}
+	// If the loan of a long request were passed on at once, an overfull window would never drain.
+	if !p.skipped && now.Sub(p.began) >= windowLoanAfter {
+		w.moved = now
 	}
 	w.setUsesLink(p, false)
 	h.holders = slices.DeleteFunc(h.holders, func(other *Pass) bool { return other == p })

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"godwit/internal/congestion/congestiontest"
+	"godwit/transfer/errcode"
 	"godwit/transfer/hostlimit"
 )
 
@@ -34,6 +35,7 @@ type workload struct {
 	name           string
 	hosts, workers int
 	writes         bool
+	class          Class
 	size           float64
 	// delay is how long the server takes to respond, rate is what it sends on one connection, and pause is how long
 	// the reader leaves a body unread.
@@ -60,7 +62,7 @@ func (w *workload) start(t *testing.T, gates *Gates) *workload {
 		call := Call{Host: w.host(i), Writes: w.writes}
 		workers.Go(func() {
 			for t.Context().Err() == nil {
-				w.request(gates.Context(t.Context(), call))
+				w.request(WithClass(gates.Context(t.Context(), call), w.class))
 			}
 		})
 	}
@@ -250,6 +252,154 @@ func TestWindowFullOfLargeFiles(t *testing.T) {
 	}
 }
 
+func TestWindowFullOfLargeDownloads(t *testing.T) {
+	for name, tc := range map[string]struct {
+		hosts, workers     int
+		isLookup, admitted bool
+	}{
+		"a download borrows":                  {hosts: 1, workers: 8, admitted: true},
+		"a download borrows, several hosts":   {hosts: 2, workers: 8, admitted: true},
+		"a listing passes a queue":            {hosts: 1, workers: 32, isLookup: true, admitted: true},
+		"a listing passes several queues":     {hosts: 4, workers: 32, isLookup: true, admitted: true},
+		"a queue takes only one loan":         {hosts: 1, workers: 32},
+		"several queues take one loan in all": {hosts: 4, workers: 32},
+	} {
+		t.Run(name, inBubble(func(t *testing.T) {
+			gates := windowedGates()
+			w := (&workload{link: slowLink(), hosts: tc.hosts, workers: tc.workers, size: endless}).start(t, gates)
+			time.Sleep(4 * time.Second)
+			before := w.active.Load()
+			if _, most := w.activeRange(time.Minute); most > before+1 {
+				t.Errorf("the downloads grew from %d to %d", before, most)
+			}
+			ctx := gates.Context(t.Context(), Call{Host: w.host(0)})
+			if tc.isLookup {
+				ctx = ForLookup(ctx)
+			}
+			ctx, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			pass, err := Enter(ctx, Request{})
+			defer pass.Leave()
+			if (err == nil) != tc.admitted {
+				t.Errorf("Enter returned %v, want admitted = %v", err, tc.admitted)
+			}
+		}))
+	}
+}
+
+// fillWindows starts large uploads to two hosts, and waits until they have taken all that they may.
+func fillWindows(t *testing.T, gates *Gates) *workload {
+	w := (&workload{link: slowLink(), hosts: 2, workers: 32, size: endless, writes: true}).start(t, gates)
+	time.Sleep(40 * time.Second)
+	return w
+}
+
+func TestShortRequestsReuseTheirLoan(t *testing.T) {
+	for name, urgentWorkers := range map[string]int{"alone": 0, "beside urgent requests": 1} {
+		t.Run(name, inBubble(func(t *testing.T) {
+			gates := windowedGates()
+			shared := fillWindows(t, gates).link
+			(&workload{link: shared, name: "urgent", workers: urgentWorkers, size: tiny, class: Urgent}).start(t, gates)
+			w := (&workload{link: shared, name: "other", workers: 1, size: tiny}).start(t, gates)
+			time.Sleep(time.Minute) // enough for about 40 requests
+			if done := w.done.Load(); done < 30 {
+				t.Errorf("completed %d requests, want at least 30", done)
+			}
+		}))
+	}
+}
+
+func TestAdmittedWorkSkipsAFullWindow(t *testing.T) {
+	for _, name := range []string{"nested", "nested in an ended request", "continued", "deletion after a check"} {
+		t.Run(name, inBubble(func(t *testing.T) {
+			gates := windowedGates()
+			upload := Call{Host: fillWindows(t, gates).host(0), Writes: true}
+			source := gates.Context(t.Context(), read)
+			first := enterAfter(source, t, 0)
+			defer first.Leave()
+			ctx := t.Context()
+			var request Request
+			wantAdmitted := true
+			switch name {
+			case "nested":
+				ctx = source
+			case "nested in an ended request":
+				ctx = source
+				first.Leave()
+				wantAdmitted = false
+			case "continued":
+				first.Park()
+				request.Continues = first
+			case "deletion after a check":
+				ctx = WithCheckedWrites(ctx, nil)
+			}
+			ctx, cancel := context.WithTimeout(gates.Context(ctx, upload), time.Second)
+			defer cancel()
+			pass, err := Enter(ctx, request)
+			defer pass.Leave()
+			if (err == nil) != wantAdmitted {
+				t.Errorf("Enter returned %v, want admitted = %v", err, wantAdmitted)
+			}
+		}))
+	}
+}
+
+func TestContinuedRequestKeepsItsLoan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		gates := New()
+		gates.SetDefault(func(hostlimit.Key, hostlimit.Limits) Share { return Share{Connections: 64} })
+		gates.EnableWindow()
+		w := (&workload{link: slowLink(), workers: 8, size: endless}).start(t, gates)
+		time.Sleep(40 * time.Second)
+		ctx := gates.Context(t.Context(), Call{Host: w.host(0)})
+		first := enterAfter(ctx, t, 0)
+		queued := (&workload{link: w.link, workers: 1, size: endless}).start(t, gates)
+		synctest.Wait()
+		first.Park()
+		next, _ := Enter(ctx, Request{Continues: first})
+		defer next.Leave()
+		if _, most := queued.activeRange(time.Minute); most > 0 {
+			t.Error("a second request got a loan")
+		}
+	})
+}
+
+func TestWriteRepeatsItsCheckAfterALongWait(t *testing.T) {
+	for name, tc := range map[string]struct {
+		wait             time.Duration
+		changed, written bool
+		wantChecks       int
+	}{
+		"long wait":               {wait: time.Minute, wantChecks: 1},
+		"long wait, file changed": {wait: time.Minute, changed: true, wantChecks: 1},
+		"short wait":              {wait: 5 * time.Second},
+		"second write":            {wait: time.Minute, written: true},
+	} {
+		t.Run(name, inBubble(func(t *testing.T) {
+			gates := withShare(oneConnection)
+			gates.EnableWindow()
+			checks := 0
+			ctx := WithCheckedWrites(t.Context(), func(ctx context.Context) error {
+				checks++
+				enterAfter(gates.Context(ctx, read), t, 0).Leave()
+				if tc.changed {
+					return errors.New("destination is newer")
+				}
+				return nil
+			})
+			if tc.written {
+				enterAfter(gates.Context(ctx, write), t, 0).Leave()
+			}
+			time.AfterFunc(tc.wait, enterAfter(gates.Context(t.Context(), write), t, 0).Leave)
+			pass, err := Enter(gates.Context(ctx, write), Request{})
+			defer pass.Leave()
+			if checks != tc.wantChecks || (err != nil) != tc.changed || errcode.Has(err, errcode.Timeout) != tc.changed {
+				t.Errorf("got %v after %d checks, want %d checks and an error: %t", err, checks, tc.wantChecks, tc.changed)
+			}
+		}))
+	}
+}
+
 func TestExtraRequestIsDeclinedOnlyOnAFullLink(t *testing.T) {
 	for name, tc := range map[string]struct {
 		link     *link
@@ -270,7 +420,7 @@ func TestExtraRequestIsDeclinedOnlyOnAFullLink(t *testing.T) {
 }
 
 func TestMultiplexedRequestsDoNotOpenTheWindowOfTheirHost(t *testing.T) {
-	for multiplexed, want := range map[bool]int{true: 8, false: 64} {
+	for multiplexed, want := range map[bool]int{true: 9, false: 64} { // the initial window and one loan
 		synctest.Test(t, func(t *testing.T) {
 			gates := windowedGates()
 			for range 64 {

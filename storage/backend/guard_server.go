@@ -7,6 +7,7 @@ import (
 	"iter"
 	"net/http"
 
+	"godwit/internal/hostgate"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/place"
@@ -82,7 +83,7 @@ func call[T any](ctx context.Context, g Guard, use Access, at Location, do func(
 
 // Stat guards [Backend.Stat].
 func (g Guard) Stat(ctx context.Context, at Location, stat func(context.Context, Location) (Info, error)) (Info, error) {
-	return call(ctx, g, Read, at, stat)
+	return call(hostgate.ForLookup(ctx), g, Read, at, stat)
 }
 
 // Pin guards [Pinner.Pin].
@@ -116,7 +117,7 @@ func (g Guard) Open(ctx context.Context, req Request, open OpenFunc) (*Response,
 func (g Guard) List(ctx context.Context, dir Location, opts ListOptions, list func(context.Context, Location, ListOptions) iter.Seq2[Info, error]) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
 		opts := opts
-		_, err := call(ctx, g, Read, dir, func(ctx context.Context, dir Location) (none struct{}, _ error) {
+		_, err := call(hostgate.ForLookup(ctx), g, Read, dir, func(ctx context.Context, dir Location) (none struct{}, _ error) {
 			for info, err := range list(ctx, dir, opts) {
 				if err != nil && info.Path == "" {
 					return none, err

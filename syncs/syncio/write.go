@@ -26,7 +26,8 @@ func leftTruncated() error {
 
 // write publishes a small file at the destination, and ends the entry.
 func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, read filetree.Digest, metadata content.Metadata) error {
-	if err := c.newer.keepDestination(ctx, e); err != nil {
+	check := func(ctx context.Context) error { return c.newer.keepDestination(ctx, e) }
+	if err := check(ctx); err != nil {
 		return err
 	}
 	if err := c.preparer.makeRoom(ctx, e, c.attempt.maybeWritten); err != nil {
@@ -50,7 +51,7 @@ func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, 
 	if e.Unrecorded {
 		resent = int64(len(file.Bytes()))
 	}
-	ctx, done := c.publishing(c.forWrite(ctx, e))
+	ctx, done := c.publishing(c.forWrite(ctx, e, check))
 	defer done()
 	// A truncated copy is written again at once or not at all.
 	repairing := false

@@ -14,12 +14,12 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// fillLink fills the node's window with 8 endless downloads and 6 loans. The next loan then takes about five minutes.
+// fillLink fills the node's window with 8 endless downloads and 7 loans. The next loan then takes about five minutes.
 func fillLink(t *testing.T, gates *hostgate.Gates) {
 	link := &congestiontest.Link{Rate: 125_000, RTT: 20 * time.Millisecond, Buffer: time.Second}
 	var downloads sync.WaitGroup
 	t.Cleanup(downloads.Wait)
-	for i := range 8 + 6 {
+	for i := range 8 + 7 {
 		ctx := gates.Context(t.Context(), hostgate.Call{Host: hostlimit.Key(fmt.Sprint("busy", i))})
 		downloads.Go(func() {
 			pass, err := hostgate.Enter(ctx, hostgate.Request{})
