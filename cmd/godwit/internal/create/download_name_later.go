@@ -30,11 +30,12 @@ func (dl *downloader) mayNameLater(f *file) bool {
 	return f.nameless && place.SchemeOf(f.request.Source).TakesHTTPOptions() && isPlain && !needsName
 }
 
-// mayNameAllLater reports whether several downloads can be queued without their names. Those that overwrite cannot,
-// because one could replace the file of another.
+// mayNameAllLater reports whether several downloads can be queued without their names. Those that overwrite or
+// skip cannot, because one could replace the file of another, or be skipped because of it.
 func (dl *downloader) mayNameAllLater(all []*file) bool {
 	needsName := func(f *file) bool { return f.nameless && !dl.mayNameLater(f) }
-	return dl.Detached() && !dl.replacesAnyFile() && !slices.ContainsFunc(all, needsName)
+	acceptsExisting := dl.replacesAnyFile() || dl.ifExists == "skip"
+	return dl.Detached() && !acceptsExisting && !slices.ContainsFunc(all, needsName)
 }
 
 // withTemporaryName returns the request for a download that the node names.
