@@ -384,6 +384,9 @@ func (m *machine) completeLater(err *errcode.Error) {
 	if !longRetry {
 		delay = m.storeBackoff(err)
 	}
+	if m.Spec.Outgoing.Spooled && m.Outages == m.Spec.Retries+1 {
+		m.persist() // the next command needs the count; see [State.yieldsToNewInput]
+	}
 	if !m.Outlasts(err) || m.Outages == 1 { // small content is only in memory, and is lost with the slot
 		m.do(After{Delay: delay, Effect: m.completeEffect(true)})
 		return

@@ -45,6 +45,25 @@ func TestDisplacementBy(t *testing.T) {
 			s.Spec.RetryFor = retryFor
 		}
 	}
+	// failedInput returns an upload of standard input whose attempts failed with code, and that has stored some bytes.
+	failedInput := func(retries, attempts int, code errcode.Code, stored int64) func(*State) {
+		return func(s *State) {
+			input(retries, 0)(s)
+			s.Stalled = true
+			s.Outages = attempts
+			s.Err = errcode.Errorf(code, "attempt failed")
+			if stored > 0 {
+				s.Gen.Ledger.Add(parts.Part{Number: 1, Size: stored})
+			}
+		}
+	}
+	const down = errcode.StoreUnavailable
+	gaveUp := failedInput(2, 3, down, 0)
+	newInput := input(2, 0)
+	skippingInput := func(s *State) {
+		newInput(s)
+		s.Spec.IfExists = request.IfExistsSkip
+	}
 	for name, c := range map[string]struct {
 		earlier, later func(*State)
 		events         []Event
@@ -61,7 +80,9 @@ func TestDisplacementBy(t *testing.T) {
 		"its cancel awaits a store":  {earlier: publishing, events: []Event{storeAway, Cancel{}}, later: keepsFile, want: DisplacedStalled},
 		"a newer download is named":  {events: outage, later: named(tomorrow), want: DisplacedStalled},
 		"a rename has failed":        {earlier: renamed, events: outage, want: DisplacedStalled},
-		"input of a script":          {earlier: input(2, 0), events: outage, later: input(2, 0), want: DisplacedStalled},
+		"input of a script":          {earlier: gaveUp, later: newInput, want: DisplacedStalled},
+		"input of a killed script":   {earlier: input(2, 0), events: []Event{crash}, later: newInput, want: DisplacedStalled},
+		"input for a dead bucket":    {earlier: failedInput(10, 11, down, 0), later: newInput, want: DisplacedStalled},
 		"paused upload":              {earlier: upload, events: []Event{Pause{}}, later: keepsFile, want: DisplacedPaused},
 		"paused upload of a sync":    {earlier: upload, events: []Event{Pause{}}, ofSync: true, want: DisplacedPaused},
 		"paused, and then a command": {events: []Event{Pause{}}, later: func(s *State) { s.Spec.ID = request.DeriveID("a", "b") }, want: DisplacedPaused},
@@ -86,7 +107,11 @@ func TestDisplacementBy(t *testing.T) {
 		"input that is running":      {earlier: input(2, 0), later: input(2, 0)},
 		"input, default retries":     {earlier: input(10, 0), events: outage, later: input(2, 0)},
 		"input with --retry-for":     {earlier: input(2, time.Hour), events: outage, later: input(2, 0)},
-		"input, and then a file":     {earlier: input(2, 0), events: outage, later: keepsFile},
+		"input, and then a file":     {earlier: gaveUp, later: keepsFile},
+		"input, and then skipping":   {earlier: gaveUp, later: skippingInput},
+		"input with a retry left":    {earlier: failedInput(2, 2, down, 0), later: newInput},
+		"input that awaits space":    {earlier: failedInput(10, 11, errcode.StoreFull, 0), later: newInput},
+		"input that is half stored":  {earlier: failedInput(10, 11, down, 10), later: newInput},
 		"overwriting tomorrow":       {events: outage, later: func(s *State) { s.Spec.Start = tomorrow }},
 		"not started":                {events: outage, later: func(s *State) { s.Phase = PhaseIdle }},
 	} {
