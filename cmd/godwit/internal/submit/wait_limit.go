@@ -25,16 +25,28 @@ type waitLimit struct {
 	// outages is the transfer's count in the previous update, and position its greatest progress in bytes.
 	outages  int32
 	position int64
+	// startOnly restricts the limit to a bucket that is down from the start, and storedPart rules that out.
+	startOnly, storedPart bool
 }
 
-// newWaitLimit returns the limit for a transfer with the options want and the state t. It returns nil unless a script
-// lowered --retries. People raise that flag to wait longer, and a user at a terminal can fix the problem.
+// newWaitLimit returns the limit for a transfer with the options want and the state t. Only a script that
+// lowered --retries limits every wait. People raise that flag to wait longer, and a user at a terminal can fix the problem.
 func (q *acquirer) newWaitLimit(want, t *pb.Transfer) *waitLimit {
-	lowered := want.Retries != nil && want.GetRetries() < request.DefaultRetries
-	if !lowered || want.GetRetryFor().AsDuration() > 0 || !q.inScript {
-		return nil
+	limit := &waitLimit{retries: request.DefaultRetries, outages: t.GetOutages(), position: progress.Position(t)}
+	if want.Retries != nil {
+		limit.retries = want.GetRetries()
 	}
-	return &waitLimit{retries: want.GetRetries(), outages: t.GetOutages(), position: progress.Position(t)}
+	switch {
+	case want.GetRetryFor().AsDuration() > 0:
+		return nil
+	case q.inScript && limit.retries < request.DefaultRetries:
+		return limit
+	case want.GetUpload().GetSpooled() && t.GetRetryFor().AsDuration() == 0:
+		// The node queues standard input even if its bucket is down, where it would reject a file.
+		limit.startOnly = true
+		return limit
+	}
+	return nil
 }
 
 // check records an update of the transfer, and returns an error if its retries are exhausted.
@@ -51,6 +63,12 @@ func (w *waitLimit) check(t *pb.Transfer) error {
 	}
 	w.failures += t.GetOutages() - w.outages
 	w.outages = t.GetOutages()
+	// A small file counts as done while it is only in memory.
+	done := t.GetProgress().GetBytesDone()
+	w.storedPart = w.storedPart || (done > 0 && done < progress.Total(t))
+	if w.startOnly && (w.storedPart || t.GetError().GetCode() != string(errcode.StoreUnavailable)) {
+		return nil
+	}
 	if w.failures <= w.retries || t.GetError() == nil {
 		return nil
 	}

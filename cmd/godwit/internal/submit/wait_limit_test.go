@@ -20,7 +20,7 @@ func waiting(outages int32, bytes int64) *pb.Transfer {
 	}
 }
 
-func TestWaitLimitAppliesOnlyToScriptsThatLowerRetries(t *testing.T) {
+func TestWaitLimitOfFileAppliesOnlyToScriptsThatLowerRetries(t *testing.T) {
 	hour := durationpb.New(time.Hour)
 	for name, c := range map[string]struct {
 		want           *pb.Transfer
@@ -69,6 +69,44 @@ func TestWaitLimitCountsFailuresWithoutProgress(t *testing.T) {
 			if err := limit.check(state); (codeOf(err) == "store.full") != want {
 				t.Errorf("%s, update %d: got %v, want the wait to end: %t", name, i+1, err, want)
 			}
+		}
+	}
+}
+
+func TestWaitLimitEndsInputForBucketThatIsDownFromStart(t *testing.T) {
+	const down, size = "store.unavailable", 100
+	failed := func(code string, outages int32, bytes int64) *pb.Transfer {
+		state := waiting(outages, bytes)
+		state.Error.Code = code
+		state.Progress.BytesTotal = new(int64(size))
+		return state
+	}
+	for name, c := range map[string]struct {
+		retries *int32
+		// retryFor is the default of a service.
+		retryFor   time.Duration
+		states     []*pb.Transfer
+		file, ends bool
+	}{
+		"default retries":  {states: []*pb.Transfer{failed(down, 11, 0)}, ends: true},
+		"no retries":       {retries: new(int32(0)), states: []*pb.Transfer{failed(down, 1, 0)}, ends: true},
+		"small input":      {states: []*pb.Transfer{failed(down, 11, size)}, ends: true},
+		"a retry is left":  {states: []*pb.Transfer{failed(down, 10, 0)}},
+		"raised":           {retries: new(int32(50)), states: []*pb.Transfer{failed(down, 11, 0)}},
+		"a part is stored": {states: []*pb.Transfer{failed(down, 0, 10), failed(down, 500, size)}},
+		"full disk":        {states: []*pb.Transfer{failed("store.full", 500, 0)}},
+		"no network":       {states: []*pb.Transfer{failed("net.offline", 500, 0)}},
+		"retry-for is set": {retryFor: time.Hour, states: []*pb.Transfer{failed(down, 500, 0)}},
+		"file":             {file: true, states: []*pb.Transfer{failed(down, 500, 0)}},
+	} {
+		want := &pb.Transfer{Retries: c.retries, Upload: &pb.Upload{Spooled: !c.file}}
+		limit := new(acquirer).newWaitLimit(want, &pb.Transfer{RetryFor: durationpb.New(c.retryFor)})
+		var err error
+		for _, state := range c.states {
+			err = limit.check(state)
+		}
+		if errors.Is(err, errGaveUp) != c.ends {
+			t.Errorf("%s: got %v, want the wait to end: %t", name, err, c.ends)
 		}
 	}
 }
