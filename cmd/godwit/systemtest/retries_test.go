@@ -36,6 +36,8 @@ func TestBucketIsDownAtStart(t *testing.T) {
 	}{
 		{"cp d/a s3://bucket/new", "HeadObject", 0},
 		{"mv s3://bucket/d/a moved", "GetObject", 0},
+		{"cp -r s3://bucket/d copy", "List", 0},
+		{"cp -r s3://bucket/d/a copy", "List", 0},
 		{"ls s3://bucket/d/ --retries 10", "List", 0},
 		{"check d s3://bucket/d/ --retries 1", "List", 0},
 		{"rm s3://bucket/d/a --retries 1", "HeadObject", 0},
@@ -50,6 +52,24 @@ func TestBucketIsDownAtStart(t *testing.T) {
 			w.godwit(t, c.code, strings.Fields(c.command)...)
 			if got := requests.Load(); got < backendAttempts {
 				t.Errorf("got %d requests, want at least %d", got, backendAttempts)
+			}
+		})
+	}
+}
+
+func TestRecursiveCopySpendsRetriesOnce(t *testing.T) {
+	speedtest.Full(t)
+	if speedtest.Fork(t) {
+		return
+	}
+	const backendAttempts = 4
+	for _, sources := range []string{"s3://bucket/d", "s3://bucket/d s3://bucket/e s3://bucket/f"} {
+		t.Run(sources, func(t *testing.T) {
+			w := newThrottledWorld(t)
+			requests := w.failRequests("", math.MaxInt32)
+			out := w.godwit(t, 1, strings.Fields("cp -r --retries 1 "+sources+" out/")...)
+			if got := requests.Load(); got != 2*backendAttempts || !strings.Contains(out, "[store.unavailable]") {
+				t.Errorf("got %d requests, want %d and store.unavailable:\n%s", got, 2*backendAttempts, out)
 			}
 		})
 	}

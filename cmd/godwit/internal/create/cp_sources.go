@@ -13,6 +13,8 @@ import (
 	"godwit/cmd/godwit/internal/address"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
+	"godwit/cmd/godwit/internal/submit"
+	"godwit/internal/retry"
 	"godwit/node/api/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/syncs/filter"
@@ -117,12 +119,32 @@ func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *s
 	if err != nil {
 		return false, err
 	}
-	if probe(ctx, s, listing) == nil {
+	err = sf.probeWithRetries(ctx, s, listing)
+	refusal, refused := errors.AsType[*client.Error](err)
+	switch {
+	case err == nil:
 		return true, nil
+	case ctx.Err() != nil:
+		return false, context.Cause(ctx)
+	case refused && submit.WorthRetrying(refusal):
+		if !all.several && (sf.Detached() || sf.retryFor > 0) {
+			return true, nil // the sync waits for the source
+		}
+		return false, cli.WithLocation(err, from.redacted())
 	}
 	listing.Place.Url = strings.TrimSuffix(listing.GetPlace().GetUrl(), "/")
 	_, err = inspect(ctx, s, listing.GetPlace())
 	return err != nil && !all.several, nil // the copy reports the error
+}
+
+// probeWithRetries is like [probe], but retries an unavailable source unless the command is detached.
+func (sf *sourceFinder) probeWithRetries(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest) error {
+	ctx = client.WithRetryUnavailable(ctx, false) // the loop below also works with a server of 0.9.0
+	policy := retry.Policy{Retryable: isTransient, Waiting: sf.retryPrinter()}
+	if sf.retriesUnavailable() {
+		policy.Retries = int(sf.retries)
+	}
+	return retry.Do(ctx, policy, func() error { return probe(ctx, s, listing) })
 }
 
 func (sf *sourceFinder) addFolder(ctx context.Context, all *sources, folder string, w *address.Wildcard, exclude ...string) error {
