@@ -145,6 +145,29 @@ func TestLateNamesOfABatchKeepEachOther(t *testing.T) {
 	}
 }
 
+func TestLateNameGetsHashOnlyBesideAnotherSource(t *testing.T) {
+	for doc, want := range map[string]any{"1": string(errcode.DestBusy), "2": nil} {
+		t.Run(doc, func(t *testing.T) {
+			nodetest.InVirtualTime(t, func(t *testing.T) {
+				b := startBad(t, nil)
+				site, link := startFaultySite(t)
+				link += "fault=silent&doc="
+				folder := "file://" + b.root + "/"
+				const ofList = `, "listId": "list"`
+				b.want("", createTransfer, transferBetween("late", link+"1", folder, ofList))
+				named := transferBetween("named", link+doc, folder+"r.csv", ofList)
+				b.want("", createTransfer, `{"start": false, `+strings.TrimPrefix(named, "{"))
+				site.repair(t)
+				got := b.awaitTransfer("late")
+				hashed, _ := filepath.Glob(filepath.Join(b.root, "r-*.csv"))
+				if got.field("error.code") != want || (len(hashed) == 1) != (want == nil) {
+					t.Errorf("got the files %q and %s, want the error %v", hashed, got.body, want)
+				}
+			})
+		})
+	}
+}
+
 func TestLateNamesOnSeveralNodesKeepEachOther(t *testing.T) {
 	for _, policy := range []pb.ExistsPolicy_IfExists{pb.ExistsPolicy_SKIP, pb.ExistsPolicy_OVERWRITE} {
 		t.Run(policy.String(), func(t *testing.T) {

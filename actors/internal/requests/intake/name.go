@@ -92,6 +92,13 @@ func (in *Intake) Name(ctx context.Context, spec request.Spec, ordered time.Time
 	if other == nil || spec.ListID == "" || other.Spec.ListID != spec.ListID {
 		return err
 	}
+	rec, unread := in.Records.Read(ctx, other.Spec.ID) // other may lack the query of its URL
+	if unread != nil {
+		return unread
+	}
+	if sameSource(rec.State().Spec, &spec) { // the list was repeated, and a hash would lead to a second copy
+		return err
+	}
 	spec.Destination.Place = spec.Destination.WithName(place.HashedName(spec.Destination.NameInFolder(), spec.Source.URL()))
 	_, err = in.claimName(ctx, spec, ordered)
 	return err
