@@ -50,6 +50,12 @@ func isResolverOffline(err *net.DNSError) bool {
 // lacksRoute reports whether a dial failed because this machine has no route for the address family.
 func lacksRoute(err error) bool { return isOffline(err) || errors.As(err, new(*familyError)) }
 
+// explainsMore reports whether the error of a dial says more about a host than that of an earlier dial to another of its
+// addresses. A missing route for the family says least, followed by an unreachable address.
+func explainsMore(err, earlier error) bool {
+	return lacksRoute(earlier) || (errors.Is(earlier, errUnreachable) && !lacksRoute(err))
+}
+
 // explainRoute replaces the error of a dial to target, if a route is missing although this machine is online.
 func (d *dialer) explainRoute(err error, target netip.AddrPort) error {
 	// A machine on which IPv6 is turned off has no address to send from.

@@ -16,7 +16,7 @@ type dialed struct {
 
 // race connects to the first address that responds. The next address is tried when an attempt
 // fails, or in parallel when an attempt takes longer than fallbackDelay (RFC 8305, section 5). If
-// all fail, race returns the first error.
+// all fail, race returns the first error, unless a later one explains more.
 func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrPort) (*endConn, error) {
 	if len(targets) == 1 {
 		return d.connect(ctx, network, targets[0])
@@ -50,9 +50,7 @@ func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrP
 				panics.Go(ctx, func() { drop(results, running) })
 				return r.conn, nil
 			}
-			if firstErr == nil || lacksRoute(firstErr) {
-				// Prefer any other error to "no route", which says little if the other address
-				// family has a route.
+			if firstErr == nil || explainsMore(r.err, firstErr) {
 				firstErr = r.err
 			}
 			delay.Reset(0)

@@ -77,10 +77,12 @@ func TestNoNetwork(t *testing.T) {
 		"IPv6 name on an IPv4 machine": {onlyIPv4, 0, noNet, outcome{errcode.Connect, errcode.NoRoute, "IPv6"}},
 		"IPv6 name, IPv6 is off":       {routeTable{v6: noAddr}, 0, noAddr, outcome{errcode.Connect, errcode.NoRoute, "IPv6"}},
 
-		"refused":          {noRoutes, refused, 0, failed},
-		"refused, no IPv6": {onlyIPv4, refused, noNet, failed},
-		"refused, no IPv4": {onlyIPv6, noNet, refused, failed},
-		"no free port":     {bothRoutes, noAddr, 0, failed},
+		"refused":                   {noRoutes, refused, 0, failed},
+		"refused, no IPv6":          {onlyIPv4, refused, noNet, failed},
+		"refused, no IPv4":          {onlyIPv6, noNet, refused, failed},
+		"refused, IPv6 unreachable": {bothRoutes, refused, noHost, failed},
+		"refused, IPv4 unreachable": {bothRoutes, noHost, refused, failed},
+		"no free port":              {bothRoutes, noAddr, 0, failed},
 	} {
 		errs := map[netip.Addr]syscall.Errno{netip.MustParseAddr("8.8.8.8"): tc.v4, netip.MustParseAddr("2001:4860:4860::8888"): tc.v6}
 		maps.DeleteFunc(errs, func(_ netip.Addr, errno syscall.Errno) bool { return errno == 0 })
