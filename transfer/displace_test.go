@@ -133,6 +133,22 @@ func TestDisplacementBy(t *testing.T) {
 	}
 }
 
+func TestInputRecordsItsLastRetryOfPublishing(t *testing.T) {
+	r := newPatientRun(t, 0)
+	r.Spec.Outgoing.Spooled = true
+	r.Spec.Retries = 2
+	r.Phase = PhaseCompleting
+	for i, want := range []bool{false, false, true, false} {
+		got := slices.ContainsFunc(r.apply(storeAway), func(e Effect) bool {
+			_, ok := e.(Persist)
+			return ok
+		})
+		if got != want {
+			t.Errorf("failure %d: got persisted = %t, want %t", i+1, got, want)
+		}
+	}
+}
+
 func TestDisplacementByMirror(t *testing.T) {
 	const dead, mirror = "http://dead/pub/v1/a.iso", "https://mirror/v1/a.iso"
 	stored := func(s *State) { s.Gen.Ledger.Add(parts.Part{Number: 1, Size: 10}) }
