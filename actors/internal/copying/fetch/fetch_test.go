@@ -388,6 +388,9 @@ func TestStop(t *testing.T) {
 				r.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 					return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 2 * partSize, Cut: 3 * partSize, Stall: time.Hour}
 				}
+				if after == 0 {
+					faulttest.AllowMisses(t) // the fetcher may stop before its first request
+				}
 				ended := make(chan struct{})
 				go func() { defer close(ended); r.fetch() }()
 				<-time.After(after)
