@@ -4,6 +4,7 @@ package systemtest
 
 import (
 	"math"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -63,13 +64,22 @@ func TestRecursiveCopySpendsRetriesOnce(t *testing.T) {
 		return
 	}
 	const backendAttempts = 4
-	for _, sources := range []string{"s3://bucket/d", "s3://bucket/d s3://bucket/e s3://bucket/f"} {
+	for sources, want := range map[string]struct{ exit, probes int }{
+		"s3://bucket/d": {1, 2},
+		"s3://bucket/d s3://bucket/e s3://bucket/f local.txt": {7, 4},
+	} {
 		t.Run(sources, func(t *testing.T) {
 			w := newThrottledWorld(t)
+			if err := os.WriteFile("local.txt", []byte("content"), 0o600); err != nil {
+				t.Fatal(err)
+			}
 			requests := w.failRequests("", math.MaxInt32)
-			out := w.godwit(t, 1, strings.Fields("cp -r --retries 1 "+sources+" out/")...)
-			if got := requests.Load(); got != 2*backendAttempts || !strings.Contains(out, "[store.unavailable]") {
-				t.Errorf("got %d requests, want %d and store.unavailable:\n%s", got, 2*backendAttempts, out)
+			out := w.godwit(t, want.exit, strings.Fields("cp -r --retries 1 "+sources+" out/")...)
+			if got := int(requests.Load()); got != want.probes*backendAttempts || !strings.Contains(out, "[store.unavailable]") {
+				t.Errorf("got %d requests, want %d and store.unavailable:\n%s", got, want.probes*backendAttempts, out)
+			}
+			if _, err := os.Stat("out/local.txt"); (err == nil) != (want.exit == 7) {
+				t.Errorf("the copy of the available source: %v", err)
 			}
 		})
 	}

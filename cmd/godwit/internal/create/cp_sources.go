@@ -39,7 +39,7 @@ type sources struct {
 	folders []*pb.Sync
 	// markers are the matches that are not copied, because they only mark folders.
 	markers []marker
-	// failures has an error for each wildcard that could not be listed.
+	// failures has an error for each wildcard or source of -r that could not be listed.
 	failures []error
 }
 
@@ -84,11 +84,14 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 
 	isFolder := false
 	if sf.recursive {
-		if isFolder, err = sf.isFolder(ctx, s, all, from); err != nil {
-			return err
-		}
+		isFolder, err = sf.isFolder(ctx, s, all, from)
 	}
 	switch {
+	case all.several && errors.As(err, new(undecidedError)):
+		all.failures = append(all.failures, err)
+		return nil
+	case err != nil:
+		return err
 	case !isFolder:
 		all.files = append(all.files, &file{operands: &operands{from: from, to: all.to}})
 		return nil
@@ -119,7 +122,7 @@ func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *s
 	if err != nil {
 		return false, err
 	}
-	err = sf.probeWithRetries(ctx, s, listing)
+	err = sf.probeWithRetries(ctx, s, listing, len(all.failures) > 0)
 	refusal, refused := errors.AsType[*client.Error](err)
 	switch {
 	case err == nil:
@@ -127,21 +130,22 @@ func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *s
 	case ctx.Err() != nil:
 		return false, context.Cause(ctx)
 	case refused && submit.WorthRetrying(refusal):
-		if !all.several && (sf.Detached() || sf.retryFor > 0) {
-			return true, nil // the sync waits for the source
+		if sf.Detached() || sf.retryFor > 0 || !s.Embedded() { // a service may have a default for --retry-for
+			return !all.several, nil // the job waits for the source
 		}
-		return false, cli.WithLocation(err, from.redacted())
+		return false, undecidedError{cli.WithLocation(err, from.redacted())}
 	}
 	listing.Place.Url = strings.TrimSuffix(listing.GetPlace().GetUrl(), "/")
 	_, err = inspect(ctx, s, listing.GetPlace())
 	return err != nil && !all.several, nil // the copy reports the error
 }
 
-// probeWithRetries is like [probe], but retries an unavailable source unless the command is detached.
-func (sf *sourceFinder) probeWithRetries(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest) error {
+// probeWithRetries is like [probe], but retries an unavailable source unless the command is detached, or an earlier
+// source has spent the retries.
+func (sf *sourceFinder) probeWithRetries(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest, spent bool) error {
 	ctx = client.WithRetryUnavailable(ctx, false) // the loop below also works with a server of 0.9.0
 	policy := retry.Policy{Retryable: isTransient, Waiting: sf.retryPrinter()}
-	if sf.retriesUnavailable() {
+	if sf.retriesUnavailable() && !spent {
 		policy.Retries = int(sf.retries)
 	}
 	return retry.Do(ctx, policy, func() error { return probe(ctx, s, listing) })
