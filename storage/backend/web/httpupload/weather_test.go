@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"godwit/internal/faulttest"
 	"godwit/internal/seedtest"
 	"godwit/internal/speedtest"
 	"godwit/storage/backend/upload"
@@ -61,6 +62,8 @@ func TestResumableUploadInAnyWeather(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
 	everySpeech(t, func(t *testing.T, p speech) {
+		faulttest.AllowMisses(t) // an upload may end before a random fault applies, so the failures are counted instead
+		failures := 0
 		for seed := range seedtest.Seeds(24) {
 			random := rand.New(rand.NewPCG(seed, 5))
 			s := p.serve(t, resumabletest.Options{})
@@ -69,7 +72,8 @@ func TestResumableUploadInAnyWeather(t *testing.T) {
 			u.d.PartSize = random.Int64N(400<<10) + 50<<10
 			u.d.Connections = int(seed%2) * 3
 			u.d.Outgoing.DigestHeaders = random.IntN(2) == 0
-			answer := u.inWeather(t, s, random)
+			answer, failed := u.inWeather(t, s, random)
+			failures += failed
 			kept := resumabletest.Stored{}
 			for _, stored := range s.Uploads() {
 				if strings.HasSuffix(answer.Redacted.ActualURL, stored.Path) {
@@ -83,12 +87,15 @@ func TestResumableUploadInAnyWeather(t *testing.T) {
 				t.Errorf("seed %d: %v", seed, v)
 			}
 		}
+		if failures == 0 {
+			t.Error("no fault made an attempt fail")
+		}
 	})
 }
 
 // inWeather retries until it gets a response, with different faults each time. Each attempt may run
 // on a different node, so only the session is kept.
-func (u *sender) inWeather(t *testing.T, s *resumabletest.Server, random *rand.Rand) *upload.Answer {
+func (u *sender) inWeather(t *testing.T, s *resumabletest.Server, random *rand.Rand) (_ *upload.Answer, failures int) {
 	t.Helper()
 	for try := range 500 {
 		if try < 30 {
@@ -102,7 +109,7 @@ func (u *sender) inWeather(t *testing.T, s *resumabletest.Server, random *rand.R
 		answer, f := u.once(t.Context())
 		switch {
 		case f == nil:
-			return answer
+			return answer, try
 		case f.Lost:
 			u.d.Session = outgoing.Session{Protocol: u.d.Session.Protocol}
 		case f.Err.Code.Class() != errcode.Transient:
@@ -110,5 +117,5 @@ func (u *sender) inWeather(t *testing.T, s *resumabletest.Server, random *rand.R
 		}
 	}
 	t.Fatal("it never got through")
-	return nil
+	return nil, 0
 }
