@@ -1,6 +1,7 @@
 package transferactor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -90,6 +91,8 @@ func (t *transferActor) queue(ctx actor.Context, e transfer.Queue) {
 // workContext returns the context for requests of the current run. A transfer that runs again after
 // a refused login retries that login.
 func (t *transferActor) workContext() context.Context {
+	priority := cmp.Compare(request.Offset(request.PriorityDefault), request.Offset(t.state.Spec.Priority))
+	t.run.Job.Set(priority, t.state.Created)
 	// A node knows no refusal from before its start. A command that is repeated at once would ignore its own.
 	if refused := t.state.LoginRefused(); !refused.IsZero() && !refused.Before(t.cfg.Started) {
 		// Add a second, because the login began shortly after the attempt was recorded.

@@ -20,6 +20,8 @@ const (
 	settleTrips    = 8
 	minSettleTime  = 500 * time.Millisecond
 	dialSettleTime = 2 * time.Second
+	// responseTrips covers the handshakes of TCP and TLS, and the request.
+	responseTrips = 3
 )
 
 // Sample summarizes the traffic since the previous sample.
@@ -138,6 +140,9 @@ func (p *Path) isQueued(localIP string, stats Stats, nearest Nearest, now time.T
 
 // Sockets returns the number of tracked connections.
 func (p *Path) Sockets() int { return len(p.sockets) }
+
+// ResponseTime returns how much of the wait for a response the network can explain.
+func (p *Path) ResponseTime() time.Duration { return responseTrips * p.rtt }
 
 // SettleTime returns how long a request must run before the samples show whether it congests the link.
 func (p *Path) SettleTime() time.Duration {

@@ -71,7 +71,11 @@
 // host, login and kind: write, read or lookup ([ForLookup]). A request without a competitor may exceed its host's window,
 // and also the node's once the same requests have filled that for 5s. If all its competitors are older than 30s, one
 // request may do the same. Urgent and nested requests never wait for a window, and an [Extra] request fails if the link is
-// congested. A request does not count while its body is unread, or while its server takes seconds to answer a read.
+// congested. A request does not count while its body is unread, or while its server takes seconds to answer a read. If
+// a host responds slowly and its bodies arrive within a few round trips, more and more reads may wait for it uncounted.
+//
+// A request also exceeds both windows if its [Job] has a higher priority than those of all its competitors, or if it was
+// created at least 5s apart from them and they have run for 5s. That time doubles with each such request in progress.
 //
 // # Overdrafts
 //
@@ -108,8 +112,8 @@
 // # Reading order
 //
 // Start with call.go and pass.go for the request lifecycle, gate.go for the queue, and limiter.go for the limits.
-// Special cases are in check.go, class.go, overdraft.go, pause.go and window.go. See response.go and forbidden.go for
-// HTTP, conn.go for idle connections, timer.go for timeouts, and gates.go and usage.go for the API used by package
+// Special cases are in check.go, class.go, job.go, overdraft.go, pause.go and window.go. See response.go and forbidden.go
+// for HTTP, conn.go for idle connections, timer.go for timeouts, and gates.go and usage.go for the API used by package
 // admission.
 //
 // See docs/adr/gate.md for the design rationale.

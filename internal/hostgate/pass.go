@@ -51,15 +51,17 @@ type Pass struct {
 	// waiting for them.
 	usesLink, skipped bool
 	loan              loan
+	origin            origin
 	// rank is the position in the queue. Lower ranks are admitted first. keptRank is set if the rank is that of the
 	// call's previous request.
 	rank     float64
 	keptRank bool
 	// isProbe is set if the request was sent during a ban, to find out whether the ban has ended.
 	isProbe bool
-	// answered is set once there is a response. served and retryAfter describe it.
-	answered, served bool
-	retryAfter       time.Duration
+	// answered is the time of the response, or zero. served and retryAfter describe it.
+	answered   time.Time
+	served     bool
+	retryAfter time.Duration
 	// err is why the request has left the queue without being admitted.
 	err error
 	// ready is nil unless the request has had to wait.
@@ -105,6 +107,7 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 		p.check, _ = ctx.Value(checkKey{}).(*check)
 	}
 	followsCheck := p.check != nil && !p.check.used.Swap(true)
+	p.origin = originOf(ctx)
 	p.isLookup = ctx.Value(lookupKey{}) != nil
 	p.beforeGET = ctx.Value(beforeGETKey{}) != nil
 	p.unreadSince.Store(awaitsServer)
@@ -211,7 +214,7 @@ func (p *Pass) report(e hostlimit.Event) {
 	g := p.gate
 	g.all.mu.Lock()
 	defer g.all.mu.Unlock()
-	p.answered = true
+	p.answered = time.Now()
 	p.served = e.Outcome == hostlimit.Served
 	p.retryAfter = e.RetryAfter
 	e.Began = p.began

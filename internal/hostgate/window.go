@@ -19,6 +19,8 @@ const (
 	unreadAfter = time.Second
 	// unansweredAfter is the same for a read that has no response yet, because its server is slow or dead.
 	unansweredAfter = 3 * time.Second
+	// waitingRoomGrowth is how many places a small response of a slow server adds to [hostWindow.waitingRoom].
+	waitingRoomGrowth = 2
 	// strainMemory is how long a host counts as strained after a loss or a delay.
 	strainMemory = 3 * time.Second
 	// windowLoanAfter is how long the same requests must have filled the node's window before it grants a loan. The time
@@ -34,8 +36,8 @@ type nodeWindow struct {
 	congestion.Window
 	nearest congestion.Nearest
 	// requests is the sum of [hostWindow.requests] over all hosts. loans counts the requests that were admitted
-	// beyond the window.
-	requests, loans int
+	// beyond the window, except for the overtakers; see [nodeWindow.mayOvertake].
+	requests, loans, overtakers int
 	// waiting has the gates that wait for room in the window, in order of arrival. turn is the gate that may admit one
 	// request ahead of them, or nil.
 	waiting []*gate
@@ -53,14 +55,16 @@ type hostWindow struct {
 	// holders are the admitted requests, including multiplexed ones. requests counts those that use the link.
 	holders  []*Pass
 	requests int
+	// waitingRoom is how many reads may wait for their response without counting against the windows.
+	waitingRoom int
 	// inLine is set while the gate is in [nodeWindow.waiting].
 	inLine bool
 	// strained is when a connection last lost a packet or waited in a queue. heldBack is [Usage.HeldBack].
 	strained, heldBack time.Time
 }
 
-// loan records which windows have lent a place to a request.
-type loan struct{ fromHost, fromNode bool }
+// loan records which windows have lent a place to a request, or that the request has overtaken other jobs.
+type loan struct{ fromHost, fromNode, overtakes bool }
 
 type lookupKey struct{}
 
@@ -126,9 +130,14 @@ func (w *nodeWindow) sample(gs *Gates, now time.Time) {
 // other hosts, but not for more of their kind.
 func (w *nodeWindow) loadOf(h *hostWindow, now time.Time) (load congestion.Load, multiplexed float64) {
 	settleTime := h.path.SettleTime()
+	room := h.waitingRoom
 	for _, p := range h.holders {
 		age := now.Sub(p.began)
-		unanswered := !p.call.Writes && !p.answered && age >= max(unansweredAfter, settleTime)
+		unanswered := !p.call.Writes && p.answered.IsZero()
+		if unanswered && age < max(unansweredAfter, settleTime) {
+			unanswered = room > 0
+			room--
+		}
 		w.setUsesLink(p, !unanswered && !p.isIdleSince(now.Add(-unreadAfter)))
 		switch {
 		case !p.usesLink || age < settleTime:
@@ -166,10 +175,16 @@ func (w *nodeWindow) allows(p *Pass, now time.Time) bool {
 	h := &g.window
 	competes := slices.ContainsFunc(h.holders, p.competesWith)
 	exceedsHost := competes && h.requests >= h.Size()
+	hasTurn := w.hasRoom() && (w.turn == g || len(w.waiting) == 0)
+	if competes && (exceedsHost || !hasTurn) && w.mayOvertake(p, now) {
+		p.loan = loan{overtakes: true}
+		p.skipped = true
+		return true
+	}
 	if exceedsHost && !p.mayBorrow(now) {
 		return false
 	}
-	if w.hasRoom() && (w.turn == g || len(w.waiting) == 0) {
+	if hasTurn {
 		p.loan = loan{fromHost: exceedsHost}
 		return true
 	}
@@ -241,6 +256,9 @@ func (w *nodeWindow) admit(p *Pass, now time.Time) {
 		return
 	}
 	w.turn = nil
+	if p.loan.overtakes {
+		w.overtakers++
+	}
 	if p.loan.fromNode {
 		w.loans++
 		w.lent = now
@@ -260,6 +278,10 @@ func (w *nodeWindow) release(p *Pass, now time.Time) {
 	if p.served {
 		h.Complete(h.requests)
 		w.Complete(w.requests)
+		h.resizeWaitingRoom(p, now)
+	}
+	if p.loan.overtakes {
+		w.overtakers--
 	}
 	if p.loan.fromNode {
 		w.loans--
@@ -270,6 +292,18 @@ func (w *nodeWindow) release(p *Pass, now time.Time) {
 	}
 	w.setUsesLink(p, false)
 	h.holders = slices.DeleteFunc(h.holders, func(other *Pass) bool { return other == p })
+}
+
+// resizeWaitingRoom learns from a request that was served. Reads that wait for a slow server and then end within a few
+// round trips hardly use the link, so more of them do no harm even if another program fills it.
+func (h *hostWindow) resizeWaitingRoom(p *Pass, now time.Time) {
+	switch {
+	case p.call.Writes:
+	case now.Sub(p.answered) > h.path.SettleTime():
+		h.waitingRoom /= 2
+	case p.answered.Sub(p.began) > h.path.ResponseTime():
+		h.waitingRoom = min(h.waitingRoom+waitingRoomGrowth, max(h.waitingRoom, waitingRoomGrowth*len(h.holders)))
+	}
 }
 
 // isCongested reports whether congestion keeps a gate from admitting more requests.

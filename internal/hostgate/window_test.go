@@ -36,7 +36,9 @@ type workload struct {
 	hosts, workers int
 	writes         bool
 	class          Class
-	size           float64
+	// job, if not nil, describes the job of each request.
+	job  func(*Job)
+	size float64
 	// delay is how long the server takes to respond, rate is what it sends on one connection, and pause is how long
 	// the reader leaves a body unread.
 	delay, pause time.Duration
@@ -62,7 +64,11 @@ func (w *workload) start(t *testing.T, gates *Gates) *workload {
 		call := Call{Host: w.host(i), Writes: w.writes}
 		workers.Go(func() {
 			for t.Context().Err() == nil {
-				w.request(WithClass(gates.Context(t.Context(), call), w.class))
+				var job Job
+				if w.job != nil {
+					w.job(&job)
+				}
+				w.request(WithJob(WithClass(gates.Context(t.Context(), call), w.class), &job))
 			}
 		})
 	}
@@ -120,6 +126,7 @@ func TestWindowLimitsRequestsOnAFullLink(t *testing.T) {
 		"downloads":                {link: slowLink()},
 		"uploads":                  {link: slowLink(), writes: true},
 		"many hosts":               {link: slowLink(), hosts: 64},
+		"a new job for each file":  {link: slowLink(), job: func(j *Job) { j.Set(0, time.Now()) }},
 		"256 kbit/s":               {link: &link{Rate: mbit / 4, RTT: 50 * ms, Buffer: 2 * time.Second}},
 		"20 Mbit/s":                {link: &link{Rate: 20 * mbit, RTT: 20 * ms, Buffer: 100 * ms}},
 		"satellite":                {link: &link{Rate: 2 * mbit, RTT: 600 * ms, Buffer: 500 * ms}},
@@ -282,6 +289,63 @@ func TestWindowFullOfLargeDownloads(t *testing.T) {
 			defer pass.Leave()
 			if (err == nil) != tc.admitted {
 				t.Errorf("Enter returned %v, want admitted = %v", err, tc.admitted)
+			}
+		}))
+	}
+}
+
+func TestOtherJobsOvertakeLargeFiles(t *testing.T) {
+	for name, tc := range map[string]struct {
+		hosts, priority int
+		later           time.Duration
+		want            int64
+	}{
+		"later job":                      {hosts: 1, later: 40 * time.Second, want: 1},
+		"later job, several hosts":       {hosts: 4, later: 40 * time.Second, want: 1},
+		"higher priority":                {hosts: 1, priority: 1, want: 1},
+		"higher priority, several hosts": {hosts: 4, priority: 1, want: 1},
+		"same job":                       {hosts: 1},
+		"same job, several hosts":        {hosts: 4},
+		"created a moment later":         {hosts: 1, later: time.Second},
+	} {
+		t.Run(name, inBubble(func(t *testing.T) {
+			gates := windowedGates()
+			created := time.Now()
+			large := &workload{link: slowLink(), hosts: tc.hosts, workers: 32, size: endless}
+			large.job = func(j *Job) { j.Set(0, created) }
+			large.start(t, gates)
+			time.Sleep(45 * time.Second)
+			other := &workload{link: large.link, workers: 8, size: endless}
+			other.job = func(j *Job) { j.Set(tc.priority, created.Add(tc.later)) }
+			other.start(t, gates)
+			if fewest, most := other.activeRange(time.Minute); fewest != tc.want || most != tc.want {
+				t.Errorf("%d to %d requests in progress, want %d", fewest, most, tc.want)
+			}
+		}))
+	}
+}
+
+func TestSlowServerOnALinkThatAnotherProgramFills(t *testing.T) {
+	for name, tc := range map[string]struct {
+		*workload
+		opens bool
+	}{
+		"small files":               {&workload{size: 20_000, delay: 2 * time.Second}, true},
+		"small files on many hosts": {&workload{size: 20_000, delay: 2 * time.Second, hosts: 4}, true},
+		"large files":               {&workload{size: 4 * photo, delay: 2 * time.Second}, false},
+		"uploads":                   {&workload{size: 20_000, delay: 2 * time.Second, writes: true}, false},
+	} {
+		t.Run(name, inBubble(func(t *testing.T) {
+			tc.link = &link{Rate: 8 * mbit, RTT: 20 * ms, Buffer: 300 * ms}
+			tc.workers = 32
+			tc.start(t, windowedGates())
+			time.Sleep(100 * ms) // the first connections measure the idle link
+			var otherProgram sync.WaitGroup
+			t.Cleanup(otherProgram.Wait)
+			otherProgram.Go(func() { tc.link.Dial().Deliver(t.Context(), endless, 100*mbit) })
+			time.Sleep(2 * time.Minute)
+			if _, most := tc.activeRange(30 * time.Second); (most == 32) != tc.opens {
+				t.Errorf("at most %d of 32 requests in progress, want all: %t", most, tc.opens)
 			}
 		}))
 	}

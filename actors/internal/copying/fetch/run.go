@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"godwit/internal/hostgate"
 	"godwit/internal/outflow"
 	"godwit/storage/backend"
 )
@@ -18,6 +19,8 @@ type Run struct {
 	cancel context.CancelFunc
 	// Outflow counts the content that the requests of the run have sent.
 	Outflow outflow.Meter
+	// Job describes the transfer to the gates that its requests pass.
+	Job hostgate.Job
 
 	mu      sync.Mutex // guards what follows, up to the next blank line
 	stopped bool
@@ -83,7 +86,7 @@ const restShare = 8
 // NewRun returns a run that ends with the parent context at the latest.
 func NewRun(parent context.Context) *Run {
 	r := &Run{}
-	r.ctx, r.cancel = context.WithCancel(outflow.WithMeter(parent, &r.Outflow))
+	r.ctx, r.cancel = context.WithCancel(hostgate.WithJob(outflow.WithMeter(parent, &r.Outflow), &r.Job))
 	return r
 }
 
