@@ -2,11 +2,23 @@ package ends
 
 import (
 	"context"
+	"time"
 
 	"godwit/internal/caller"
+	"godwit/internal/hostgate"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
+
+// WithCheckTimeout returns the context for checking the source or destination of a new transfer. It ends after three
+// quarters of the call's remaining time, so that the call can still report a silent store or queue the transfer.
+func WithCheckTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		return context.WithCancel(ctx)
+	}
+	return hostgate.WithTimeout(ctx, time.Until(deadline)/4*3)
+}
 
 // MayQueue reports whether a new transfer is accepted although the check of its source or destination failed with err.
 func MayQueue(ctx context.Context, spec *request.Spec, err *errcode.Error) bool {

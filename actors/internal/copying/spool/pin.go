@@ -158,6 +158,8 @@ func pin(ctx context.Context, store backend.PartWriter, source, field string) (r
 		e.Field = field
 		return request.Pin{}, e
 	}
+	ctx, cancel := ends.WithCheckTimeout(ctx)
+	defer cancel()
 	// The source is opened, so that missing permissions are found at once.
 	req := backend.At(source).Request()
 	req.Length = 1
