@@ -280,7 +280,7 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 	case ev.Err == nil:
 		a.planning = planning{}
 		m.run().Planned = true
-	case !errcode.Retry(ev.Err.Code.Class(), failures, a.spec.Template.Retries):
+	case !errcode.Retry(ev.Err.Code.Class(), failures, a.spec.Template.Retries), m.isMistypedHost(ev.Err):
 		m.fail(ev.Err)
 		return
 	default:
@@ -293,6 +293,13 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 		}
 	}
 	m.hurry()
+}
+
+// isMistypedHost reports whether a listing has failed because of a bucket's host name that has never worked for this sync.
+// A sync with a retry period still waits, because the name may belong to a VPN.
+func (m *machine) isMistypedHost(err *errcode.Error) bool {
+	listedNothing := m.Index.Len() == 0 && m.run().Cursor.After == ""
+	return err.Reason == errcode.UnknownHost && listedNothing && m.activity.spec.Template.RetryFor == 0
 }
 
 // onDispatched is called when all pages of the step have their results.

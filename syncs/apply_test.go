@@ -136,6 +136,38 @@ func TestListingIsRetriedFromItsCursor(t *testing.T) {
 	}
 }
 
+func TestListingOfUnknownHost(t *testing.T) {
+	for name, c := range map[string]struct {
+		reason   errcode.Reason
+		pages    int
+		retryFor time.Duration
+		ranOnce  bool
+		want     syncs.Status
+	}{
+		"new sync":        {reason: errcode.UnknownHost, want: syncs.StatusFailed},
+		"other error":     {want: syncs.StatusSucceeded},
+		"after a page":    {reason: errcode.UnknownHost, pages: 1, want: syncs.StatusSucceeded},
+		"after a run":     {reason: errcode.UnknownHost, ranOnce: true, want: syncs.StatusSucceeded},
+		"with a deadline": {reason: errcode.UnknownHost, retryFor: time.Hour, want: syncs.StatusSucceeded},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newSimulation(t, page{}, page{})
+			spec := settings()
+			spec.Template.RetryFor = c.retryFor
+			w.start(spec)
+			if c.ranOnce {
+				w.wantLast(syncs.StatusSucceeded)
+				w.start(spec)
+			}
+			w.until(func() bool { return w.planner != nil && len(w.planner.Run.Table) == c.pages })
+			number := w.planner.Plan
+			w.planner = nil
+			w.apply(syncs.PlanEnded{Plan: number, Err: &errcode.Error{Code: errcode.StoreUnavailable, Reason: c.reason}})
+			w.wantLast(c.want)
+		})
+	}
+}
+
 func TestRunKeepsItsRevisionAfterACrash(t *testing.T) {
 	const pinned = "file:///revision/"
 	w := newSimulation(t, page{copies: 1})
