@@ -173,7 +173,7 @@ func TestDetachedListIsNamedLater(t *testing.T) {
 	const writeList = `printf '%s\n' "$SITE/download?id=1" "$SITE/download?id=2" >list; `
 	for name, c := range map[string]struct{ mood, command string }{
 		"a silent server": {silent, writeList + "godwit get -i list to/"},
-		"skip":            {busy, writeList + "godwit get -i list to/ --if-exists skip"},
+		"a busy server":   {busy, writeList + "godwit get -i list to/"},
 		"arguments":       {cutOff, `godwit get "$SITE/download?id=1" "$SITE/download?id=2" to/`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -192,10 +192,12 @@ func TestDetachedListIsNamedLater(t *testing.T) {
 	}
 }
 
-func TestDetachedListThatOverwritesNeedsItsNames(t *testing.T) {
+func TestDetachedListThatOverwritesOrSkipsNeedsItsNames(t *testing.T) {
 	l := newLaptop(t)
 	l.withNamingServer(cutOff)
-	l.says(l.run(`echo "$SITE/download?id=1" >list; ! godwit get -i list to/ --if-exists overwrite --retries 0 --detach`), "specify the names")
+	for _, policy := range []string{"overwrite", "skip"} {
+		l.says(l.run(`echo "$SITE/download?id=1" >list; ! godwit get -i list to/ --retries 0 --detach --if-exists `+policy), "specify the names")
+	}
 }
 
 func TestChosenIDIsNamedLater(t *testing.T) {
