@@ -77,7 +77,7 @@ func (m *machine) onSourceOpened(ev Opened) {
 	if ev.OpenOnce && ev.Spool != "" && 0 < ev.Size && ev.Size <= maxSpooledOnce {
 		streamed = false // each stream and each retry of the upload would open the source again
 	}
-	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Resumable: streamed, Warning: ev.PageWarning}
+	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Resumable: streamed, Warning: ev.Warning}
 	m.Gen.Metadata = m.keptMetadata(&ev)
 	if !streamed || ev.Checksum.Algorithm == content.CRC64 || m.Spec.Source.Scheme().Hashes {
 		m.Gen.ServerChecksum = ev.Checksum // another digest would cost reading the server twice

@@ -245,7 +245,7 @@ func (m *machine) onSameContent(ev Opened) {
 			m.Gen.Mixed = true // nothing says that it is the same version
 		}
 		if ev.Offset == 0 {
-			m.Gen.Warning = ev.PageWarning
+			m.Gen.Warning = ev.Warning
 		}
 		m.Gen.Validator.Revision = ev.Validator.Revision
 		m.Gen.Metadata = m.keptMetadata(&ev) // the record of an earlier version has none
@@ -361,7 +361,7 @@ func (m *machine) newGeneration(ev Opened) {
 		Plan:       plan,
 		ServerSide: ev.ServerSide && ev.Size > 0,
 		Resumable:  ev.Ranges && ev.Size >= 0 && (ev.Validator.Strong() || m.Spec.HasChecksum()),
-		Warning:    ev.PageWarning,
+		Warning:    ev.Warning,
 	}
 	m.warnIfShort(m.Gen.Plan.Size, ev.ReportedSize)
 	if m.comparable(ev.Checksum) {

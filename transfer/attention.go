@@ -50,7 +50,8 @@ func (s *State) AttentionWarning() *errcode.Error {
 	if s.Phase != PhaseCompleted || warning == nil {
 		return nil
 	}
-	if warning.Code.IsContentWarning() || warning.Code == errcode.AttributesLost || warning.Code == errcode.NameCollision {
+	losesData := []errcode.Code{errcode.AttributesLost, errcode.NameCollision, errcode.SourceEmpty}
+	if warning.Code.IsContentWarning() || slices.Contains(losesData, warning.Code) {
 		return warning
 	}
 	return nil

@@ -134,8 +134,8 @@ type (
 		Checksum content.Checksum
 		// PageErr is set if the body is a web page or an error message in place of the file.
 		PageErr *errcode.Error
-		// PageWarning is set if the body is a web page that the user may not want.
-		PageWarning *errcode.Error
+		// Warning is set if the user may not want the body, such as a web page.
+		Warning *errcode.Error
 	}
 	// OpenFailed reports that Open failed. Final means that the host is dead; see [State.FailsWithHost].
 	OpenFailed struct {
@@ -302,6 +302,8 @@ type (
 		Body     []byte
 		BodySize int64
 		CRC64    uint64
+		// Warning is set if the user may not have wanted the upload.
+		Warning *errcode.Error
 	}
 	// SendFailed reports that a request of an upload failed.
 	SendFailed struct {

@@ -136,6 +136,7 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 	page := t.pageCheck(e.URL)
 	source := t.share(ctx)
 	check := t.writeCheck()
+	checkEmpty := t.emptyInputCheck()
 	maxTime := t.state.Spec.MaxTime
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		c = t.timeRun(c, run, maxTime)
@@ -160,6 +161,7 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 			Checksum:     resp.Checksum,
 			ReportedSize: resp.ReportedSize,
 			Metadata:     resp.Metadata(),
+			Warning:      checkEmpty(c, resp.Size),
 		})
 		if !run.Keep(resp) {
 			return nil

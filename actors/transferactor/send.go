@@ -54,11 +54,18 @@ func (t *transferActor) carryOutSending(ctx actor.Context, e any) bool {
 		t.run.Outflow.Reset(t.state.Done())
 		t.reporting.sendingRun = t.run
 		newer := t.newerCheck()
+		checkEmpty := t.emptyInputCheck()
 		t.sending(ctx, func(s *send.Sender, c context.Context) transfer.Event {
 			if err := newer.destination(c, s.Size(), s.CRC64); err != nil {
 				return newer.yielded(err, s.Failed(c, err))
 			}
-			return s.Send(newer.forWrite(c, s.Size(), s.CRC64), e.From)
+			warning := checkEmpty(c, s.Size())
+			ev := s.Send(newer.forWrite(c, s.Size(), s.CRC64), e.From)
+			if answered, ok := ev.(transfer.Answered); ok {
+				answered.Warning = warning
+				return answered
+			}
+			return ev
 		})
 	case transfer.Digest:
 		digests := t.state.Digests()

@@ -1,6 +1,7 @@
 package transferactor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -76,7 +77,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 		return transfer.OpenFailed{Err: backend.AsError(err)}
 	}
 	opened.PageErr = refusal
-	opened.PageWarning = doubt
+	opened.Warning = cmp.Or(opened.Warning, doubt)
 	return opened
 }
 

@@ -158,6 +158,8 @@ const (
 	RedirectBody   Code = "redirect.cross_origin_body"
 
 	SourceChanged  Code = "source.changed"
+	SourceCommand  Code = "source.command_failed"
+	SourceEmpty    Code = "source.empty"
 	NotRemoved     Code = "source.not_removed"
 	AttributesLost Code = "source.attributes_lost"
 	TimeNotKept    Code = "source.time_not_kept"

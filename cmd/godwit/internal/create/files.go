@@ -149,9 +149,7 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	}
 	if all[0].from.isStream() {
 		c.FromStdin = true
-		if err := c.uploader.spool(ctx, s, t); err != nil {
-			return err
-		}
+		return c.uploader.putInput(ctx, s, t)
 	}
 	return c.uploader.adviseLocalFile(all[0].from, c.RunOne(ctx, s, t))
 }

@@ -22,7 +22,7 @@ type putCommand struct {
 // NewPut makes the command that uploads.
 func NewPut(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "put [SRC...] URL",
+		Use:   "put [SRC...] URL [-- COMMAND...]",
 		Short: "Upload files or a form; run again to resume",
 		Long: `Upload SRC to URL, which can be a bucket, http(s)://, sftp://, ftp(s)://, webdav(s):// or
 USER@HOST:PATH. If URL ends with a slash, you can upload multiple files and folders. To resume after
@@ -32,6 +32,9 @@ SRC can be a path, an object, or - for standard input, which is buffered in a te
 URL is the target file, or the upload endpoint for tus, ietf and gcs. As in rsync, FOLDER uploads
 the folder itself and FOLDER/ only its contents. With --form, omit SRC: the fields are sent as a
 multipart body. For wildcards and --include, use 'godwit cp'.
+
+'put - URL -- COMMAND...' runs COMMAND without a shell, and uploads its output only if it exits
+with 0. Use this for backups, because a pipe does not reveal that its writer failed.
 
 If the upload is already complete and neither SRC nor its copy has changed, godwit reports that. To
 read the server's response, use 'godwit transfer cat'. Without --server, the upload runs locally.
@@ -50,7 +53,8 @@ unless you pass --idempotency-key or --repeat-unsafe.`,
   godwit put big.iso https://tus.example.com/files/ --protocol tus
   godwit put --form title=Holiday --form 'file=@film.mp4;type=video/mp4' https://example.com/form
   godwit put --detach big.iso https://example.com/big.iso
-  tar c folder | godwit put - https://example.com/folder.tar`,
+  tar c folder | godwit put - https://example.com/folder.tar
+  godwit put - s3://backup/shop.dump -- pg_dump -Fc shop`,
 		Args: cli.Arguments(0, -1),
 	}
 	c := &putCommand{command: newCommand(a, putCmd, cmd)}
@@ -59,6 +63,10 @@ unless you pass --idempotency-key or --repeat-unsafe.`,
 }
 
 func (c *putCommand) run(ctx context.Context, args []string) error {
+	if c.flagSet.ArgsLenAtDash() == 2 && args[0] == standardStream {
+		c.uploader.producer = args[2:]
+		args = args[:2]
+	}
 	if _, err := c.connector.loadServer(&c.destination, c.both); err != nil {
 		return err
 	}

@@ -22,6 +22,8 @@ import (
 type uploader struct {
 	*invocation
 	requests *requestBuilder
+	// producer is the command whose output replaces standard input, if any.
+	producer []string
 }
 
 // prepare makes the request of an upload.

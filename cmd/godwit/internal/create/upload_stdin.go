@@ -1,6 +1,7 @@
 package create
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -10,25 +11,46 @@ import (
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
-// spool uploads standard input to the server's spool.
-func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer) error {
-	k := &spoolReader{r: contextReader{ctx: ctx, r: u.App.Stdin}, w: io.Discard, now: time.Now, lastPrint: time.Now()}
+// putInput uploads standard input or the output of the producer.
+func (u *uploader) putInput(ctx context.Context, s *session.Session, t *pb.Transfer) error {
+	input := &contextReader{ctx: ctx, r: u.App.Stdin}
+	if len(u.producer) > 0 {
+		p, err := startProducer(ctx, u.App, u.producer)
+		if err != nil {
+			return err
+		}
+		defer p.stop()
+		input.r = p
+	}
+	if err := u.spool(ctx, s, t, input); err != nil {
+		return input.explain(err)
+	}
+	return u.RunOne(ctx, s, t)
+}
+
+// spool sends the input to the server's spool, and makes it the source of t.
+func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer, input *contextReader) error {
+	k := &spoolReader{r: input, w: io.Discard, now: time.Now, lastPrint: time.Now()}
 	if !u.Quiet.Quiet && !u.Quiet.NoProgress {
 		k.w = u.App.Stderr
 		k.inPlace = cli.IsTerminal(u.App.Stderr)
-		if cli.IsTerminal(u.App.Stdin) {
+		if cli.IsTerminal(input.r) {
 			fmt.Fprintln(u.App.Stderr, "Reading from standard input; press Ctrl-D to finish.")
 		}
 	}
-	url, _, err := s.Spool(ctx, k)
+	url, size, err := s.Spool(ctx, k)
 	k.clearLine()
 	if err != nil {
 		if cli.StoppedWaiting(err) && !u.Quiet.Quiet && u.App.Format != cli.JSON {
 			fmt.Fprintln(u.App.Stderr, "Interrupted while reading standard input. Nothing was uploaded.")
 		}
 		return err
+	}
+	if size == 0 && len(u.producer) > 0 && t.ExpectedSize == nil {
+		t.ExpectedSize = &size // the producer succeeded, so its empty output is not suspicious
 	}
 	t.Source = &pb.Endpoint{Url: url}
 	t.Upload.Spooled = true
@@ -78,9 +100,19 @@ func (k *spoolReader) clearLine() {
 type contextReader struct {
 	ctx context.Context
 	r   io.Reader
+	// err is the error of the last read from r.
+	err error
 }
 
-func (i contextReader) Read(p []byte) (int, error) {
+// explain returns the failure of the producer if that caused err, and otherwise err.
+func (i *contextReader) explain(err error) error {
+	if errcode.Has(i.err, errcode.SourceCommand) {
+		return cmp.Or(context.Cause(i.ctx), i.err) // Ctrl-C also ends the producer
+	}
+	return err
+}
+
+func (i *contextReader) Read(p []byte) (int, error) {
 	type result struct {
 		n   int
 		err error
@@ -93,6 +125,7 @@ func (i contextReader) Read(p []byte) (int, error) {
 	}()
 	select {
 	case r := <-done:
+		i.err = r.err
 		return copy(p, own[:r.n]), r.err
 	case <-i.ctx.Done():
 		return 0, context.Cause(i.ctx)
