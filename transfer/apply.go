@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/parts"
@@ -88,6 +89,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		m.onPartStored(ev)
 	case PartGrown:
 		m.onPartGrown(ev)
+	case Consumed:
+		m.onConsumed(ev)
 	case Lingered:
 		m.onLingered()
 	case Overran:
@@ -381,6 +384,7 @@ func (m *machine) addGarbage() {
 	m.Gen.Ledger = parts.Ledger{}
 	m.Gen.Hashed = nil
 	m.Gen.HashedBytes = 0
+	m.Gen.Discarded = 0
 }
 
 func (m *machine) releaseUploads() []UploadRef {
@@ -465,7 +469,11 @@ func (m *machine) begin() {
 	retry := m.MaybeBegun
 	m.MaybeBegun = true
 	m.Gen.Token = m.nextToken()
-	m.do(Begin{Token: m.Gen.Token, Size: m.Gen.Plan.Size, Retry: retry, Since: m.Created})
+	size := m.Gen.Plan.Size
+	if m.Window() > 0 {
+		size = content.UnknownSize // reserves no space
+	}
+	m.do(Begin{Token: m.Gen.Token, Size: size, Retry: retry, Since: m.Created})
 }
 
 func (m *machine) nextToken() string { return m.Nonce + "." + strconv.Itoa(m.Begins+1) }

@@ -86,7 +86,7 @@ func (m *machine) completeEffect(check bool) Complete {
 		Parts:   m.Gen.Ledger.Parts(),
 		Size:    m.Gen.Plan.Size,
 		Replace: m.Spec.Replaces(),
-		Check:   check,
+		Check:   check && m.Gen.Discarded == 0,
 	}
 }
 

@@ -113,6 +113,9 @@ func (m *machine) beginCopy() {
 		m.Gen.Ledger = m.Gen.Ledger.Clone()
 		m.Gen.Ledger.Drop(m.Gen.Plan.Count()) // the last part is durable only in the published object
 		m.onPartsFound(PartsFound{Parts: m.Gen.Ledger.Parts()})
+	case m.Gen.Discarded > 0 && m.Gen.Resumable:
+		// The store would take the discarded parts for damaged ones.
+		m.onPartsFound(PartsFound{Parts: append(m.Gen.Ledger.Parts(), m.Gen.Ledger.Beginnings()...)})
 	case m.Gen.Upload != (UploadRef{}) && m.Gen.Resumable:
 		m.do(ListParts{Upload: m.Gen.Upload})
 	case m.Spec.IfExists == request.IfExistsSkip, m.KeepsEqual():

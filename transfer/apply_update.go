@@ -213,6 +213,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	spec.Destination.Place = old.Destination.Place
 	spec.NameLater = old.NameLater
 	spec.KeepOtherURL = old.KeepOtherURL
+	spec.WindowSize = old.WindowSize
 	spec.Site = place.CompleteSite(old.Site, spec.Site)
 	disks := old.Disks()
 	if spec.Source.Place != old.Source.Place {

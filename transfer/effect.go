@@ -41,6 +41,11 @@ type (
 	// Fetch fetches all missing parts, starting with the body that Open left open. Each part is
 	// reported by PartStored. If no upload was begun, the content is kept in memory until Complete.
 	Fetch struct{}
+	// Discard frees the disk space of the first Size bytes of an upload. It has no response.
+	Discard struct {
+		Upload UploadRef
+		Size   int64
+	}
 	// Halt stops all running work and closes the body. The stopped work reports no more events.
 	// Pending requests and store calls are dropped too, except Remove.
 	Halt struct{}
@@ -113,6 +118,7 @@ func (CheckDestination) effect() {}
 func (Begin) effect()            {}
 func (ListParts) effect()        {}
 func (Fetch) effect()            {}
+func (Discard) effect()          {}
 func (Halt) effect()             {}
 func (Digest) effect()           {}
 func (Complete) effect()         {}

@@ -188,6 +188,12 @@ type (
 	}
 	// PartGrown reports the stored bytes of an incomplete part.
 	PartGrown struct{ Part parts.Part }
+	// Consumed reports that the reader of a download with a window no longer needs the bytes before Offset. Hashed is
+	// the state of the digests at that offset.
+	Consumed struct {
+		Offset int64
+		Hashed []byte
+	}
 	// Lingered reports that [State.FirstCheckpointDue] has become true.
 	Lingered struct{}
 	// Overran reports that a running download has exceeded its maximum size or time.
@@ -380,6 +386,7 @@ func (PartsFound) event()        {}
 func (PartStored) event()        {}
 func (PartGrown) event()         {}
 func (Overran) event()           {}
+func (Consumed) event()          {}
 func (Lingered) event()          {}
 func (Copied) event()            {}
 func (Ended) event()             {}

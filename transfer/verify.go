@@ -45,7 +45,7 @@ func (m *machine) comparable(sum content.Checksum) bool {
 func (s *State) compare(ev Digested) *errcode.Error {
 	for _, want := range []content.Checksum{{Algorithm: "sha256", Digits: s.Spec.SHA256}, s.Spec.Declared} {
 		if found := ev.in(want.Algorithm); want.Digits != "" && found != want {
-			return errcode.Errorf(errcode.Mismatch, "%s mismatch: expected %s, got %s, so nothing was %s", found.Algorithm, want.Digits, found.Digits, s.outcome())
+			return errcode.Errorf(errcode.Mismatch, "%s mismatch: expected %s, got %s, so %s", found.Algorithm, want.Digits, found.Digits, s.outcome())
 		}
 	}
 	if s.Gen.ServerChecksum.Algorithm == content.CRC64 {
@@ -68,17 +68,20 @@ func (s *State) compareServer(found content.Checksum) *errcode.Error {
 	if s.Spec.HasChecksum() || found == want {
 		return nil
 	}
-	return errcode.Errorf(errcode.Mismatch, "%s mismatch: server reported %s, got %s, so nothing was %s; "+
+	return errcode.Errorf(errcode.Mismatch, "%s mismatch: server reported %s, got %s, so %s; "+
 		"retry, or pass the right checksum to override the server's",
 		found.Algorithm, want.Digits, found.Digits, s.outcome())
 }
 
-// outcome returns the words with which an error describes the step that a wrong digest prevents.
+// outcome describes the consequence of a wrong digest.
 func (s *State) outcome() string {
-	if s.Spec.Direction == request.Upload {
-		return "sent"
+	switch {
+	case s.Spec.Direction == request.Upload:
+		return "nothing was sent"
+	case s.Spec.WindowSize > 0: // its reader gets the bytes before they are verified
+		return "the output must not be used"
 	}
-	return "written to the destination"
+	return "nothing was written to the destination"
 }
 
 // ExpectedCRC64 returns the CRC-64/NVME that the bytes sent by a copy must have, if it is known.

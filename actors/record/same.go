@@ -27,6 +27,7 @@ func Difference(a, b *request.Spec) string {
 	there.Start = a.Start
 	there.Traceparent = a.Traceparent
 	there.NoShare = a.NoShare
+	there.WindowSize = a.WindowSize // it depends on the free space
 	there.ParentDelayed = a.ParentDelayed
 	there.ParentScheduled = a.ParentScheduled
 	there.ListedSize = a.ListedSize

@@ -92,6 +92,7 @@ var anySpec = rapid.Custom(func(t *rapid.T) request.Spec {
 		MaxTime:      anyWait.Draw(t, "max time"),
 		Listed:       rapid.Bool().Draw(t, "listed"),
 		ListID:       rapid.SampledFrom([]string{"", "list"}).Draw(t, "list"),
+		WindowSize:   rapid.Int64Min(0).Draw(t, "window size"),
 		ListedSize:   rapid.Int64Min(0).Draw(t, "listed size"),
 		SourceUUID:   anyWord.Draw(t, "source disk"),
 		NameLater:    rapid.Bool().Draw(t, "name later"),
@@ -112,6 +113,7 @@ var anyGeneration = rapid.Custom(func(t *rapid.T) transfer.Generation {
 		Validator: content.Validator{ETag: anyWord.Draw(t, "etag"), LastModified: anyWord.Draw(t, "modified"), Date: anyTime.Draw(t, "date")},
 		Resumable: rapid.Bool().Draw(t, "resumable"), Token: anyWord.Draw(t, "token"), Upload: anyUpload.Draw(t, "upload"),
 		Hashed: rapid.SliceOfN(rapid.Byte(), 0, 20).Draw(t, "hashed"), HashedBytes: rapid.Int64().Draw(t, "hashed bytes"),
+		Discarded:      rapid.Int64Min(0).Draw(t, "discarded"),
 		ServerChecksum: rapid.SampledFrom([]content.Checksum{{}, {Algorithm: "crc32c", Digits: "00000001"}}).Draw(t, "server checksum"),
 	}
 	if rapid.Bool().Draw(t, "unplanned") {

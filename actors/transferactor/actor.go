@@ -157,6 +157,8 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 		t.listParts(ctx, e)
 	case transfer.Fetch:
 		t.fetch(ctx)
+	case transfer.Discard:
+		t.discardStart(ctx, e)
 	case stopping:
 		t.awaitStopped(ctx, e.run)
 	case transfer.Digest:

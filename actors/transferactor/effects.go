@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"net/http" //nolint:depguard // only for http.Header; no request is made here
 	"sync/atomic"
 	"time"
@@ -29,6 +28,7 @@ type ioState struct {
 	source           backend.Opener  // used by the last Open effect and the requests that follow it
 	copiesFromLeader bool            // the bytes come from another transfer that downloads the same URL
 	moveProbe        *filemove.Probe // confirms that a move has two distinct files; used only by the move's goroutines
+	window           *fetch.Window   // used by the last Fetch effect; nil if the whole file is kept
 	// partsKnown is set once this actor has created the multipart upload or listed its parts. Until then the parts
 	// must not be synced, because a power loss may have dropped some that the record lists.
 	partsKnown bool
@@ -52,6 +52,9 @@ func (t *transferActor) onEvent(ctx actor.Context, msg *eventReported) {
 	if msg.run != nil && msg.run != t.run {
 		return
 	}
+	if ev, ok := msg.event.(transfer.Consumed); ok && t.cfg.Readers.Position(t.ID) < ev.Offset {
+		return // a new reader may need those bytes
+	}
 	raisePanic(msg.event)
 	t.reportBusyHost(ctx, msg.event)
 	_ = t.apply(ctx, msg.event)
@@ -63,6 +66,9 @@ func (t *transferActor) onEvent(ctx actor.Context, msg *eventReported) {
 	}
 	if _, stored := msg.event.(transfer.PartStored); stored {
 		t.releaseSlotEarly(ctx)
+		if t.state.Window() > 0 {
+			t.publish(ctx) // the window would be full before the next tick wakes the reader
+		}
 	}
 	if msg.cleanup {
 		t.cleanedUp()
@@ -308,24 +314,15 @@ func (t *transferActor) listParts(ctx actor.Context, e transfer.ListParts) {
 func (t *transferActor) digest(ctx actor.Context, e transfer.Digest) {
 	store := t.store()
 	size := t.state.Gen.Plan.Size
-	digests := t.state.Digests()
+	prefix := newHashedPrefix(&t.state)
 	t.runWork(ctx, func(c context.Context) transfer.Event {
-		body, err := store.ReadBack(c, backend.Upload(e.Upload), size)
-		if err != nil {
+		if err := prefix.extend(c, store, e.Upload, size); err != nil {
 			return storeFailed(err)
 		}
-		defer func() { _ = body.Close() }()
-		h := content.NewDigester(digests...)
-		if _, err := io.CopyBuffer(h, readerOnly{body}, make([]byte, backend.StreamBuffer)); err != nil {
-			return storeFailed(err)
-		}
-		sum, other := h.Sums()
+		sum, other := prefix.Sums()
 		return transfer.Digested{SHA256: sum, Other: other}
 	})
 }
-
-// readerOnly hides all methods but Read, so that io.CopyBuffer uses the given buffer.
-type readerOnly struct{ io.Reader }
 
 func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 	if t.state.Phase != transfer.PhaseCompleting {
@@ -409,6 +406,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 		StoreFailed: func(err error) transfer.Event { return storeFailed(err) },
 		Received:    t.counter(t.cfg.Meter.Received),
 		Refetched:   t.cfg.Meter.Refetched,
+		Window:      t.followReader(ctx),
 	}
 	if state.Spec.RandomAccess {
 		cfg.Readers = t.cfg.Readers

@@ -113,6 +113,9 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	}
 	t.stored.rec = msg.rec
 	t.state = *msg.state
+	if !t.cfg.Alone {
+		t.state.Spec.WindowSize = 0 // a window cannot follow a reader on another node
+	}
 	record.UseMonotonicClock(&t.state, time.Now())
 	t.stored.phase = t.state.Phase
 	if store := t.store(); store != nil {
@@ -194,7 +197,8 @@ func (t *transferActor) onlyProgressed() bool {
 // syncParts returns a function that flushes downloaded parts to disk. Call it before saving the progress.
 func (t *transferActor) syncParts(ctx actor.Context) func(context.Context) {
 	up := t.state.Gen.Upload
-	if !t.io.partsKnown || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
+	resumesAfterReboot := t.state.Gen.Discarded == 0 // a new reader needs the discarded bytes
+	if !t.io.partsKnown || !resumesAfterReboot || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
 		return func(context.Context) {}
 	}
 	store := t.store()

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"strings"
@@ -209,6 +210,25 @@ type ConditionChecker interface {
 	// CheckConditions returns ErrUnsupported if the file cannot be written without the risk of overwriting. It has no side
 	// effects.
 	CheckConditions(ctx context.Context, at Location) error
+}
+
+// Discarder is a [PartWriter] that can free the space of bytes that are not needed any more.
+type Discarder interface {
+	// DiscardStart frees the first size bytes of an upload, which then read as zeros. size is a multiple of 1 MiB.
+	DiscardStart(ctx context.Context, up Upload, size int64) error
+}
+
+// Skip moves to an offset of a stream, by seeking if possible.
+func Skip(r io.Reader, n int64) error {
+	if s, ok := r.(io.Seeker); ok {
+		_, err := s.Seek(n, io.SeekStart)
+		return err
+	}
+	_, err := io.CopyN(io.Discard, r, n)
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
 }
 
 // Copier is a [PartWriter] that supports server-side copies. The source and destination must use the

@@ -101,6 +101,9 @@ type Spec struct {
 	RemoteTime bool `option:"remote_time"`
 	// RandomAccess downloads byte ranges first if a client is waiting to read them.
 	RandomAccess bool `option:"random_access"`
+	// WindowSize is the disk space in bytes for a download that is read only once, or 0 to keep the whole file. See
+	// transfer.State.Window.
+	WindowSize int64 `option:"window_size"`
 	// NoShare disables reusing data from other transfers of the same URL.
 	NoShare bool `option:"no_share"`
 	// IgnoreSize allows the source to grow while it is read.

@@ -73,6 +73,7 @@ class Options(FetchOptions, total=False):
     start_time: datetime.datetime | str
     upload: Object
     webhook: Object
+    window_size: int
     while_attached: bool
 
 

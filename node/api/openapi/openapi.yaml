@@ -7611,6 +7611,10 @@ components:
         whileAttached:
           description: The transfer runs only while a client follows it, either by naming it in WatchTransfers or by reading its content. It is paused 30 s after the last such client has disconnected.
           type: boolean
+        windowSize:
+          description: 'Set by godwit get -O -: the disk space in bytes for a download to a local file that one client reads once, from start to end. If the file is larger or has no size, the download waits for that client and discards what it has read, so the file at the destination is not usable. At least 32 MiB are used. A service ignores this field.'
+          format: int64
+          type: string
       type: object
     TransferAttentionData:
       properties:

@@ -698,8 +698,12 @@ type Transfer struct {
 	// In a create call: queue the transfer if its bucket is unavailable, instead of failing with store.unavailable.
 	// The default is true if retries is set and positive. Spooled content and a transfer with retry_for are always queued.
 	QueueIfUnavailable *bool `protobuf:"varint,341,opt,name=queue_if_unavailable,json=queueIfUnavailable,proto3,oneof" json:"queue_if_unavailable,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Set by godwit get -O -: the disk space in bytes for a download to a local file that one client reads once, from
+	// start to end. If the file is larger or has no size, the download waits for that client and discards what it has
+	// read, so the file at the destination is not usable. At least 32 MiB are used. A service ignores this field.
+	WindowSize    *int64 `protobuf:"varint,370,opt,name=window_size,json=windowSize,proto3,oneof" json:"window_size,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Transfer) Reset() {
@@ -1332,6 +1336,13 @@ func (x *Transfer) GetQueueIfUnavailable() bool {
 		return *x.QueueIfUnavailable
 	}
 	return false
+}
+
+func (x *Transfer) GetWindowSize() int64 {
+	if x != nil && x.WindowSize != nil {
+		return *x.WindowSize
+	}
+	return 0
 }
 
 // Network specifies how the server is reached.
@@ -5514,7 +5525,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x87#\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbe#\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5621,7 +5632,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"defer_join\x18\xa2\x02 \x01(\bH\x12R\tdeferJoin\x88\x01\x01\x12.\n" +
 	"\x10source_not_asked\x18\xac\x02 \x01(\bH\x13R\x0esourceNotAsked\x88\x01\x01\x12\x1e\n" +
 	"\aoutages\x18\xd4\x02 \x01(\x05H\x14R\aoutages\x88\x01\x01\x126\n" +
-	"\x14queue_if_unavailable\x18\xd5\x02 \x01(\bH\x15R\x12queueIfUnavailable\x88\x01\x01\x1a9\n" +
+	"\x14queue_if_unavailable\x18\xd5\x02 \x01(\bH\x15R\x12queueIfUnavailable\x88\x01\x01\x12%\n" +
+	"\vwindow_size\x18\xf2\x02 \x01(\x03H\x16R\n" +
+	"windowSize\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5678,7 +5691,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x11_source_not_askedB\n" +
 	"\n" +
 	"\b_outagesB\x17\n" +
-	"\x15_queue_if_unavailable\"\xb8\x04\n" +
+	"\x15_queue_if_unavailableB\x0e\n" +
+	"\f_window_size\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +

@@ -48,7 +48,7 @@ func (f *fetcher) reply(m advance, next int, ok bool) {
 	_, hasReadAhead := f.nextReadAhead()
 	isRest := m.worker.wanted.Load() < 0
 	tooMany := isRest && (f.working() > f.target() || (hasReadAhead && f.working() > 1 && !f.isReadAhead(next)))
-	if ok && (f.ended || f.run.finishing.Load() || m.worker.retired.Load() || tooMany || f.isOffered(next)) {
+	if ok && (f.ended || f.run.finishing.Load() || m.worker.retired.Load() || tooMany || f.isOffered(next) || f.mustYield(next)) {
 		f.dispatcher.Release(m.worker.id)
 		ok = false
 	}
@@ -56,6 +56,7 @@ func (f *fetcher) reply(m advance, next int, ok bool) {
 		m.worker.next <- assignment{}
 		return
 	}
+	f.shortenRun(m.worker.id)
 	m.worker.next <- f.assign(next, f.dispatcher.Last(m.worker.id))
 }
 

@@ -41,6 +41,8 @@ func (f *fetcher) partAt(offset int64) (n int, ok bool) {
 // parts, the first request omits those parts, so that no response is cut short. A source that is
 // slow to respond gets one request for the whole run.
 func (f *fetcher) start(id, first, last int, resp *backend.Response) {
+	f.shortenRun(id)
+	last = min(last, f.dispatcher.Last(id))
 	if f.share > 0 && last-first+1 >= 2*f.share && f.run.latency.Load() < int64(longLatency) {
 		last = first + f.share - 1
 	}
@@ -67,6 +69,9 @@ func (f *fetcher) assign(first, last int) assignment {
 
 func (f *fetcher) startNext() bool {
 	id := f.lastWorker + 1
+	if f.Window != nil && f.Gen.Resumable {
+		return f.startInWindow(id)
+	}
 	if part, ok := f.nextReadAhead(); ok && f.dispatcher.TakeFrom(id, part) {
 		f.start(id, part, f.dispatcher.Last(id), nil)
 		return true

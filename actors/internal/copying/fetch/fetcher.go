@@ -65,6 +65,8 @@ type Config struct {
 	Readers *Readers
 	ID      string
 	Serving func()
+	// Window, if not nil, limits which parts may begin.
+	Window *Window
 }
 
 // fetcher fetches all missing parts of one generation. Its loop owns the dispatcher, the tuner and

@@ -15,6 +15,8 @@ import (
 type Readers struct {
 	mu       sync.Mutex
 	fetchers map[string]*fetcher
+	// positions maps the ID of a download with a window to the offset of its reader, as an *atomic.Int64.
+	positions sync.Map
 }
 
 // ReadRequest is what a reader needs next.

@@ -140,7 +140,7 @@ func (w *worker) closeAnswer() {
 // fetchPart fetches one part, or a step of it, and reports whether there is more to do.
 func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 	ctx := w.run.ctx
-	if !w.awaitLeader() {
+	if !w.awaitLeader() || !w.awaitWindow() {
 		return false, nil, nil
 	}
 	select {

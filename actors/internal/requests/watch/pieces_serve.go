@@ -66,7 +66,7 @@ func (h *Hub) ServePiece(ctx context.Context, c *clusterpb.PieceCall) (*clusterp
 		return nil, backend.AsError(err)
 	}
 	defer func() { _ = body.Close() }()
-	if err := skip(body, c.GetOffset()); err != nil {
+	if err := backend.Skip(body, c.GetOffset()); err != nil {
 		return nil, backend.AsError(err)
 	}
 	res.Data = make([]byte, min(end-c.GetOffset(), pieceSize))

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"godwit/actors/record"
@@ -118,6 +119,9 @@ type stream struct {
 	size             int64
 	// pausedSince is when the transfer was found paused or idle, zero if it is neither.
 	pausedSince time.Time
+	// claimed means that this is the reader of a download with a window, which follows position.
+	claimed  bool
+	position atomic.Int64
 }
 
 func (h *Hub) stream(ctx context.Context, id string, r ReadOptions) *stream {
@@ -137,6 +141,9 @@ func (h *Hub) stream(ctx context.Context, id string, r ReadOptions) *stream {
 // Close stops reading.
 func (r *stream) Close() error {
 	r.cancelReadAhead()
+	if r.claimed {
+		r.hub.cfg.Readers.Unclaim(r.id, &r.position)
+	}
 	r.cancel()
 	r.watch.Close()
 	return r.closeBody()
@@ -167,6 +174,7 @@ func (r *stream) Read(p []byte) (int, error) {
 		}
 		n, err := r.body.Read(p)
 		r.Offset += int64(n)
+		r.position.Store(r.Offset)
 		if errors.Is(err, io.EOF) {
 			err = r.closeBody()
 		}
@@ -205,6 +213,11 @@ func (r *stream) openNext() error {
 	if s.Spec.Direction == request.Upload {
 		return r.openAnswer(s)
 	}
+	if s.Window() > 0 && !r.claimed {
+		if err := r.claim(); err != nil {
+			return err
+		}
+	}
 	switch {
 	case r.Tag != "" && s.Gen.Token != "" && r.Tag != tagOf(&s.Gen) && s.Phase != transfer.PhaseCompleted:
 		return changedContent(r.id)
@@ -218,6 +231,21 @@ func (r *stream) openNext() error {
 		return nil
 	}
 	return r.openPartial(s)
+}
+
+// claim makes r the only reader of a download with a window. It fails if the bytes at Offset were discarded.
+func (r *stream) claim() error {
+	r.position.Store(r.Offset)
+	r.claimed = r.hub.cfg.Readers.Claim(r.id, &r.position)
+	if !r.claimed {
+		return &errcode.Error{Code: errcode.State, Op: "read transfer", Subject: r.id, Message: "download to standard output already has a reader"}
+	}
+	// The state must be newer than the claim. Until then, the actor could discard bytes for an earlier reader.
+	view, err := r.hub.get(r.ctx, r.id, false)
+	if err == nil && r.Offset < view.State.Gen.Discarded {
+		return &errcode.Error{Code: errcode.Offset, Op: "read transfer", Subject: r.id, Message: "requested bytes were already read and discarded"}
+	}
+	return err
 }
 
 // next waits for the next state of the transfer, at most for PausedTimeout while it is paused.
@@ -280,8 +308,9 @@ func (r *stream) openResult(s *transfer.State) error {
 // openPartial opens the stored bytes of an unpublished object from Offset on.
 func (r *stream) openPartial(s *transfer.State) error {
 	end := storedUntil(&s.Gen.Ledger, r.Offset)
-	if end <= r.Offset || s.Gen.Upload == (transfer.UploadRef{}) || s.Gen.Mixed {
-		return nil // the digest of joined answers must be checked first
+	// The digest of joined responses is checked first, unless the download cannot finish without its reader.
+	if end <= r.Offset || s.Gen.Upload == (transfer.UploadRef{}) || (s.Gen.Mixed && s.Window() == 0) {
+		return nil
 	}
 	store := r.hub.destination(r.ctx, &s.Spec)
 	body, err := store.ReadBack(r.ctx, backend.Upload(s.Gen.Upload), end)
@@ -291,7 +320,7 @@ func (r *stream) openPartial(s *transfer.State) error {
 	case err != nil:
 		return backend.AsError(err)
 	}
-	if err := skip(body, r.Offset); err != nil {
+	if err := backend.Skip(body, r.Offset); err != nil {
 		_ = body.Close()
 		return backend.AsError(err)
 	}
@@ -309,19 +338,6 @@ func storedUntil(l *parts.Ledger, offset int64) int64 {
 		}
 	}
 	return offset
-}
-
-// skip moves to an offset of a stream, by seeking if possible.
-func skip(r io.Reader, n int64) error {
-	if s, ok := r.(io.Seeker); ok {
-		_, err := s.Seek(n, io.SeekStart)
-		return err
-	}
-	_, err := io.CopyN(io.Discard, r, n)
-	if errors.Is(err, io.EOF) {
-		return nil
-	}
-	return err
 }
 
 // openAnswer opens the server's response to an upload that has ended. The transfer is read again,

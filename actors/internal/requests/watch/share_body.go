@@ -157,7 +157,7 @@ func (b *body) open(v *leaderState, part parts.Part) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := skip(content, part.Offset); err != nil {
+	if err := backend.Skip(content, part.Offset); err != nil {
 		return nil, errors.Join(err, content.Close())
 	}
 	return content, nil

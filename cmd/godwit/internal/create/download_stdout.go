@@ -1,6 +1,7 @@
 package create
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 
 	"godwit/cmd/godwit/internal/cli"
+	"godwit/node/health/shortage"
 	"godwit/storage/disk"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
@@ -36,9 +38,11 @@ func (o *stdoutTarget) redirect(dest string) string {
 	return dest
 }
 
-// file returns the file for content that goes to standard output. The file is kept until all
-// content is written, so that a repeated command need not fetch it again. Identical commands that
-// run concurrently get separate files, because each removes its file at the end.
+// file returns the file for content that goes to standard output. If it fits, the file is kept until all content is
+// written, so that a repeated command need not fetch it again. Identical commands that run concurrently get separate
+// files, because each removes its file at the end.
+//
+// The name differs from that of version 0.9.0, which would deliver discarded bytes as zeros.
 func (o *stdoutTarget) file(url string) (string, error) {
 	if !o.local() {
 		return "", cli.Usagef("cannot write to standard output with --server: specify a DEST and read it with 'godwit transfer cat ID'")
@@ -50,12 +54,33 @@ func (o *stdoutTarget) file(url string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	file, lock, err := lockFreeName(filepath.Join(dir, "stdout", request.DeriveID(place.RedactURL(url), "-")))
+	file, lock, err := lockFreeName(filepath.Join(dir, "stdout", request.DeriveID(place.RedactURL(url), "stdout")))
 	if err != nil {
 		return "", cli.Usagef("cannot use data folder: %s; use --data-dir to choose a different one", cli.Printable(err.Error()))
 	}
 	o.lock = lock
+	if err := removeIfDiscarded(file); err != nil {
+		return "", err
+	}
+	if free, err := shortage.FreeSpace(dir); err == nil {
+		o.transfer.WindowSize = new(max(int64(free/2), 1))
+	}
 	return file, nil
+}
+
+// removeIfDiscarded removes the complete file of a killed command if its start was discarded. A new transfer would not
+// know that, and could keep the file as its result. A file that really begins with so many zeros is only fetched again.
+func removeIfDiscarded(file string) error {
+	f, err := os.Open(file)
+	if err != nil {
+		return nil //nolint:nilerr // the transfer cannot read it either
+	}
+	defer f.Close()
+	start := make([]byte, 1<<20)
+	if _, err := io.ReadFull(f, start); err == nil && bytes.Count(start, []byte{0}) == len(start) {
+		return os.Remove(file)
+	}
+	return nil
 }
 
 // unlock lets other commands use the file.

@@ -4,14 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
-	"os/signal"
 	"slices"
-	"sync"
-	"syscall"
 
-	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
@@ -99,76 +93,4 @@ func repairAdvice(t *pb.Transfer) string {
 	}
 	return fmt.Sprintf("%s is waiting: %s\n  To resume: godwit transfer set %s --url … (or -H …), then godwit transfer resume %s",
 		progress.Name(t), progress.Reason(t), id, id)
-}
-
-// pipeWriter records whether the reader closed the pipe.
-type pipeWriter struct {
-	w      io.Writer
-	closed bool
-}
-
-func (p *pipeWriter) Write(data []byte) (int, error) {
-	n, err := p.w.Write(data)
-	p.closed = errors.Is(err, syscall.EPIPE)
-	return n, err
-}
-
-// ToStdout streams a download to standard output, then deletes the transfer and its file.
-func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfer) error {
-	q := acquirer{session: s, note: r.note, start: true, derivedID: !r.CustomID, inScript: !cli.IsTerminal(r.App.Stderr)}
-	found, err := q.acquire(ctx, want)
-	if err != nil {
-		return r.explain(want, err)
-	}
-	// Watch the transfer while reading it, so that it is resumed if the process running it exits.
-	var last *pb.Transfer
-	var followErr error
-	var follower sync.WaitGroup
-	followCtx, stop := context.WithCancel(ctx)
-	defer stop()
-	follower.Go(func() {
-		d := progress.NewDisplay(r.App, progress.Verbosity{Quiet: r.Quiet.Quiet, NoProgress: true}, 1)
-		last, followErr = followOne(followCtx, s, found, d, true, q.newWaitLimit(want, found.transfer))
-		if errors.Is(followErr, errGaveUp) {
-			stop()
-		}
-	})
-	// Catch SIGPIPE so that a reader such as head cannot kill the process before the transfer is deleted.
-	broken := make(chan os.Signal, 1)
-	signal.Notify(broken, syscall.SIGPIPE)
-	defer signal.Stop(broken)
-	out := &pipeWriter{w: r.App.Stdout}
-	if err := s.Cat(followCtx, out, found.transfer.GetId(), 0); err != nil {
-		stop()
-		follower.Wait()
-		if errors.Is(followErr, errGaveUp) && !out.closed {
-			return r.giveUp(s, last, followErr)
-		}
-		last, _ = s.Get(ctx, found.transfer.GetId())
-		switch {
-		case out.closed:
-			_, _ = s.Cancel(ctx, found.transfer.GetId(), "") // it may have finished already
-			if err := s.Delete(ctx, found.transfer.GetId()); err != nil {
-				return err
-			}
-			_ = os.Remove(place.NameInStore(want.GetDestination().GetUrl())) // the file exists only if the download completed
-			return cli.ErrClosedPipe
-		case cli.StoppedWaiting(err) || ctx.Err() != nil:
-			s.PauseAll(found.transfer.GetId())
-			r.printNextSteps(s, found.transfer, context.Cause(ctx))
-		case client.ErrorOf(last) != nil:
-			MarkSeen(ctx, r.App, s, last)
-			return r.explain(last, client.ErrorOf(last))
-		}
-		return err
-	}
-	follower.Wait()
-	if err = followErr; err == nil {
-		r.printWarnings("standard output", last)
-		err = errors.Join(client.ErrorOf(last), s.Delete(ctx, last.GetId()))
-	}
-	if err != nil {
-		return err
-	}
-	return os.Remove(place.NameInStore(want.GetDestination().GetUrl()))
 }

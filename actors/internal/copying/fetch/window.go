@@ -1,0 +1,93 @@
+package fetch
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// Window keeps the connections of a download within a range of bytes, which its owner moves forward. Parts are
+// assigned in order and in short runs, and none begins beyond the window. A worker that reaches the end of the window
+// exits, unless it is the last one and has the first missing part. Waiting workers therefore never keep an earlier part
+// from being fetched. A Window is safe for concurrent use.
+type Window struct {
+	size  int64
+	start atomic.Int64
+	moved chan struct{}
+}
+
+// NewWindow returns a window of size bytes that begins at start.
+func NewWindow(start, size int64) *Window {
+	w := &Window{size: size, moved: make(chan struct{}, 1)}
+	w.start.Store(start)
+	return w
+}
+
+// Start returns the offset at which the window begins.
+func (w *Window) Start() int64 { return w.start.Load() }
+
+// MoveTo makes the window begin at start, unless it is already further.
+func (w *Window) MoveTo(start int64) {
+	for old := w.start.Load(); old < start && !w.start.CompareAndSwap(old, start); {
+		old = w.start.Load()
+	}
+	select {
+	case w.moved <- struct{}{}:
+	default:
+	}
+}
+
+// isBeyondWindow reports whether a part begins beyond the window.
+func (f *fetcher) isBeyondWindow(part int) bool {
+	if f.Window == nil {
+		return false
+	}
+	offset, _ := f.Gen.Plan.Part(part)
+	return offset-f.Window.start.Load() >= f.Window.size
+}
+
+// shortenRun frees the end of a worker's run, so that all connections fit into the window.
+func (f *fetcher) shortenRun(id int) {
+	const noWorker = -1
+	if f.Window == nil || f.connectionLimit == 1 {
+		return
+	}
+	first, last := f.dispatcher.Run(id)
+	end := first + int(max(f.Window.size/int64(f.connectionLimit)/f.Gen.Plan.PartSize, 1))
+	if end <= last && f.dispatcher.TakeFrom(noWorker, end) {
+		f.dispatcher.Release(noWorker)
+	}
+}
+
+// startInWindow starts a worker at the first free part.
+func (f *fetcher) startInWindow(id int) bool {
+	part, ok := f.dispatcher.Missing(1, f.Gen.Plan.Count())
+	if !ok || (f.isBeyondWindow(part) && len(f.workers) > 0) || !f.dispatcher.Take(id, part) {
+		return false
+	}
+	f.start(id, part, f.dispatcher.Last(id), nil)
+	return true
+}
+
+// mustYield reports whether a worker must exit instead of waiting for the window to reach a part.
+func (f *fetcher) mustYield(part int) bool {
+	if !f.isBeyondWindow(part) {
+		return false
+	}
+	_, earlier := f.dispatcher.Missing(1, part-1)
+	return earlier || len(f.workers) > 1
+}
+
+// awaitWindow waits until the worker's part is in the window. It returns false if the run ends first.
+func (w *worker) awaitWindow() bool {
+	for w.isBeyondWindow(w.part) {
+		if w.run.ctx.Err() != nil || w.run.finishing.Load() {
+			return false
+		}
+		select {
+		case <-w.Window.moved:
+		case <-w.run.ctx.Done():
+		case <-time.After(sampleInterval):
+		}
+	}
+	return true
+}

@@ -1,0 +1,73 @@
+package transferactor
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/copying/fetch"
+	"godwit/internal/retry"
+	"godwit/storage/backend"
+	"godwit/transfer"
+)
+
+const (
+	// keptBehindReader is how many bytes stay behind the reader. If its connection breaks, a client asks again for the
+	// bytes that were in transit.
+	keptBehindReader = 8 << 20
+	// maxDiscardStep limits how many bytes are discarded at a time. Each step costs a write of the record.
+	maxDiscardStep = 64 << 20
+	// readerPollInterval is how often the reader's position is checked.
+	readerPollInterval = 10 * time.Millisecond
+)
+
+// followReader returns the window of the download, or nil if it has none; see [transfer.State.Window]. Until the run
+// ends, it hashes the bytes behind the reader and reports them as consumed.
+func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
+	size := t.state.Window()
+	if size == 0 {
+		return nil
+	}
+	run := t.run
+	store := t.store()
+	gen := t.state.Gen
+	report := t.Reporter(ctx)
+	prefix := newHashedPrefix(&t.state)
+	hashes := len(t.state.Digests()) > 0
+	step := min(size/8, maxDiscardStep) &^ (1<<20 - 1)
+	window := fetch.NewWindow(gen.Discarded, size)
+	t.Go(ctx, func(context.Context) any {
+		for retry.Sleep(run.Context(), readerPollInterval) == nil {
+			end := (t.cfg.Readers.Position(t.ID) - keptBehindReader) / step * step
+			if end <= window.Start() || end < prefix.size {
+				continue
+			}
+			if hashes && end > prefix.size {
+				if err := prefix.extend(run.Context(), store, gen.Upload, end); err != nil {
+					return &eventReported{run: run, event: storeFailed(err)}
+				}
+			}
+			// This repeats until the window has moved, because the event is dropped if the reader has left meanwhile.
+			report(&eventReported{run: run, event: transfer.Consumed{Offset: end, Hashed: prefix.State()}})
+		}
+		return nil
+	})
+	t.io.window = window
+	return window
+}
+
+// discardStart frees the space of consumed bytes and moves the window. If the file system cannot do that, the download
+// continues without a limit.
+func (t *transferActor) discardStart(ctx actor.Context, e transfer.Discard) {
+	store, ok := t.store().(backend.Discarder)
+	window := t.io.window
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		if !ok || store.DiscardStart(c, backend.Upload(e.Upload), e.Size) != nil {
+			e.Size = math.MaxInt64
+		}
+		window.MoveTo(e.Size)
+		return nil
+	})
+}

@@ -1,0 +1,123 @@
+package submit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/signal"
+	"sync"
+	"syscall"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/internal/cli"
+	"godwit/cmd/godwit/internal/progress"
+	"godwit/cmd/godwit/internal/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+)
+
+// pipeWriter records whether it was used, and whether the reader closed the pipe.
+type pipeWriter struct {
+	w            io.Writer
+	used, closed bool
+}
+
+func (p *pipeWriter) Write(data []byte) (int, error) {
+	n, err := p.w.Write(data)
+	p.used = true
+	p.closed = errors.Is(err, syscall.EPIPE)
+	return n, err
+}
+
+// ToStdout streams a download to standard output, then deletes the transfer and its file.
+func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfer) error {
+	q := acquirer{session: s, note: r.note, start: true, derivedID: !r.CustomID, inScript: !cli.IsTerminal(r.App.Stderr)}
+	found, err := q.acquire(ctx, want)
+	if err != nil {
+		return r.explain(want, err)
+	}
+	// Watch the transfer while reading it, so that it is resumed if the process running it exits.
+	var last *pb.Transfer
+	var followErr error
+	var follower sync.WaitGroup
+	followCtx, stop := context.WithCancel(ctx)
+	defer stop()
+	follower.Go(func() {
+		d := progress.NewDisplay(r.App, progress.Verbosity{Quiet: r.Quiet.Quiet, NoProgress: true}, 1)
+		last, followErr = followOne(followCtx, s, found, d, true, q.newWaitLimit(want, found.transfer))
+		if errors.Is(followErr, errGaveUp) {
+			stop()
+		}
+	})
+	// Catch SIGPIPE so that a reader such as head cannot kill the process before the transfer is deleted.
+	broken := make(chan os.Signal, 1)
+	signal.Notify(broken, syscall.SIGPIPE)
+	defer signal.Stop(broken)
+	out := &pipeWriter{w: r.App.Stdout}
+	if err := s.Cat(followCtx, out, found.transfer.GetId(), 0); err != nil {
+		stop()
+		follower.Wait()
+		gaveUp := errors.Is(followErr, errGaveUp)
+		if current, getErr := s.Get(ctx, last.GetId()); getErr == nil && !gaveUp {
+			last = current
+		}
+		switch {
+		case out.closed:
+			return cmp.Or[error](deleteDownload(ctx, s, last), cli.ErrClosedPipe)
+		case !out.used && client.CodeOf(err) == string(errcode.Offset):
+			// An earlier command was killed after the start of the file had been discarded.
+			if err := deleteDownload(ctx, s, last); err != nil {
+				return err
+			}
+			return r.ToStdout(ctx, s, want)
+		case out.used && mayHaveDiscarded(last):
+			_ = deleteDownload(ctx, s, last) // otherwise the next command deletes it
+			if gaveUp {
+				return cli.WithAdvice(followErr, progress.WaitAdvice(last))
+			}
+			if last.GetStatus() == pb.Transfer_FAILED {
+				return r.explain(last, client.ErrorOf(last))
+			}
+		case gaveUp:
+			return r.giveUp(s, last, followErr)
+		case cli.StoppedWaiting(err) || ctx.Err() != nil:
+			s.PauseAll(found.transfer.GetId())
+			r.printNextSteps(s, found.transfer, context.Cause(ctx))
+		case client.ErrorOf(last) != nil:
+			MarkSeen(ctx, r.App, s, last)
+			return r.explain(last, client.ErrorOf(last))
+		}
+		return err
+	}
+	follower.Wait()
+	if err = followErr; err == nil {
+		r.printWarnings("standard output", last)
+		err = errors.Join(client.ErrorOf(last), s.Delete(ctx, last.GetId()))
+	}
+	if err != nil {
+		return err
+	}
+	return os.Remove(place.NameInStore(want.GetDestination().GetUrl()))
+}
+
+// mayHaveDiscarded reports whether a download to standard output is too large to keep the bytes that were read.
+func mayHaveDiscarded(t *pb.Transfer) bool {
+	size := progress.Total(t)
+	return t.GetWindowSize() > 0 && (size < 0 || size > t.GetWindowSize())
+}
+
+// deleteDownload deletes a download to standard output and its file, even if ctx was canceled.
+func deleteDownload(ctx context.Context, s *session.Session, t *pb.Transfer) error {
+	ctx, cancel := withGrace(ctx, 3*time.Second)
+	defer cancel()
+	_, _ = s.Cancel(ctx, t.GetId(), "") // it may have finished already
+	if err := s.Delete(ctx, t.GetId()); err != nil {
+		return err
+	}
+	_ = os.Remove(place.NameInStore(t.GetDestination().GetUrl())) // the file exists only if the download completed
+	return nil
+}

@@ -1,0 +1,46 @@
+package transfer
+
+// A download to standard output is an ordinary download to a file, which one client reads from start to end. If the
+// file does not fit into Spec.WindowSize, only a window of it stays on the disk:
+//
+//  1. No space is reserved. Parts are fetched in order, and none begins beyond the window.
+//  2. The bytes behind the reader are hashed, and reported by Consumed.
+//  3. Their end is recorded in Gen.Discarded. From then on, a read before that offset fails.
+//  4. Only then does Discard free their space, and the window moves.
+//
+// The reader gets the end of the content only after the checksum and the source's version were verified, as always. The
+// published file has a hole, and the client removes it.
+
+const (
+	// minWindow leaves room for the bytes that are kept behind the reader.
+	minWindow = 32 << 20
+	// maxResumableWindow keeps the connections near the reader.
+	maxResumableWindow = 1 << 30
+)
+
+// Window returns how many bytes of the content may be on the disk at a time, or 0 if the whole file is kept.
+func (s *State) Window() int64 {
+	spec := &s.Spec
+	size := max(spec.WindowSize, minWindow)
+	fits := !s.Gen.Plan.Growing && s.Gen.Plan.Size <= size
+	needsFile := spec.RandomAccess || spec.RemoveSource || !spec.ContinueFrom.IsZero()
+	switch {
+	case spec.WindowSize <= 0, fits, needsFile, !spec.Destination.Scheme().IsLocal():
+		return 0
+	case s.Gen.Resumable:
+		// Such a source may drop an idle connection without harm, so leave space for other downloads.
+		return min(max(size/2, minWindow), maxResumableWindow)
+	}
+	return size
+}
+
+func (m *machine) onConsumed(ev Consumed) {
+	if !m.running() || m.Window() == 0 || ev.Offset <= m.Gen.Discarded {
+		return
+	}
+	m.Gen.Hashed = ev.Hashed
+	m.Gen.HashedBytes = ev.Offset
+	m.Gen.Discarded = ev.Offset
+	m.persist()
+	m.do(Discard{Upload: m.Gen.Upload, Size: ev.Offset})
+}
