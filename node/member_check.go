@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -80,6 +81,7 @@ func (n *Node) onHello(ctx context.Context, body []byte) ([]byte, error) {
 	res.Warnings = n.warnings.get()
 	res.HostLimits = n.hostLimits.Load()
 	res.Settings = new(n.settings())[:]
+	res.Commands = slices.Collect(maps.Keys(n.cfg.Commands))
 	if !strings.HasPrefix(hello.GetMarker(), markerPrefix) || filepath.Base(hello.GetMarker()) != hello.GetMarker() {
 		return nil, fmt.Errorf("invalid marker name %q", hello.GetMarker())
 	}

@@ -178,3 +178,21 @@ func TestLastDrainWarns(t *testing.T) {
 		s.wantWarnings("after the death of the last working node", warnDrained)
 	})
 }
+
+func TestMissingCommandNamesTheNodesThatHaveIt(t *testing.T) {
+	simulate(t, func(s *simulation) {
+		with := func(name string) func(*config.Config) {
+			return func(c *config.Config) { c.Commands = map[string]subprocess.Config{name: {Argv: []string{"/bin/sh"}}} }
+		}
+		s.Start(nodetest.IP1, with("scan"))
+		s.Start(nodetest.IP2, with("load"))
+		s.Start(nodetest.IP3, with("scan"))
+		time.Sleep(2 * time.Second)
+		for command, want := range map[string]string{"scan": "node 10.0.0.2, only on 10.0.0.1, 10.0.0.3;", "other": "node 10.0.0.2;"} {
+			got := s.Nodes[nodetest.IP2].taskActions.run(s.Context(), actors.Command{Name: command})
+			if got.Err == nil || !strings.Contains(got.Err.Message, want) {
+				s.Errorf("running %s: %v, want an error with %q", command, got.Err, want)
+			}
+		}
+	})
+}

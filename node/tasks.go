@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
+	"strings"
 	"time"
 
 	"godwit/actors"
@@ -11,6 +13,8 @@ import (
 	"godwit/internal/webhook"
 	"godwit/node/api/translate"
 	"godwit/node/config"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
@@ -19,7 +23,7 @@ import (
 // taskActions are the targets of this node's background tasks: webhook receivers, and the commands
 // and channels of the configuration.
 type taskActions struct {
-	scopes   *scopes
+	node     *Node
 	commands *subprocess.Runner
 	runner   commandRunner
 	channels map[string]request.Webhook
@@ -31,7 +35,7 @@ type commandRunner interface {
 }
 
 func (n *Node) openTaskActions() (err error) {
-	n.taskActions.scopes = n.scopes
+	n.taskActions.node = n
 	if n.taskActions.commands, err = subprocess.New(n.cfg.Commands); err != nil {
 		return config.CommandError(err)
 	}
@@ -62,8 +66,9 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 		}, err
 	}
 	return actors.TaskActions{
-		Deliver: o.scopes.Deliver,
+		Deliver: o.node.scopes.Deliver,
 		Run:     o.run,
+		Limit:   func(command string) int { return o.node.cfg.Commands[command].Limit },
 		Channel: func(name string) (request.Webhook, bool) {
 			hook, ok := o.channels[name]
 			return hook, ok
@@ -107,11 +112,30 @@ func eventType(t *task.State) webhook.EventType {
 }
 
 func (o *taskActions) run(ctx context.Context, c actors.Command) actors.CommandResult {
-	if e := o.scopes.in(ctx).rules.CheckCommand(c.Name); e != nil {
+	if e := o.node.scopes.in(ctx).rules.CheckCommand(c.Name); e != nil {
 		return actors.CommandResult{Err: e}
 	}
 	r := o.runner.Run(ctx, subprocess.Request(c))
+	if r.Err != nil && r.Err.Code == errcode.Command {
+		r.Err.Message = o.node.missingCommand(ctx, c.Name)
+	}
 	return actors.CommandResult{Exit: r.Exit, HasExit: r.HasExit, Output: r.Output, Err: r.Err}
+}
+
+// missingCommand returns the error message for a command that this node lacks. It names the nodes that have the command.
+func (n *Node) missingCommand(ctx context.Context, command string) string {
+	others := n.member.others()
+	var nodes []string
+	for i, res := range n.member.askEach(ctx, others, &clusterpb.Hello{}) {
+		if slices.Contains(res.GetCommands(), command) {
+			nodes = append(nodes, others[i].Name)
+		}
+	}
+	message := "command is not configured on node " + n.cfg.Name
+	if len(nodes) > 0 {
+		message += ", only on " + strings.Join(nodes, ", ")
+	}
+	return message + "; add it to the configuration of " + n.cfg.Name + " and restart that node before you redeliver the task"
 }
 
 // notice returns the event for a notification. The event has a human-readable text, an expiry time,

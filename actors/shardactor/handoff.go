@@ -132,7 +132,7 @@ func (s *shard) askActor(ctx actor.Context, of anyRow) {
 	kind := of.address().Kind
 	if r := of.common(); r.isActive() && (kind == record.KindTransfer || kind == record.KindTask || kind == record.KindBatch) {
 		r.pins = true
-		ctx.Request(r.pid, &message.AskPins{Closed: s.isClosed()})
+		ctx.Request(r.pid, &message.AskPins{Closed: s.isClosed(), Moving: s.handoff.step != handoffNone})
 	}
 }
 

@@ -31,6 +31,7 @@ import (
 	"godwit/syncs/pages"
 	"godwit/syncs/plan"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -115,7 +116,7 @@ func (f *fixture) start() {
 	}
 	tasks := &taskactor.Config{
 		Config:   host.Config,
-		Delivery: &taskactor.Deliverer{Logger: host.Config.Logger},
+		Delivery: &taskactor.Deliverer{HostRules: func() *hostlimit.Rules { return nil }, Logger: host.Config.Logger},
 		Meter:    unmetered{},
 		Reached:  func(string) {},
 	}

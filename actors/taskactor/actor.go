@@ -23,8 +23,8 @@ import (
 //	Restore        decode the record; requests are stashed until then
 //	HandleRequest  OpCreate from a group, transfer or sync; OpGet, OpCancel, OpRedeliver and others from clients
 //	apply          pass an event to the state machine, and queue the effects that it returns
-//	Perform        start the next effect: Deliver an attempt, Wait for the backoff, or Report the result
-//	HandleResult   deliveryOutcome and taskDue from goroutines and timers; events go back to apply
+//	Perform        start the next effect: an attempt, Wait for the backoff, AwaitPermit, or Report the result
+//	HandleResult   deliveryOutcome, taskDue and granted permits from goroutines and timers; events go back to apply
 //	Idle, Stopped  let the shard passivate the actor once the task has finished
 
 // taskActor runs one background task. Each attempt runs in a goroutine that is canceled when the actor stops.
@@ -40,10 +40,17 @@ type taskActor struct {
 	stop     context.CancelFunc // cancels the running attempt
 	closed   bool               // further attempts are left to the next owner (leave.go)
 	stopping bool               // the running attempt must stop too
+	awaited  chan struct{}      // the semaphore that the task is waiting for, or nil
 }
 
 // taskDue signals that the next attempt may start.
 type taskDue struct{}
+
+// attempt is the effect that starts an attempt.
+type attempt struct {
+	number int
+	permit *permit
+}
 
 // New returns the actor for a task.
 func New(cfg *Config, start entity.Start) actor.Actor {
@@ -56,7 +63,9 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 func (t *taskActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *message.AskPins:
-		t.setClosed(ctx, msg.Closed || t.stopping)
+		// A task that is waiting for a permit is left to the next owner. Otherwise it could double the time of a drain.
+		deferred := msg.Moving && (t.closed || t.awaited != nil)
+		t.setClosed(ctx, msg.Closed || t.stopping || deferred)
 		msg.Respond(ctx, t.runs())
 	case *message.StopAll:
 		t.onStopAll(ctx, msg)
@@ -68,6 +77,7 @@ func (t *taskActor) Receive(ctx actor.Context) {
 // Restore decodes the task's record. body is nil if the task does not exist.
 func (t *taskActor) Restore(ctx actor.Context, body []byte) error {
 	entity.StopTimers(t.timer)
+	t.awaited = nil // the wait ended with the previous scope
 	t.body = &recordpb.Task{}
 	t.exists = body != nil
 	if !t.exists {
@@ -122,20 +132,29 @@ func (t *taskActor) HandleRequest(_ actor.Context, r *message.EntityRequest, to 
 	return nil
 }
 
-// apply passes an event to the state machine and queues the resulting effects. Every phase change goes through apply.
-func (t *taskActor) apply(ev task.Event) *errcode.Error {
-	c := task.Context{Now: time.Now().UTC(), Node: t.cfg.Self.Node, Random: t.cfg.Random(), Leaving: t.closed}
+// apply passes an event to the state machine and queues the resulting effects. Every phase change goes through applyWith.
+func (t *taskActor) apply(ev task.Event) *errcode.Error { return t.applyWith(ev, t.tryAcquire()) }
+
+// applyWith is like apply. It uses the permit, which may be nil, for an attempt, or else releases it.
+func (t *taskActor) applyWith(ev task.Event, p *permit) *errcode.Error {
+	c := task.Context{Now: time.Now().UTC(), Node: t.cfg.Self.Node, Random: t.cfg.Random(), Leaving: t.closed, Throttled: p == nil}
 	before := t.state.Phase
 	state, effects, refused := task.Apply(t.state, ev, c)
 	t.state = state
 	t.logFailure(ev, before)
 	for _, e := range effects {
-		if _, ok := e.(task.Persist); ok {
+		switch e := e.(type) {
+		case task.Persist:
 			t.Queue(entity.Save{})
-			continue
+		case task.Deliver:
+			t.Queue(attempt{e.Number, p})
+			p = nil
+			t.awaited = nil
+		default:
+			t.Queue(e)
 		}
-		t.Queue(e)
 	}
+	p.release()
 	return refused
 }
 
@@ -147,9 +166,11 @@ func (t *taskActor) Perform(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case taskDue:
 		t.report(task.Due{})
-	case task.Deliver:
+	case attempt:
 		t.cfg.Reached(groups.PointAttemptBegun)
-		t.deliver(ctx, e.Number)
+		t.deliver(ctx, e)
+	case task.AwaitPermit:
+		t.awaitPermit(ctx)
 	case task.Stop:
 		t.interrupt()
 	case release:
@@ -162,8 +183,10 @@ func (t *taskActor) Perform(ctx actor.Context, effect any) {
 	}
 }
 
-// deliver starts an attempt in a goroutine.
-func (t *taskActor) deliver(ctx actor.Context, number int) {
+// deliver starts an attempt in a goroutine. That goroutine releases the permit, because a canceled command can outlive
+// the actor.
+func (t *taskActor) deliver(ctx actor.Context, a attempt) {
+	releasePermit := a.permit.detach()
 	state := t.state
 	c, stop := context.WithCancel(t.Scope)
 	t.stop = stop
@@ -172,7 +195,8 @@ func (t *taskActor) deliver(ctx actor.Context, number int) {
 	}
 	t.Go(ctx, func(context.Context) any {
 		defer stop()
-		return t.cfg.Delivery.attempt(c, &state, number)
+		defer releasePermit()
+		return t.cfg.Delivery.attempt(c, &state, a.number)
 	})
 }
 
@@ -198,6 +222,8 @@ func (t *taskActor) HandleResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *taskDue:
 		t.report(task.Due{})
+	case *permit:
+		t.onPermit(msg)
 	case *deliveryOutcome:
 		t.cfg.Reached(groups.PointAttemptMade)
 		t.onOutcome(msg)

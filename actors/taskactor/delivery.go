@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"godwit/actors/internal/base/entity"
@@ -20,6 +21,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
@@ -38,6 +40,10 @@ type Deliverer struct {
 	Records *record.Store
 	Actions Actions
 	Logger  *slog.Logger
+	// HostRules returns the current limits of hosts. It must not block.
+	HostRules func() *hostlimit.Rules
+
+	semaphores sync.Map // by host or command, and limit
 }
 
 // Intake creates the transfers of tasks.

@@ -21,6 +21,8 @@ type Actions struct {
 	Deliver func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error)
 	// Run runs one of the commands that the node's configuration names.
 	Run func(ctx context.Context, c Command) CommandResult
+	// Limit returns the maximum number of concurrent runs of a command, or 0 if there is none.
+	Limit func(command string) int
 	// Channel returns the webhook for the notifications of a channel.
 	Channel func(name string) (request.Webhook, bool)
 	// Member renders a member of a group for Finished.

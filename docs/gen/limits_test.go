@@ -76,6 +76,7 @@ var limits = map[string]string{
 	"changed files listed per run":                                    "syncs.MaxRunChanges",
 	"time a feed remembers a removed source file":                     "syncs/plan.missingFileRetention",
 	"webhook event size":                                              "actors/taskactor.maxEvent",
+	"concurrent webhook requests per host, per node":                  "actors/taskactor.hostRequests",
 	"files per move event":                                            "syncs/plan.maxEventFiles",
 	"URLs per warm set (`--max-items`)":                               "transfer/warm.defaultItems",
 	"concurrent large transfers (`--slots`)":                          "node/config.DefaultSlots",

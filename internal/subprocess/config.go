@@ -25,6 +25,8 @@ type Config struct {
 	Argv []string `yaml:"argv"`
 	// Timeout is how long the command may run; 0 means DefaultTimeout.
 	Timeout time.Duration `yaml:"timeout"`
+	// Limit is the maximum number of concurrent runs on each node; 0 means no limit. The caller of [Runner.Run] enforces it.
+	Limit int `yaml:"limit"`
 	// Env holds additional environment variables. The command gets only these, PATH, and the
 	// variables that identify the task.
 	Env map[string]string `yaml:"env"`
@@ -90,6 +92,9 @@ func prepare(c Config) (prepared, *ConfigError) {
 	p := prepared{argv: slices.Clone(c.Argv), timeout: cmp.Or(c.Timeout, DefaultTimeout)}
 	if p.timeout < 0 || p.timeout > maxTimeout {
 		return prepared{}, &ConfigError{Key: "timeout", Message: "must be at most " + maxTimeout.String()}
+	}
+	if c.Limit < 0 {
+		return prepared{}, &ConfigError{Key: "limit", Message: "must not be negative"}
 	}
 	if err := checkArgv(c.Argv); err != nil {
 		return prepared{}, err

@@ -58,8 +58,16 @@ func (r *Rules) For(host Key) Limits {
 	if r == nil || host == "" {
 		return Limits{}
 	}
+	return r.Listed(host).or(r.defaults)
+}
+
+// Listed is like [Rules.For], but ignores the defaults.
+func (r *Rules) Listed(host Key) Limits {
+	if r == nil {
+		return Limits{}
+	}
 	if host.IsBucket() || len(r.patterns) == 0 {
-		return r.patterns[string(host)].or(r.defaults)
+		return r.patterns[string(host)]
 	}
 	name, port := host.splitPort()
 	limits := r.patterns[string(host)].or(r.patterns[name])
@@ -68,7 +76,7 @@ func (r *Rules) For(host Key) Limits {
 		limits = limits.or(r.patterns[wildcard+name+port])
 		limits = limits.or(r.patterns[wildcard+name])
 	}
-	return limits.or(r.defaults)
+	return limits
 }
 
 var errPattern = errors.New("invalid host: expected example.org, example.org:8080, *.example.org or s3://bucket")

@@ -32,6 +32,11 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 		m.onRecovered()
 	case Due:
 		m.onDue()
+	case Permitted:
+		if m.isExtra() { // it is not due yet
+			m.onTryAgain()
+		}
+		m.onDue()
 	case Delivered:
 		m.onDelivered(ev)
 	case Interrupted:
@@ -89,6 +94,9 @@ func (m *machine) onDue() {
 		m.end(PhaseDeadLetter, m.expiredError())
 	case m.NotBefore.After(m.c.Now):
 		m.do(Wait{Until: m.NotBefore})
+	case m.c.Throttled: // nothing is persisted, so that a takeover of many waiting tasks needs no writes
+		m.NotBefore = time.Time{}
+		m.do(AwaitPermit{})
 	default:
 		m.begin()
 	}
@@ -101,9 +109,12 @@ func (m *machine) begin() {
 }
 
 func (m *machine) attempt() {
-	if m.c.Leaving {
+	if m.c.Leaving || m.c.Throttled {
 		m.Phase = PhasePending
 		m.persist()
+		if !m.c.Leaving {
+			m.do(AwaitPermit{})
+		}
 		return
 	}
 	m.Phase = PhaseRunning

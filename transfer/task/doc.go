@@ -23,6 +23,7 @@
 //   - A command attempt is recorded before it starts, so it counts even if it crashes the node. Other attempts
 //     are recorded only with their outcome, so a request may be resent with the same ID after a crash. A task
 //     therefore writes its record at most four times, plus once per attempt.
+//   - A task that waits for a permit is PENDING. The wait counts neither as an attempt nor toward a timeout.
 //   - SUCCEEDED and DEAD_LETTER are final, except for Redeliver, TryAgain and Update. The transfer or group
 //     that triggered the task is notified when the task finishes and whenever a finished task is loaded.
 //   - Errors never contain URL queries, secrets or bodies.

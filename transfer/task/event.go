@@ -11,6 +11,8 @@ type (
 	Recovered struct{}
 	// Due reports that the time of a Wait has come.
 	Due struct{}
+	// Permitted is the response to AwaitPermit.
+	Permitted struct{}
 	// Delivered is the response to the Deliver with the same number. For a task of the kind Submit,
 	// Submitted lists the ids of the transfers created so far.
 	Delivered struct {
@@ -37,6 +39,7 @@ type (
 
 func (Recovered) event()   {}
 func (Due) event()         {}
+func (Permitted) event()   {}
 func (Delivered) event()   {}
 func (Interrupted) event() {}
 func (Redeliver) event()   {}
@@ -59,16 +62,19 @@ type (
 	Stop struct{}
 	// Wait requests Due at a time. A later Wait replaces it.
 	Wait struct{ Until time.Time }
+	// AwaitPermit requests Permitted as soon as an attempt may start. A later Deliver cancels it.
+	AwaitPermit struct{}
 	// Report reports the end of the task to the transfer or group that triggered it. It may come
 	// twice.
 	Report struct{}
 )
 
-func (Persist) effect() {}
-func (Deliver) effect() {}
-func (Stop) effect()    {}
-func (Wait) effect()    {}
-func (Report) effect()  {}
+func (Persist) effect()     {}
+func (Deliver) effect()     {}
+func (Stop) effect()        {}
+func (Wait) effect()        {}
+func (AwaitPermit) effect() {}
+func (Report) effect()      {}
 
 // Context has the inputs of Apply that are not part of an event.
 type Context struct {
@@ -79,4 +85,6 @@ type Context struct {
 	Random float64
 	// Leaving means that the task is about to get another owner, who makes the next attempt.
 	Leaving bool
+	// Throttled means that the node is at its limit of concurrent attempts for the task's command or host.
+	Throttled bool
 }

@@ -49,6 +49,7 @@ func TestHistories(t *testing.T) {
 
 // history is one run of a script.
 type history struct {
+	throttled     bool
 	t             *testing.T
 	out           bytes.Buffer
 	now           time.Time
@@ -112,7 +113,10 @@ func (h *history) event(name string, args []string) {
 		number, _ = strconv.Atoi(n)
 	}
 	a := Attempt{Start: h.now, End: h.now.Add(time.Second), Node: "n1"}
+	h.throttled = slices.Contains(args, "throttled")
 	switch name {
+	case "permitted":
+		h.apply(Permitted{})
 	case "pass":
 		h.now = h.now.Add(h.duration(args[0]))
 	case "kill":
@@ -159,7 +163,7 @@ func (h *history) event(name string, args []string) {
 
 // apply applies one event and prints the result.
 func (h *history) apply(ev Event) {
-	state, effects, err := Apply(h.state, ev, Context{Now: h.now, Node: "n1", Random: 0.5})
+	state, effects, err := Apply(h.state, ev, Context{Now: h.now, Node: "n1", Random: 0.5, Throttled: h.throttled})
 	if err != nil {
 		fmt.Fprintf(&h.out, "    refused: %v\n", err)
 	}

@@ -54,7 +54,7 @@ func newScriptSets() *scriptSets {
 		},
 		tasks: []*pb.Task{
 			{Id: "k1", Status: pb.Task_SUCCEEDED, Kind: pb.Task_EXEC, CompletionGroup: "mixed", Attempts: 2, Target: "index", AttemptHistory: []*pb.TaskAttempt{
-				{StartTime: long, EndTime: after, Node: "n1", ExitCode: &exit, Output: "no \x1b[31mspace", Error: &pb.Error{Code: "exec.failed", Message: "it ended with 3"}},
+				{StartTime: long, EndTime: after, Node: "n1", ExitCode: &exit, Output: "no \x1b[31mspace\n\n  on /srv\n", Error: &pb.Error{Code: "exec.failed", Message: "it ended with 3"}},
 				{StartTime: long, EndTime: after, Node: "n2", ExitCode: new(int32)},
 			}},
 			{Id: "k2", Status: pb.Task_DEAD_LETTER, Kind: pb.Task_WEBHOOK, CompletionGroup: "lost", Attempts: 9, Target: "https://hook.example/", Error: refused},

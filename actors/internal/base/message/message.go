@@ -103,7 +103,8 @@ type StopAll struct {
 
 // AskPins asks the actor of a record whether it pins its shard: whether it runs work that cannot resume. The response
 // is Pins. Closed means that the actor must start no work until the next request, because the shard is about to move.
-type AskPins struct{ Closed bool }
+// Moving means that a move is in progress, whether or not the shard is closed yet.
+type AskPins struct{ Closed, Moving bool }
 
 // Pins is the response to AskPins. Closed is that of the request.
 type Pins struct{ Yes, Closed bool }

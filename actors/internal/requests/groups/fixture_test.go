@@ -30,6 +30,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
+	"godwit/transfer/hostlimit"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -104,11 +105,12 @@ func (f *fixture) start() {
 		Config:  shared,
 		Cluster: node,
 		Delivery: &taskactor.Deliverer{
-			Node:    shared.Self.Node,
-			Cluster: node,
-			Records: shared.Records,
-			Actions: f.actions,
-			Logger:  shared.Logger,
+			HostRules: func() *hostlimit.Rules { return nil },
+			Node:      shared.Self.Node,
+			Cluster:   node,
+			Records:   shared.Records,
+			Actions:   f.actions,
+			Logger:    shared.Logger,
 		},
 		Meter:   unmetered{},
 		Reached: func(string) {},

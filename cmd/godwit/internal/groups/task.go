@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -136,9 +137,13 @@ var setColors = cli.Palette{"failed": cli.Red, "dead-letter": cli.Red, "done": c
 
 // taskDetails describes a task in full, its last attempts at the end.
 func taskDetails(w io.Writer, t *pb.Task, now time.Time) {
+	status := progress.TaskStatusLine(t, now)
+	if t.GetStatus() == pb.Task_PENDING && !t.GetNextAttemptTime().AsTime().After(now) {
+		status += ", waiting for a free slot"
+	}
 	rows := [][2]string{
 		{"id", t.GetId()},
-		{"status", progress.TaskStatusLine(t, now)},
+		{"status", status},
 		{"kind", cli.Lowered(t.GetKind())},
 		{"target", t.GetTarget()},
 		{"completion group", t.GetCompletionGroup()},
@@ -152,8 +157,11 @@ func taskDetails(w io.Writer, t *pb.Task, now time.Time) {
 	}
 	for _, attempt := range t.GetAttemptHistory() {
 		rows = append(rows, [2]string{"attempt", attemptText(attempt)})
-		if attempt.GetOutput() != "" {
-			rows = append(rows, [2]string{"output", attempt.GetOutput()})
+		label := "output"
+		for line := range strings.Lines(attempt.GetOutput()) {
+			// The space keeps an empty line from being omitted.
+			rows = append(rows, [2]string{label, cmp.Or(strings.TrimSuffix(line, "\n"), " ")})
+			label = ""
 		}
 	}
 	cli.PrintProperties(w, rows)

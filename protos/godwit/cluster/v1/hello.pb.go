@@ -128,8 +128,10 @@ type HelloResult struct {
 	// The descriptions of the member's warnings, by name.
 	Warnings map[string]string `protobuf:"bytes,30,rep,name=warnings,proto3" json:"warnings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// As in Meta.
-	HostLimits    uint32   `protobuf:"fixed32,31,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
-	Settings      []uint32 `protobuf:"fixed32,32,rep,packed,name=settings,proto3" json:"settings,omitempty"`
+	HostLimits uint32   `protobuf:"fixed32,31,opt,name=host_limits,json=hostLimits,proto3" json:"host_limits,omitempty"`
+	Settings   []uint32 `protobuf:"fixed32,32,rep,packed,name=settings,proto3" json:"settings,omitempty"`
+	// The names of the member's commands; absent in versions up to 0.9.0.
+	Commands      []string `protobuf:"bytes,33,rep,name=commands,proto3" json:"commands,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -220,6 +222,13 @@ func (x *HelloResult) GetSettings() []uint32 {
 	return nil
 }
 
+func (x *HelloResult) GetCommands() []string {
+	if x != nil {
+		return x.Commands
+	}
+	return nil
+}
+
 var File_godwit_cluster_v1_hello_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_hello_proto_rawDesc = "" +
@@ -232,7 +241,7 @@ const file_godwit_cluster_v1_hello_proto_rawDesc = "" +
 	"\x04keys\x18\n" +
 	" \x03(\tR\x04keys\x12\x16\n" +
 	"\x06format\x18\x14 \x01(\rR\x06format\x12#\n" +
-	"\rroots_changed\x18( \x01(\bR\frootsChanged\"\xd3\x02\n" +
+	"\rroots_changed\x18( \x01(\bR\frootsChanged\"\xef\x02\n" +
 	"\vHelloResult\x12\x19\n" +
 	"\bsame_key\x18\x01 \x01(\bR\asameKey\x12\x14\n" +
 	"\x05roots\x18\x02 \x03(\tR\x05roots\x12\x16\n" +
@@ -243,7 +252,8 @@ const file_godwit_cluster_v1_hello_proto_rawDesc = "" +
 	"\bwarnings\x18\x1e \x03(\v2,.godwit.cluster.v1.HelloResult.WarningsEntryR\bwarnings\x12\x1f\n" +
 	"\vhost_limits\x18\x1f \x01(\aR\n" +
 	"hostLimits\x12\x1a\n" +
-	"\bsettings\x18  \x03(\aR\bsettings\x1a;\n" +
+	"\bsettings\x18  \x03(\aR\bsettings\x12\x1a\n" +
+	"\bcommands\x18! \x03(\tR\bcommands\x1a;\n" +
 	"\rWarningsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B+Z)godwit/protos/godwit/cluster/v1;clusterv1b\x06proto3"
