@@ -5,10 +5,12 @@ package subprocess
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -34,15 +36,33 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(1)
 	}
+	if os.Getenv(actAsInit) != "" {
+		runAsInit()
+	}
 	goleak.VerifyTestMain(m)
 }
 
 func TestCommandDiesWithItsNode(t *testing.T) {
 	speedtest.Slow(t)
+	for name, body := range map[string]string{
+		"no child":   "echo x >&9; exec sleep 1000",
+		"pipeline":   "sleep 1000 | { echo x >&9; sleep 1000; }",
+		"background": "trap '' TERM HUP IO; sleep 1000 >/dev/null 2>&1 & echo x >&9; wait",
+	} {
+		t.Run(name, func(t *testing.T) { killNodeDuring(t, body) })
+	}
+}
+
+// awaitNode waits until the script's parent has a descriptor with O_ASYNC, which it sets just after the start.
+const awaitNode = "until grep -qs '^flags:.*[2367]....$' /proc/$PPID/fdinfo/*; do :; done; "
+
+// killNodeDuring kills a node once its script has written to descriptor 9, and waits until no process has that open.
+func killNodeDuring(t *testing.T, body string) {
+	t.Helper()
 	runs := make(chan struct{})
 	fifo, gone := watchFIFO(t, func() { close(runs) })
 	node := exec.Command(os.Args[0])
-	node.Env = append(os.Environ(), orphanScript+"="+script(t, "exec 9>"+fifo+"; echo x >&9; exec sleep 1000"))
+	node.Env = append(os.Environ(), orphanScript+"="+script(t, "exec 9>"+fifo+"; "+awaitNode+body))
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -229,9 +249,15 @@ func TestDaemonHoldsNobodyUp(t *testing.T) {
 	if _, err := os.Stat("/usr/bin/setsid"); err != nil {
 		t.Skip("no setsid")
 	}
-	r := newRunner(t, Config{Argv: []string{script(t, "/usr/bin/setsid sh -c 'echo $$; exec sleep 3' & sleep 0.1; exit 0")}})
-	if res := run(t, r); res.Err != nil {
-		t.Errorf("Run of a command that leaves a daemon = %+v, want no error", res)
+	r := newRunner(t, Config{Argv: []string{script(t, `mkfifo $0.fifo; /usr/bin/setsid sh -c "echo \$\$ >$0.fifo; exec sleep 1000" & cat $0.fifo`)}})
+	res := run(t, r)
+	pid, err := strconv.Atoi(strings.TrimSpace(res.Output))
+	if res.Err != nil || err != nil {
+		t.Fatalf("Run of a command that leaves a daemon = %+v, want no error and a process ID", res)
+	}
+	defer syscall.Kill(pid, syscall.SIGKILL)
+	if stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)); err != nil || strings.Contains(string(stat), ") Z") {
+		t.Errorf("the daemon was killed: %s, %v", stat, err)
 	}
 }
 
@@ -351,6 +377,7 @@ func TestNewRefuses(t *testing.T) {
 		"not executable":    {Config{Argv: []string{plain}}, "argv"},
 		"NUL":               {Config{Argv: []string{good, "a\x00b"}}, "argv"},
 		"negative time":     {Config{Argv: []string{good}, Timeout: -1}, "timeout"},
+		"negative limit":    {Config{Argv: []string{good}, Limit: -1}, "limit"},
 		"long time":         {Config{Argv: []string{good}, Timeout: maxTimeout + 1}, "timeout"},
 		"LD_PRELOAD":        {env("LD_PRELOAD", "x"), "env"},
 		"LD_LIBRARY_PATH":   {env("LD_LIBRARY_PATH", "x"), "env"},

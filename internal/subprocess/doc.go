@@ -7,7 +7,7 @@
 // Each command runs in its own process group. When the command times out or the node stops, the group
 // receives SIGTERM, followed by SIGKILL after five seconds. Processes still in the group when the
 // command exits are also killed, but those that left it (setsid) are not. If the node itself is
-// killed, the kernel kills the command but not its children.
+// killed, the kernel kills the group.
 //
 // Commands run with the node's privileges and must drop them if needed. They are supported only on
 // Linux.

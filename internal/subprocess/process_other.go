@@ -13,3 +13,8 @@ func attributes() *syscall.SysProcAttr { return nil }
 func awaitExit(int) {}
 
 func signalGroup(int, syscall.Signal) {}
+
+func killGroupOnExit(int) (done func()) { return func() {} }
+
+// ReapOrphans never returns. It reaps processes only on Linux.
+func ReapOrphans() { select {} }

@@ -9,9 +9,17 @@ import (
 	"runtime/debug"
 	"slices"
 
+	"godwit/internal/subprocess"
 	"godwit/node"
 	"godwit/transfer/place"
 )
+
+// init reserves the main thread for [subprocess.ReapOrphans], which is possible only during initialization.
+func init() {
+	if os.Getpid() == 1 {
+		runtime.LockOSThread()
+	}
+}
 
 // Main prepares the process, runs its command line, and exits.
 func Main() {
@@ -22,7 +30,12 @@ func Main() {
 	if len(os.Args) > 1 && slices.Contains([]string{"get", "put", "cp", "mv"}, os.Args[1]) {
 		go node.Preload()
 	}
-	os.Exit(Run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	run := func() { os.Exit(Run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) }
+	if os.Getpid() == 1 { // in a container
+		go run()
+		subprocess.ReapOrphans()
+	}
+	run()
 }
 
 // postponeCollection raises the heap size of the first garbage collection from 4 to 16 MiB: most
