@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	mathrand "math/rand/v2"
 	"net/http"
 	"os"
@@ -43,6 +44,8 @@ type Options struct {
 	Hosts map[string]config.HostLimits
 	// Sleepers has the commands of the nodes, each with the time for which it does nothing.
 	Sleepers map[string]time.Duration
+	// Commands has further commands. Simulated nodes cannot run them.
+	Commands map[string]subprocess.Config
 	// Proxies has the URL of the HTTP proxy of each node that has one, by number. NoProxy has the servers
 	// that nodes reach directly.
 	Proxies map[int]string
@@ -208,6 +211,7 @@ func (c *Cluster) config(n *Node) config.Config {
 		cfg.TLSKey = c.authority.path("key")
 	}
 	cfg.Commands = map[string]subprocess.Config{}
+	maps.Copy(cfg.Commands, c.opts.Commands)
 	for name, d := range c.opts.Sleepers {
 		cfg.Commands[name] = subprocess.Config{Argv: []string{"/bin/sleep", fmt.Sprint(d.Seconds())}}
 	}

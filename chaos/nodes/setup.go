@@ -33,7 +33,14 @@ func (s *Setup) writeCommands(path string) error {
 	}
 	commands := map[string]any{}
 	for name, c := range s.Config.Commands {
-		commands[name] = map[string]any{"argv": c.Argv}
+		command := map[string]any{"argv": c.Argv}
+		if len(c.Env) > 0 {
+			command["env"] = c.Env
+		}
+		if c.Limit > 0 { // older releases reject the key
+			command["limit"] = c.Limit
+		}
+		commands[name] = command
 	}
 	text, err := json.Marshal(map[string]any{"commands": commands}) // JSON is YAML
 	if err != nil {
