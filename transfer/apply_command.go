@@ -165,6 +165,7 @@ func (m *machine) onRetry(ev Retry) *errcode.Error {
 		} else {
 			m.renewSubmission()
 		}
+		m.Retried = m.c.Now
 		m.Acknowledged = time.Time{}
 		m.Announced = false
 		m.clearAttention()

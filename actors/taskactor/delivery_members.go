@@ -89,7 +89,6 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 	if err != nil {
 		return nil, err
 	}
-	canceled := c.Canceled
 	r := newReport(c, t.ID)
 	err = d.eachMember(ctx, c, func(member *record.View) *errcode.Error {
 		if err := d.checkEnded(ctx, c, &member.State); err != nil {
@@ -110,20 +109,7 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 		}
 		return nil
 	})
-	if err != nil {
-		return r, err
-	}
-	return r, r.checkCanceled(canceled)
-}
-
-// checkCanceled postpones a task while a member is unfinished and fewer are canceled than when the group fired.
-// A failed member may have been retried, but only a rollback of the state store revives a canceled one.
-func (r *report) checkCanceled(canceled int) *errcode.Error {
-	g := r.group
-	if g.Canceled >= canceled || g.Completed+g.Failed+g.Canceled == r.counted || g.State.Spec.Policy == completion.Quorum {
-		return nil
-	}
-	return errcode.Errorf(errcode.StoreUnavailable, "state store lost the cancellation of a transfer in the group: waiting for the transfer to finish again")
+	return r, err
 }
 
 // checkEnded postpones a task while a member is unfinished that had ended when the group fired. That
@@ -134,9 +120,6 @@ func (d *Deliverer) checkEnded(ctx context.Context, c *groups.Completion, member
 		return nil
 	}
 	idle := member.Phase == transfer.PhaseIdle && member.Spec.CompletionGroup == c.State.Spec.ID
-	if !idle && slices.Contains(c.State.Unsuccessful, id) { // it may have been retried
-		return nil
-	}
 	if idle && c.State.Spec.StartOnEnable { // a group that has fired starts no members
 		_, _ = d.Cluster.Request(ctx, &message.Command{ID: id, Event: transfer.Start{}}) // the next attempt repeats it
 	}
@@ -258,28 +241,43 @@ func (d *Deliverer) readMember(ctx context.Context, c *groups.Completion, id str
 		return nil, err
 	}
 	member := rec.View()
+	keepFailure(c, &member.State)
 	switch {
 	case reusesID(c, &member.State):
-		return d.removedMemberOr(ctx, c, placeholderMember(id, transfer.PhaseCompleted, nil))
+		return d.removedMemberOr(ctx, c, placeholderMember(id, c.State.Members[id], nil))
 	case member.State.Created.After(c.State.Enabled): // it may be a later transfer with the same id
 		return d.removedMemberOr(ctx, c, member)
 	}
 	return member, nil
 }
 
+// keepFailure reports a member that was failed when its group fired as failed until it completes. Otherwise a retry of
+// the member would hide the missing file from the next attempt of the task.
+func keepFailure(c *groups.Completion, t *transfer.State) {
+	recorded := c.State.Members[t.Spec.ID] // a group that reached its quorum may not know it
+	failed := recorded == transfer.PhaseFailed || (recorded == "" && c.State.Spec.Policy == completion.Quorum && t.Retried.After(c.State.Enabled))
+	rolledBack := t.Phase == transfer.PhaseIdle && t.Spec.CompletionGroup == c.State.Spec.ID // see checkEnded
+	if failed && !rolledBack && t.Phase != transfer.PhaseFailed && t.Phase != transfer.PhaseCompleted {
+		t.Phase = transfer.PhaseFailed
+		t.Err = errcode.Errorf(errcode.Unsatisfied, "transfer failed, and did not complete before this event was sent")
+	}
+}
+
 // removedMemberOr returns a member as it was when a user removed it, or fallback if that was not saved.
 func (d *Deliverer) removedMemberOr(ctx context.Context, c *groups.Completion, fallback *record.View) (*record.View, error) {
 	id := fallback.State.Spec.ID
 	saved, err := d.Records.ReadRemovedMember(ctx, c.State.Spec.ID, id)
-	if saved == nil || saved.State.Phase != c.State.Members[id] {
+	if recorded := c.State.Members[id]; saved == nil || (recorded != "" && saved.State.Phase != recorded) {
 		return fallback, err
 	}
+	keepFailure(c, &saved.State)
 	return saved, nil
 }
 
-// reusesID reports whether t is a later transfer with the id of a member that completed and was removed.
+// reusesID reports whether t is a later transfer with the id of a removed member that was completed or canceled.
 func reusesID(c *groups.Completion, t *transfer.State) bool {
-	return c.State.Members[t.Spec.ID] == transfer.PhaseCompleted && t.Phase != transfer.PhaseCompleted && t.Created.After(c.State.Enabled)
+	recorded := c.State.Members[t.Spec.ID]
+	return (recorded == transfer.PhaseCompleted || recorded == transfer.PhaseCanceled) && t.Phase != recorded && t.Created.After(c.State.Enabled)
 }
 
 // placeholderMember returns a member that has only its id, and the phase in which its group last saw it.
