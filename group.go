@@ -287,3 +287,9 @@ func (m *Manager) RetryGroup(ctx context.Context, id string) error {
 	}
 	return translate(err)
 }
+
+// CancelGroup ends a group without its Run and its notification. Its transfers continue. It fails if they have all
+// ended. To cancel a retry, pass the ID in Transfer.Group.
+func (m *Manager) CancelGroup(ctx context.Context, id string) error {
+	return translate(errorOnly(m.client.CancelCompletionGroup(ctx, id)))
+}

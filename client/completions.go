@@ -28,7 +28,8 @@ func (c *Client) CreateCompletionGroup(ctx context.Context, g *pb.CompletionGrou
 
 // CreateCompletionGroupAgain is like [Client.CreateCompletionGroup], but replaces an ended group of
 // the same id with a new group. It fails with "state.conflict" if the existing group is enabled and
-// has not ended. A webhook with the same URL keeps its secret.
+// has not ended. A webhook with the same URL keeps its secret. If the task of the existing group is
+// failing, it first gets an extra attempt.
 func (c *Client) CreateCompletionGroupAgain(ctx context.Context, g *pb.CompletionGroup) (*pb.CompletionGroup, error) {
 	return c.createCompletionGroup(ctx, &pb.CreateCompletionGroupRequest{CompletionGroup: g, Again: true})
 }
@@ -76,6 +77,14 @@ func (c *Client) AddTransfers(ctx context.Context, id string, transfers ...strin
 func (c *Client) EnableCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "enable completion group", id: id},
 		&pb.EnableCompletionGroupRequest{Id: id})
+}
+
+// CancelCompletionGroup ends a group without running its task, and leaves its transfers unchanged. The group is then
+// FAILED, with the error "task.canceled". The call is idempotent. It fails with "state.conflict" if the task has
+// started or the group has ended.
+func (c *Client) CancelCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
+	return call[*pb.CompletionGroup](ctx, c, operation{name: "cancel completion group", id: id},
+		&pb.CancelCompletionGroupRequest{Id: id})
 }
 
 // RetryCompletionGroup creates and returns a new group with the failed members of an ended group, including

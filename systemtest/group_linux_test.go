@@ -72,6 +72,22 @@ func TestCancelEndsAPausedGroup(t *testing.T) {
 	w.wantEnds("", "album lacks 0+1\n")
 }
 
+func TestCanceledGroupRunsNothing(t *testing.T) {
+	w := newWorld(t)
+	m := w.open()
+	w.startAlbum(m, "finish", "/held")
+	check(t, m.CancelGroup(w.ctx, "album"))
+	check(t, m.CancelGroup(w.ctx, "album"))
+	check(t, m.Client().DeleteCompletionGroup(w.ctx, "album"))
+	wantKind(t, "removed group", m.CancelGroup(w.ctx, "album"), godwit.ErrUnknown)
+	m.Close()
+	w.release()
+	w.wantEnds("", "")
+	if _, err := os.Stat(w.dir + "/b"); err != nil {
+		t.Errorf("the member did not continue: %v", err)
+	}
+}
+
 func TestMemberIsPausedRightAfterStartGroup(t *testing.T) {
 	w := newWorld(t)
 	m := w.open()

@@ -21,7 +21,7 @@ import (
 // A completion group's actor goes through these steps. The embedded [entity.Shell] provides Receive and drives them:
 //
 //	Restore        decode the record; requests are stashed until then
-//	HandleRequest  OpCreate, OpEnable and OpDelete from clients; OpJoin and OpMember from shards; OpTaskEnded from the task
+//	HandleRequest  OpCreate, OpEnable and others from clients; OpJoin and OpMember from shards; OpTaskEnded from the task
 //	apply          pass an event to the state machine, and queue the effects that it returns
 //	Perform        start the next effect, such as CheckMembers or CreateTask
 //	HandleResult   membersFound and completionEvent from goroutines and timers; events go back to apply
@@ -122,6 +122,8 @@ func (a *aggregator) HandleRequest(_ actor.Context, r *message.EntityRequest, to
 		return a.onMemberReport(r, to)
 	case message.OpEnable:
 		return a.answerAfter(to, completion.Enable{})
+	case message.OpCancel:
+		a.cancel(to)
 	case message.OpDelete:
 		var c clusterpb.DeleteCompletionCall
 		if err := entity.Decode(r, &c); err != nil {
@@ -204,6 +206,8 @@ func (a *aggregator) Perform(ctx actor.Context, effect any) {
 		a.submitTask(ctx, e.ID, e.Spec, completion.Notified{Index: e.Index})
 	case completion.Adopt:
 		a.adopt(ctx, e.IDs)
+	case *cancellation:
+		a.findTask(ctx, e)
 	case phaseRecorded:
 		a.onPhaseRecorded(e.phase)
 	case completion.WakeAt:
@@ -241,6 +245,8 @@ func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
 		a.onPageSaved(msg)
 	case *membersFound:
 		a.onMembersFound(ctx, msg)
+	case *cancellation:
+		a.finishCancellation(msg)
 	case *adoptionEnded:
 		a.adopting = false
 	case *checkAgain:

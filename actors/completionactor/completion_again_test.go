@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"godwit/actors/systemtest"
+	"godwit/internal/webhook"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
+	"godwit/transfer/task"
 )
 
 // replace replaces a completion group that has ended.
@@ -99,6 +101,51 @@ func TestCompletionAgainTooEarly(t *testing.T) {
 		replacePlain(c, "g")
 		c.Command(c.Any(0), "t", transfer.Purge{})
 	})
+}
+
+// TestCompletionAgainWithUndeliveredEvent replaces a group after the first two attempts of its task failed.
+func TestCompletionAgainWithUndeliveredEvent(t *testing.T) {
+	t.Parallel()
+	down := &errcode.Error{Code: errcode.WebhookStatus, Status: 503}
+	busy := &errcode.Error{Code: errcode.WebhookStatus, Status: 429, RetryAfter: time.Hour}
+	gone := &errcode.Error{Code: errcode.WebhookGone, Status: 410}
+	for name, test := range map[string]struct {
+		second, later *errcode.Error // the responses of the receiver
+		calls         int
+		replaced      bool
+		deliveries    int
+		phase         task.Phase
+	}{
+		"receiver is back":       {second: down, calls: 1, replaced: true, deliveries: 3, phase: task.PhaseSucceeded},
+		"receiver is still down": {second: down, later: down, calls: 12, deliveries: 14, phase: task.PhasePending},
+		"receiver asked to wait": {second: busy, calls: 1, deliveries: 2, phase: task.PhasePending},
+		"receiver is gone now":   {second: down, later: gone, calls: 1, deliveries: 3, phase: task.PhaseDeadLetter},
+		"task was abandoned":     {second: gone, calls: 1, replaced: true, deliveries: 2, phase: task.PhaseDeadLetter},
+		"task succeeded":         {calls: 1, replaced: true, deliveries: 2, phase: task.PhaseSucceeded},
+	} {
+		t.Run(name, func(t *testing.T) {
+			systemtest.InThreeNodes(t, 1, func(c *systemtest.Cluster, r *systemtest.Receiver) {
+				r.Answer = func(n int) (webhook.Answer, error) {
+					if err := []*errcode.Error{down, test.second, test.later}[min(n, 3)-1]; err != nil {
+						return webhook.Answer{Status: err.Status}, err
+					}
+					return webhook.Answer{Status: 200}, nil
+				}
+				c.Fired("g", 1)
+				systemtest.Settle(time.Minute)
+				id := c.TaskOf("g")
+				for i := range test.calls {
+					_, replaced, err := c.Any(i).RecreateCompletion(c.Context(), completion.Spec{ID: "g", Policy: completion.AllFinished})
+					if replaced != test.replaced || (!replaced && systemtest.CodeOf(err) != errcode.State) {
+						t.Fatalf("replaced: %t, %v", replaced, err)
+					}
+				}
+				if got := c.GetTask(id).Phase; got != test.phase || len(r.IDs()) != test.deliveries {
+					t.Errorf("task is %s after %d deliveries, want %s after %d", got, len(r.IDs()), test.phase, test.deliveries)
+				}
+			})
+		})
+	}
 }
 
 func replacePlain(c *systemtest.Cluster, id string) {

@@ -26,6 +26,7 @@ import (
 // onPhaseRecorded updates the meter and the log once the group's decision is recorded.
 func (a *aggregator) onPhaseRecorded(phase completion.Phase) {
 	switch {
+	case a.state.WasCanceled(): // neither a decision nor a failure
 	case phase == completion.PhaseTriggered:
 		a.cfg.Reached(groups.PointGroupTriggered)
 		a.cfg.Meter.GroupTrigger("fired")

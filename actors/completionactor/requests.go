@@ -33,6 +33,8 @@ func (a *aggregator) answerPhase(r *message.EntityRequest, to *actor.PID) *errco
 			Phase:    string(a.state.Phase),
 			Created:  a.body.GetCreated(),
 			TaskKind: a.body.GetTaskKind(),
+			Task:     a.state.TaskID,
+			Error:    record.EncodeError(a.state.Err),
 		}
 		if a.state.HasMember(c.GetId()) {
 			out.Members = []string{c.GetId()}
@@ -156,7 +158,7 @@ func notEnded(s *completion.State) *errcode.Error {
 	}
 	if s.Phase == completion.PhaseTriggered {
 		e.Message = "all members have finished, but the group's task has not succeeded yet (godwit task show " + s.TaskID +
-			"); to cancel the task: godwit task cancel " + s.TaskID
+			"); to try again: godwit task redeliver " + s.TaskID + "; to discard the task: godwit task cancel " + s.TaskID
 	}
 	return e
 }

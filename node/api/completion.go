@@ -120,6 +120,10 @@ func (s *service) EnableCompletionGroup(ctx context.Context, req *connect.Reques
 	return completions.call(ctx, req.Msg.GetId(), s.sets.EnableCompletion)
 }
 
+func (s *service) CancelCompletionGroup(ctx context.Context, req *connect.Request[pb.CancelCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
+	return completions.call(ctx, req.Msg.GetId(), s.sets.CancelCompletion)
+}
+
 func (s *service) RetryCompletionGroup(ctx context.Context, req *connect.Request[pb.RetryCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
 	return completions.call(ctx, req.Msg.GetId(), s.sets.RetryCompletion)
 }

@@ -68,6 +68,7 @@ type Sets interface {
 	CompletionResult(ctx context.Context, id string) (actors.Completion, error)
 	Completions(ctx context.Context, after string, limit int) (page []actors.Completion, more bool, err error)
 	EnableCompletion(ctx context.Context, id string) (actors.Completion, error)
+	CancelCompletion(ctx context.Context, id string) (actors.Completion, error)
 	AddToCompletion(ctx context.Context, id string, transfers []string) (actors.Completion, error)
 	AddMember(ctx context.Context, id, transfer string) error
 	RetryCompletion(ctx context.Context, id string) (actors.Completion, error)

@@ -102,6 +102,13 @@ func (f *fakeSets) EnableCompletion(_ context.Context, id string) (actors.Comple
 	})
 }
 
+func (f *fakeSets) CancelCompletion(_ context.Context, id string) (actors.Completion, error) {
+	return f.changeCompletion(id, func(c *actors.Completion) *errcode.Error {
+		c.State.Phase = completion.PhaseFailed
+		return nil
+	})
+}
+
 func (f *fakeSets) AddToCompletion(_ context.Context, id string, transfers []string) (actors.Completion, error) {
 	return f.changeCompletion(id, func(c *actors.Completion) *errcode.Error {
 		if c.State.Phase != completion.PhaseOpen {

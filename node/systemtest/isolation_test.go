@@ -201,6 +201,7 @@ var isolationSteps = []isolationStep{
 	{"ListTransfers", lists, `{"group":"q","statuses":["COMPLETED"],"search":"copy-"}`, "ROOT/copy-v"},
 	{"GetSummary", lists, `{}`, `"COMPLETED":3,`},
 	{"RetryCompletionGroup", names, `{"id":"c"}`, refusal},
+	{"CancelCompletionGroup", names, `{"id":"c"}`, refusal},
 	{"GetTask", names, `{"id":"task_copy"}`, `"submitted":["s`},
 	{"ListTasks", lists, `{}`, `"transfer":"t"`},
 	{"UpdateTask", names, `{"id":"task_c","webhook":{"url":"HOOK/MARK"}}`, ""},

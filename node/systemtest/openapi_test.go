@@ -190,6 +190,8 @@ func (d *describedNode) prepare(method string) {
 		d.await("GetTask", `{"id": "task_quarter"}`, "PENDING", "RUNNING")
 	case "RetryCompletionGroup", "DeleteCompletionGroup":
 		d.await("GetCompletionGroup", `{"id": "quarter"}`, "FAILED")
+	case "CancelCompletionGroup":
+		d.call("CreateCompletionGroup", json.RawMessage(`{"completionGroup": {"id": "mistake"}}`))
 	case "RedeliverTask", "DeleteTask":
 		d.await("CancelTask", `{"id": "task_quarter"}`, "DEAD_LETTER")
 	case "ApproveSync":

@@ -42,7 +42,7 @@ var routesOfRows = map[string]string{
 	"see the status": `GetTransfer ListTransfers GetSummary WatchTransfers ExplainTransfer GetSync ListSyncs ExplainSync WatchSync ListSyncEntries
 		GetGroup ListGroups GetCompletionGroup ListCompletionGroups GetTask ListTasks GetWarmSet ListWarmSets GetRemote ListRemotes`,
 	"pause, resume": `PauseTransfer ResumeTransfer CancelTransfer PauseSync ResumeSync CancelSync PauseGroup ResumeGroup CancelTask
-		BulkTransfers PAUSE RESUME CANCEL`,
+		CancelCompletionGroup BulkTransfers PAUSE RESUME CANCEL`,
 	"create, change": `CreateTransfer CreateTransfers UpdateTransfer StartTransfer RetryTransfer AcknowledgeTransfer DeleteTransfer SpoolSource FindResult
 		START RETRY ACKNOWLEDGE DELETE CreateSync UpdateSync RunSync ApproveSync AcknowledgeSync DeleteSync CreateGroup UpdateGroup DeleteGroup MoveTransfer
 		CreateCompletionGroup AddTransfers EnableCompletionGroup RetryCompletionGroup DeleteCompletionGroup RedeliverTask UpdateTask DeleteTask

@@ -79,6 +79,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		return m.onJoin(ev.ID)
 	case Enable:
 		m.onEnable()
+	case Cancel:
+		return m.onCancel(ev.TaskExists)
 	case Delete:
 		return m.onDelete(ev.Force)
 	case SetDeadline:
@@ -161,7 +163,7 @@ func (m *machine) onDelete(force bool) *errcode.Error {
 	case m.Phase == PhaseTriggered:
 		return m.refuse(errcode.State, "delete", "task is still running; cancel it with: godwit task cancel "+m.TaskID)
 	}
-	return m.refuse(errcode.State, "delete", "not finished yet")
+	return m.refuse(errcode.State, "delete", "not finished yet; to end it without its task: godwit completion cancel "+m.Spec.ID)
 }
 
 func (m *machine) refuse(code errcode.Code, command, why string) *errcode.Error {

@@ -59,7 +59,7 @@ const (
 	PhaseTriggered Phase = "TRIGGERED"
 	// PhaseDone: the task has succeeded, or there is none.
 	PhaseDone Phase = "DONE"
-	// PhaseFailed: the policy cannot be met, or the task was abandoned.
+	// PhaseFailed: the policy cannot be met, the task was abandoned, or the group was canceled.
 	PhaseFailed Phase = "FAILED"
 )
 
@@ -108,7 +108,7 @@ type State struct {
 	AutoEnable time.Time `record:"auto_enable"`
 	// Err is why the group has failed.
 	Err *errcode.Error `record:"error"`
-	// HasRetry means that the group has failed without a task, and that another group retries it.
+	// HasRetry means that the group has failed without a task, and that another group retries it or it was canceled.
 	HasRetry bool `record:"has_retry"`
 
 	memory memory
@@ -142,7 +142,7 @@ type decision struct{ err *errcode.Error }
 // one that was abandoned eventually releases its members.
 func (s *State) HoldsMember(finished, now time.Time) bool {
 	abandoned := s.Phase == PhaseOpen && now.Sub(latest(s.Created, finished)) > maxAutoEnable
-	return s.Phase != PhaseDone && !abandoned
+	return s.Phase != PhaseDone && !s.WasCanceled() && !abandoned
 }
 
 // WaitingOn returns, in order, up to limit members that the decision is waiting for.

@@ -9,6 +9,8 @@
 //	                               └───────────────► FAILED ◄──────┘           │ again
 //	                                                   └───────────────────────┘
 //
+// Cancel moves OPEN and ENABLED to FAILED, without a task or notifications.
+//
 // The group's record holds the IDs of all members. A join is acknowledged after the record is written, and
 // joins that arrive during a write are batched into the next one. Member phases are persisted only with the
 // decision; until then, a new owner reloads them.

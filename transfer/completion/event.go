@@ -17,6 +17,9 @@ type (
 	Join struct{ ID string }
 	// Enable closes the group for new members and lets it fire.
 	Enable struct{}
+	// Cancel ends an undecided group without its task. TaskExists means that the task has a record, which a former
+	// owner may have created just before it crashed.
+	Cancel struct{ TaskExists bool }
 	// Delete removes the group. An open group with members requires Force.
 	Delete struct{ Force bool }
 	// SetDeadline replaces the deadline of an open group.
@@ -58,6 +61,7 @@ type (
 
 func (Join) event()         {}
 func (Enable) event()       {}
+func (Cancel) event()       {}
 func (Delete) event()       {}
 func (SetDeadline) event()  {}
 func (Recovered) event()    {}

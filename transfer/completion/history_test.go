@@ -149,6 +149,8 @@ func (h *history) parse(name string, args []string) Event {
 	switch name {
 	case "enable":
 		return Enable{}
+	case "cancel":
+		return Cancel{TaskExists: len(args) > 0}
 	case "delete":
 		return Delete{Force: len(args) > 0}
 	case "no-deadline":

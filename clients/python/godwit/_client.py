@@ -198,6 +198,10 @@ class Client:
         """Close a completion group to new members, so that it can end."""
         return self.call("CompletionService/EnableCompletionGroup", {"id": id}, idempotent=True)
 
+    def cancel_group(self, id: ID) -> Object:
+        """End a completion group without its task, unless that has started. Its transfers are unchanged."""
+        return self.call("CompletionService/CancelCompletionGroup", {"id": id}, idempotent=True)
+
     def wait_group(self, id: ID, *, timeout: float | None = None) -> Object:
         """Return a group when its task has succeeded and all members, or its quorum, have completed.
 

@@ -416,6 +416,8 @@ class Cases:
         self.client.enable_group("nightly")
         self.client.wait_group("nightly", timeout=TIMEOUT)
         self.assertEqual(self.client.create_group("nightly", again=True)["status"], "OPEN")
+        self.assertEqual(self.client.cancel_group("nightly")["status"], "FAILED")
+        self.raises("task.canceled", self.client.wait_group, "nightly", timeout=TIMEOUT)
 
     def test_errors(self):
         error = self.raises("path.denied", self.client.upload, b"", self.cluster.folder.as_uri() + "/a")

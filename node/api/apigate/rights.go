@@ -130,6 +130,7 @@ var routeRules = map[string]rule{
 	"CompletionService/ListCompletionGroups":  {view, ""},
 	"CompletionService/AddTransfers":          {write, audit.Change},
 	"CompletionService/EnableCompletionGroup": {write, audit.Change},
+	"CompletionService/CancelCompletionGroup": {control, audit.Change},
 	"CompletionService/RetryCompletionGroup":  {write, audit.Change},
 	"CompletionService/DeleteCompletionGroup": {write, audit.Change},
 

@@ -234,6 +234,27 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - CompletionService
+  /godwit.v1.CompletionService/CancelCompletionGroup:
+    post:
+      description: Ends an OPEN or ENABLED group as FAILED, with the error task.canceled. Its task never runs, it sends no notifications, and its transfers are unchanged. Has no effect on a canceled group. Fails with state.conflict if the task has started or the group has ended.
+      operationId: CancelCompletionGroup
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CancelCompletionGroupRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CompletionGroup'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - CompletionService
   /godwit.v1.CompletionService/CreateCompletionGroup:
     post:
       description: 'Creates a completion group. Idempotent by id: the same settings return the existing group, and different settings fail with id.conflict.'
@@ -3360,6 +3381,17 @@ components:
           description: 'The user name in an OIDC token, such as its claim "preferred_username"; absent for other callers. It is for display only: it may change and need not be unique.'
           type: string
       type: object
+    CancelCompletionGroupRequest:
+      additionalProperties: false
+      examples:
+        - id: mistake
+      properties:
+        id:
+          description: Required.
+          type: string
+      required:
+        - id
+      type: object
     CancelSyncRequest:
       additionalProperties: false
       examples:
@@ -3626,7 +3658,7 @@ components:
           description: Whether enabling the group starts its IDLE members; true when absent.
           type: boolean
         status:
-          description: 'Output only. OPEN: The group accepts members. It does not fire (run its task) in this status. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
+          description: 'Output only. OPEN: The group accepts members. It does not fire (run its task) in this status. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, its task was abandoned, or it was canceled.'
           enum:
             - STATUS_UNSPECIFIED
             - OPEN
@@ -3704,7 +3736,7 @@ components:
               url: https://example.com/hook
       properties:
         again:
-          description: Replaces an ended group of this id with a new group. Fails with state.conflict if the existing group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new secret is given. An open group keeps its members, and takes the new deadline.
+          description: Replaces an ended group of this id with a new group. Fails with state.conflict if the existing group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new secret is given. An open group keeps its members, and takes the new deadline. If the task of the existing group is failing, it gets an extra attempt, for which the call waits up to 20 seconds.
           type: boolean
         completionGroup:
           $ref: '#/components/schemas/CompletionGroup'
@@ -4669,7 +4701,7 @@ components:
           description: Whether enabling the group starts its IDLE members; true when absent.
           type: boolean
         status:
-          description: 'Output only. OPEN: The group accepts members. It does not fire (run its task) in this status. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
+          description: 'Output only. OPEN: The group accepts members. It does not fire (run its task) in this status. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, its task was abandoned, or it was canceled.'
           readOnly: true
           type: string
         submit:
@@ -4972,7 +5004,7 @@ components:
           type: string
         statuses:
           items:
-            description: 'OPEN: The group accepts members. It does not fire (run its task) in this status. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
+            description: 'OPEN: The group accepts members. It does not fire (run its task) in this status. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, its task was abandoned, or it was canceled.'
             enum:
               - STATUS_UNSPECIFIED
               - OPEN

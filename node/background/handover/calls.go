@@ -32,6 +32,8 @@ func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) 
 		return n.closeGroup(ctx, r.GetId(), r, call)
 	case *pb.RetryCompletionGroupRequest:
 		return n.closeGroup(ctx, r.GetId(), r, call)
+	case *pb.CancelCompletionGroupRequest:
+		return n.cancelGroup(ctx, r, call)
 	case *pb.DeleteCompletionGroupRequest:
 		n.awaitCommand(ctx, r.GetId())
 	case *pb.CancelTransferRequest, *pb.BulkTransfersRequest:
@@ -112,10 +114,11 @@ func (n *Node) addStarted(ctx context.Context, work *background.Work, request, r
 		}
 	case *pb.ResumeGroupRequest:
 		return n.addProceeding(ctx, work, func(t *pb.Transfer) bool { return t.GetGroup() == request.GetName() })
-	case *pb.EnableCompletionGroupRequest, *pb.RetryCompletionGroupRequest:
+	case *pb.EnableCompletionGroupRequest, *pb.RetryCompletionGroupRequest, *pb.CancelCompletionGroupRequest:
 		group := response.(*pb.CompletionGroup)
 		isMember := func(t *pb.Transfer) bool { return t.GetCompletionGroup() == group.GetId() }
-		if group.GetStartOnEnable() {
+		canceledWhileOpen := HasFired(group) && group.GetEnableTime() == nil
+		if group.GetStartOnEnable() && !canceledWhileOpen {
 			// The group starts its members after its response. One that is still idle would otherwise get no ticket.
 			return n.addProceeding(ctx, work, isMember, pb.Transfer_IDLE)
 		}

@@ -129,6 +129,18 @@ func (n *Node) retryGroup(ctx context.Context, parent *pb.CompletionGroup, call 
 	return g, n.commitGroup(context.WithoutCancel(ctx), g, &background.Group{ID: g.GetId()})
 }
 
+// cancelGroup makes a call that cancels a group, and replaces the group's ticket with one that only has its members.
+// The worker could not tell that the group was canceled once it is removed or replaced.
+func (n *Node) cancelGroup(ctx context.Context, req *pb.CancelCompletionGroupRequest, call call) (proto.Message, error) {
+	response, err := n.start(ctx, req, call)
+	for _, t := range n.folder().All() {
+		if err == nil && t.Group != nil && t.Group.ID == req.GetId() && !n.folder().BeganThen(t) {
+			err = handoverError(n.folder().Remove(t.Name))
+		}
+	}
+	return response, err
+}
+
 // ticketPoll is the interval at which awaitCommand reads the tickets.
 const ticketPoll = 50 * time.Millisecond
 

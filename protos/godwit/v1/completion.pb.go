@@ -35,7 +35,7 @@ const (
 	CompletionGroup_TRIGGERED CompletionGroup_Status = 3
 	// Its task has succeeded, or it has none.
 	CompletionGroup_DONE CompletionGroup_Status = 4
-	// Its policy cannot be met, or its task was abandoned.
+	// Its policy cannot be met, its task was abandoned, or it was canceled.
 	CompletionGroup_FAILED CompletionGroup_Status = 5
 )
 
@@ -592,7 +592,8 @@ type CreateCompletionGroupRequest struct {
 	CompletionGroup *CompletionGroup `protobuf:"bytes,1,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	// Replaces an ended group of this id with a new group. Fails with state.conflict if the existing
 	// group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new
-	// secret is given. An open group keeps its members, and takes the new deadline.
+	// secret is given. An open group keeps its members, and takes the new deadline. If the task of the
+	// existing group is failing, it gets an extra attempt, for which the call waits up to 20 seconds.
 	Again         bool `protobuf:"varint,2,opt,name=again,proto3" json:"again,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -928,6 +929,51 @@ func (x *EnableCompletionGroupRequest) GetId() string {
 	return ""
 }
 
+type CancelCompletionGroupRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelCompletionGroupRequest) Reset() {
+	*x = CancelCompletionGroupRequest{}
+	mi := &file_godwit_v1_completion_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelCompletionGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelCompletionGroupRequest) ProtoMessage() {}
+
+func (x *CancelCompletionGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_completion_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelCompletionGroupRequest.ProtoReflect.Descriptor instead.
+func (*CancelCompletionGroupRequest) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_completion_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *CancelCompletionGroupRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
 type RetryCompletionGroupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required.
@@ -938,7 +984,7 @@ type RetryCompletionGroupRequest struct {
 
 func (x *RetryCompletionGroupRequest) Reset() {
 	*x = RetryCompletionGroupRequest{}
-	mi := &file_godwit_v1_completion_proto_msgTypes[10]
+	mi := &file_godwit_v1_completion_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +996,7 @@ func (x *RetryCompletionGroupRequest) String() string {
 func (*RetryCompletionGroupRequest) ProtoMessage() {}
 
 func (x *RetryCompletionGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_completion_proto_msgTypes[10]
+	mi := &file_godwit_v1_completion_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +1009,7 @@ func (x *RetryCompletionGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCompletionGroupRequest.ProtoReflect.Descriptor instead.
 func (*RetryCompletionGroupRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_completion_proto_rawDescGZIP(), []int{10}
+	return file_godwit_v1_completion_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RetryCompletionGroupRequest) GetId() string {
@@ -985,7 +1031,7 @@ type DeleteCompletionGroupRequest struct {
 
 func (x *DeleteCompletionGroupRequest) Reset() {
 	*x = DeleteCompletionGroupRequest{}
-	mi := &file_godwit_v1_completion_proto_msgTypes[11]
+	mi := &file_godwit_v1_completion_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -997,7 +1043,7 @@ func (x *DeleteCompletionGroupRequest) String() string {
 func (*DeleteCompletionGroupRequest) ProtoMessage() {}
 
 func (x *DeleteCompletionGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_completion_proto_msgTypes[11]
+	mi := &file_godwit_v1_completion_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1010,7 +1056,7 @@ func (x *DeleteCompletionGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCompletionGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteCompletionGroupRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_completion_proto_rawDescGZIP(), []int{11}
+	return file_godwit_v1_completion_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DeleteCompletionGroupRequest) GetId() string {
@@ -1035,7 +1081,7 @@ type DeleteCompletionGroupResponse struct {
 
 func (x *DeleteCompletionGroupResponse) Reset() {
 	*x = DeleteCompletionGroupResponse{}
-	mi := &file_godwit_v1_completion_proto_msgTypes[12]
+	mi := &file_godwit_v1_completion_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1047,7 +1093,7 @@ func (x *DeleteCompletionGroupResponse) String() string {
 func (*DeleteCompletionGroupResponse) ProtoMessage() {}
 
 func (x *DeleteCompletionGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_completion_proto_msgTypes[12]
+	mi := &file_godwit_v1_completion_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1060,7 +1106,7 @@ func (x *DeleteCompletionGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteCompletionGroupResponse.ProtoReflect.Descriptor instead.
 func (*DeleteCompletionGroupResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_completion_proto_rawDescGZIP(), []int{12}
+	return file_godwit_v1_completion_proto_rawDescGZIP(), []int{13}
 }
 
 var File_godwit_v1_completion_proto protoreflect.FileDescriptor
@@ -1150,19 +1196,22 @@ const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1c\n" +
 	"\ttransfers\x18\x02 \x03(\tR\ttransfers\".\n" +
 	"\x1cEnableCompletionGroupRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\".\n" +
+	"\x1cCancelCompletionGroupRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"-\n" +
 	"\x1bRetryCompletionGroupRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"D\n" +
 	"\x1cDeleteCompletionGroupRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05force\x18\x02 \x01(\bR\x05force\"\x1f\n" +
-	"\x1dDeleteCompletionGroupResponse2\xb8\x05\n" +
+	"\x1dDeleteCompletionGroupResponse2\x98\x06\n" +
 	"\x11CompletionService\x12^\n" +
 	"\x15CreateCompletionGroup\x12'.godwit.v1.CreateCompletionGroupRequest\x1a\x1a.godwit.v1.CompletionGroup\"\x00\x12[\n" +
 	"\x12GetCompletionGroup\x12$.godwit.v1.GetCompletionGroupRequest\x1a\x1a.godwit.v1.CompletionGroup\"\x03\x90\x02\x01\x12l\n" +
 	"\x14ListCompletionGroups\x12&.godwit.v1.ListCompletionGroupsRequest\x1a'.godwit.v1.ListCompletionGroupsResponse\"\x03\x90\x02\x01\x12L\n" +
 	"\fAddTransfers\x12\x1e.godwit.v1.AddTransfersRequest\x1a\x1a.godwit.v1.CompletionGroup\"\x00\x12^\n" +
-	"\x15EnableCompletionGroup\x12'.godwit.v1.EnableCompletionGroupRequest\x1a\x1a.godwit.v1.CompletionGroup\"\x00\x12\\\n" +
+	"\x15EnableCompletionGroup\x12'.godwit.v1.EnableCompletionGroupRequest\x1a\x1a.godwit.v1.CompletionGroup\"\x00\x12^\n" +
+	"\x15CancelCompletionGroup\x12'.godwit.v1.CancelCompletionGroupRequest\x1a\x1a.godwit.v1.CompletionGroup\"\x00\x12\\\n" +
 	"\x14RetryCompletionGroup\x12&.godwit.v1.RetryCompletionGroupRequest\x1a\x1a.godwit.v1.CompletionGroup\"\x00\x12l\n" +
 	"\x15DeleteCompletionGroup\x12'.godwit.v1.DeleteCompletionGroupRequest\x1a(.godwit.v1.DeleteCompletionGroupResponse\"\x00B\"Z godwit/protos/godwit/v1;godwitv1b\x06proto3"
 
@@ -1179,7 +1228,7 @@ func file_godwit_v1_completion_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_completion_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_godwit_v1_completion_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_godwit_v1_completion_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_godwit_v1_completion_proto_goTypes = []any{
 	(CompletionGroup_Status)(0),           // 0: godwit.v1.CompletionGroup.Status
 	(CompletionGroup_Policy)(0),           // 1: godwit.v1.CompletionGroup.Policy
@@ -1193,37 +1242,38 @@ var file_godwit_v1_completion_proto_goTypes = []any{
 	(*ListCompletionGroupsResponse)(nil),  // 9: godwit.v1.ListCompletionGroupsResponse
 	(*AddTransfersRequest)(nil),           // 10: godwit.v1.AddTransfersRequest
 	(*EnableCompletionGroupRequest)(nil),  // 11: godwit.v1.EnableCompletionGroupRequest
-	(*RetryCompletionGroupRequest)(nil),   // 12: godwit.v1.RetryCompletionGroupRequest
-	(*DeleteCompletionGroupRequest)(nil),  // 13: godwit.v1.DeleteCompletionGroupRequest
-	(*DeleteCompletionGroupResponse)(nil), // 14: godwit.v1.DeleteCompletionGroupResponse
-	nil,                                   // 15: godwit.v1.CompletionGroup.LabelsEntry
-	(*Webhook)(nil),                       // 16: godwit.v1.Webhook
-	(*timestamppb.Timestamp)(nil),         // 17: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),           // 18: google.protobuf.Duration
-	(*Error)(nil),                         // 19: godwit.v1.Error
-	(*Notification)(nil),                  // 20: godwit.v1.Notification
-	(Task_Status)(0),                      // 21: godwit.v1.Task.Status
-	(*Transfer)(nil),                      // 22: godwit.v1.Transfer
+	(*CancelCompletionGroupRequest)(nil),  // 12: godwit.v1.CancelCompletionGroupRequest
+	(*RetryCompletionGroupRequest)(nil),   // 13: godwit.v1.RetryCompletionGroupRequest
+	(*DeleteCompletionGroupRequest)(nil),  // 14: godwit.v1.DeleteCompletionGroupRequest
+	(*DeleteCompletionGroupResponse)(nil), // 15: godwit.v1.DeleteCompletionGroupResponse
+	nil,                                   // 16: godwit.v1.CompletionGroup.LabelsEntry
+	(*Webhook)(nil),                       // 17: godwit.v1.Webhook
+	(*timestamppb.Timestamp)(nil),         // 18: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),           // 19: google.protobuf.Duration
+	(*Error)(nil),                         // 20: godwit.v1.Error
+	(*Notification)(nil),                  // 21: godwit.v1.Notification
+	(Task_Status)(0),                      // 22: godwit.v1.Task.Status
+	(*Transfer)(nil),                      // 23: godwit.v1.Transfer
 }
 var file_godwit_v1_completion_proto_depIdxs = []int32{
 	0,  // 0: godwit.v1.CompletionGroup.status:type_name -> godwit.v1.CompletionGroup.Status
 	3,  // 1: godwit.v1.CompletionGroup.members:type_name -> godwit.v1.CompletionMembers
 	4,  // 2: godwit.v1.CompletionGroup.task:type_name -> godwit.v1.TaskSummary
-	16, // 3: godwit.v1.CompletionGroup.webhook:type_name -> godwit.v1.Webhook
+	17, // 3: godwit.v1.CompletionGroup.webhook:type_name -> godwit.v1.Webhook
 	5,  // 4: godwit.v1.CompletionGroup.submit:type_name -> godwit.v1.SubmitTemplate
 	1,  // 5: godwit.v1.CompletionGroup.policy:type_name -> godwit.v1.CompletionGroup.Policy
-	17, // 6: godwit.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	18, // 7: godwit.v1.CompletionGroup.auto_enable_after:type_name -> google.protobuf.Duration
-	15, // 8: godwit.v1.CompletionGroup.labels:type_name -> godwit.v1.CompletionGroup.LabelsEntry
-	17, // 9: godwit.v1.CompletionGroup.create_time:type_name -> google.protobuf.Timestamp
-	17, // 10: godwit.v1.CompletionGroup.enable_time:type_name -> google.protobuf.Timestamp
-	17, // 11: godwit.v1.CompletionGroup.finish_time:type_name -> google.protobuf.Timestamp
-	19, // 12: godwit.v1.CompletionGroup.error:type_name -> godwit.v1.Error
-	20, // 13: godwit.v1.CompletionGroup.notifications:type_name -> godwit.v1.Notification
-	19, // 14: godwit.v1.CompletionGroup.attention:type_name -> godwit.v1.Error
-	19, // 15: godwit.v1.CompletionGroup.member_error:type_name -> godwit.v1.Error
-	21, // 16: godwit.v1.TaskSummary.status:type_name -> godwit.v1.Task.Status
-	22, // 17: godwit.v1.SubmitTemplate.transfer:type_name -> godwit.v1.Transfer
+	18, // 6: godwit.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	19, // 7: godwit.v1.CompletionGroup.auto_enable_after:type_name -> google.protobuf.Duration
+	16, // 8: godwit.v1.CompletionGroup.labels:type_name -> godwit.v1.CompletionGroup.LabelsEntry
+	18, // 9: godwit.v1.CompletionGroup.create_time:type_name -> google.protobuf.Timestamp
+	18, // 10: godwit.v1.CompletionGroup.enable_time:type_name -> google.protobuf.Timestamp
+	18, // 11: godwit.v1.CompletionGroup.finish_time:type_name -> google.protobuf.Timestamp
+	20, // 12: godwit.v1.CompletionGroup.error:type_name -> godwit.v1.Error
+	21, // 13: godwit.v1.CompletionGroup.notifications:type_name -> godwit.v1.Notification
+	20, // 14: godwit.v1.CompletionGroup.attention:type_name -> godwit.v1.Error
+	20, // 15: godwit.v1.CompletionGroup.member_error:type_name -> godwit.v1.Error
+	22, // 16: godwit.v1.TaskSummary.status:type_name -> godwit.v1.Task.Status
+	23, // 17: godwit.v1.SubmitTemplate.transfer:type_name -> godwit.v1.Transfer
 	2,  // 18: godwit.v1.CreateCompletionGroupRequest.completion_group:type_name -> godwit.v1.CompletionGroup
 	0,  // 19: godwit.v1.ListCompletionGroupsRequest.statuses:type_name -> godwit.v1.CompletionGroup.Status
 	2,  // 20: godwit.v1.ListCompletionGroupsResponse.completion_groups:type_name -> godwit.v1.CompletionGroup
@@ -1232,17 +1282,19 @@ var file_godwit_v1_completion_proto_depIdxs = []int32{
 	8,  // 23: godwit.v1.CompletionService.ListCompletionGroups:input_type -> godwit.v1.ListCompletionGroupsRequest
 	10, // 24: godwit.v1.CompletionService.AddTransfers:input_type -> godwit.v1.AddTransfersRequest
 	11, // 25: godwit.v1.CompletionService.EnableCompletionGroup:input_type -> godwit.v1.EnableCompletionGroupRequest
-	12, // 26: godwit.v1.CompletionService.RetryCompletionGroup:input_type -> godwit.v1.RetryCompletionGroupRequest
-	13, // 27: godwit.v1.CompletionService.DeleteCompletionGroup:input_type -> godwit.v1.DeleteCompletionGroupRequest
-	2,  // 28: godwit.v1.CompletionService.CreateCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	2,  // 29: godwit.v1.CompletionService.GetCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	9,  // 30: godwit.v1.CompletionService.ListCompletionGroups:output_type -> godwit.v1.ListCompletionGroupsResponse
-	2,  // 31: godwit.v1.CompletionService.AddTransfers:output_type -> godwit.v1.CompletionGroup
-	2,  // 32: godwit.v1.CompletionService.EnableCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	2,  // 33: godwit.v1.CompletionService.RetryCompletionGroup:output_type -> godwit.v1.CompletionGroup
-	14, // 34: godwit.v1.CompletionService.DeleteCompletionGroup:output_type -> godwit.v1.DeleteCompletionGroupResponse
-	28, // [28:35] is the sub-list for method output_type
-	21, // [21:28] is the sub-list for method input_type
+	12, // 26: godwit.v1.CompletionService.CancelCompletionGroup:input_type -> godwit.v1.CancelCompletionGroupRequest
+	13, // 27: godwit.v1.CompletionService.RetryCompletionGroup:input_type -> godwit.v1.RetryCompletionGroupRequest
+	14, // 28: godwit.v1.CompletionService.DeleteCompletionGroup:input_type -> godwit.v1.DeleteCompletionGroupRequest
+	2,  // 29: godwit.v1.CompletionService.CreateCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	2,  // 30: godwit.v1.CompletionService.GetCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	9,  // 31: godwit.v1.CompletionService.ListCompletionGroups:output_type -> godwit.v1.ListCompletionGroupsResponse
+	2,  // 32: godwit.v1.CompletionService.AddTransfers:output_type -> godwit.v1.CompletionGroup
+	2,  // 33: godwit.v1.CompletionService.EnableCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	2,  // 34: godwit.v1.CompletionService.CancelCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	2,  // 35: godwit.v1.CompletionService.RetryCompletionGroup:output_type -> godwit.v1.CompletionGroup
+	15, // 36: godwit.v1.CompletionService.DeleteCompletionGroup:output_type -> godwit.v1.DeleteCompletionGroupResponse
+	29, // [29:37] is the sub-list for method output_type
+	21, // [21:29] is the sub-list for method input_type
 	21, // [21:21] is the sub-list for extension type_name
 	21, // [21:21] is the sub-list for extension extendee
 	0,  // [0:21] is the sub-list for field type_name
@@ -1262,7 +1314,7 @@ func file_godwit_v1_completion_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_completion_proto_rawDesc), len(file_godwit_v1_completion_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

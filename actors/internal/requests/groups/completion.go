@@ -2,16 +2,19 @@ package groups
 
 import (
 	"context"
+	"time"
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
 	"godwit/actors/record"
+	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
+	"godwit/transfer/task"
 )
 
 // CreateCompletion creates a completion group, or returns the existing one if the specs are the
@@ -20,9 +23,34 @@ func (s *Requests) CreateCompletion(ctx context.Context, spec completion.Spec) (
 	return s.createCompletion(ctx, message.OpCreate, completion.State{Spec: spec})
 }
 
-// RecreateCompletion is like CreateCompletion, but replaces a group that has ended.
+// RecreateCompletion is like CreateCompletion, but replaces a group that has ended. If the group only waits for a
+// failing task, that task first gets an extra attempt.
 func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
-	return s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
+	c, created, err := s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
+	if errcode.Has(err, errcode.State) && s.attemptFailingTask(ctx, spec.ID) {
+		return s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
+	}
+	return c, created, err
+}
+
+// attemptWait is how long RecreateCompletion waits for an extra attempt. It is less than the timeout of a client's call.
+const attemptWait = 20 * time.Second
+
+// attemptFailingTask makes an extra attempt at a group's task if the last one failed, and reports whether the group is
+// then done. The attempt continues if it takes longer than attemptWait.
+func (s *Requests) attemptFailingTask(ctx context.Context, id string) bool {
+	ctx, cancel := context.WithTimeout(ctx, attemptWait)
+	defer cancel()
+	c, err := s.askCompletion(ctx, id, message.OpGet)
+	if err != nil || c.Task == nil || c.Task.State.Err == nil || TryTaskAgain(ctx, s.cluster, c.State.TaskID) != nil {
+		return false
+	}
+	attempts := c.Task.State.Attempts
+	for failed := false; !failed && c.State.Phase == completion.PhaseTriggered && retry.Sleep(ctx, groupPoll) == nil; {
+		c, _ = s.askCompletion(ctx, id, message.OpGet) // the caller reports that the group has not finished
+		failed = c.Task != nil && c.Task.State.Phase == task.PhasePending && c.Task.State.Attempts > attempts
+	}
+	return c.State.Phase == completion.PhaseDone
 }
 
 func (s *Requests) createCompletion(ctx context.Context, op string, state completion.State) (Completion, bool, error) {
@@ -65,6 +93,19 @@ func completionAt(id string) record.Address {
 // EnableCompletion closes a group and lets it fire. It does nothing if the group is enabled.
 func (s *Requests) EnableCompletion(ctx context.Context, id string) (Completion, error) {
 	return s.askCompletion(ctx, id, message.OpEnable)
+}
+
+// CancelCompletion ends a group without its task, and fails if the group has decided. It does nothing if the group
+// was canceled before.
+func (s *Requests) CancelCompletion(ctx context.Context, id string) (Completion, error) {
+	err := entity.Ask(ctx, s.cluster, completionAt(id), message.OpCancel, &clusterpb.Empty{}, nil)
+	if err == nil {
+		return s.Completion(ctx, id)
+	}
+	if backend.AsError(err).Message == entity.Unreadable(message.OpCancel).Message {
+		err = errcode.Errorf(errcode.State, "cannot cancel completion group %s: its node runs an older version; upgrade or drain the older nodes", id)
+	}
+	return Completion{}, err
 }
 
 func (s *Requests) askCompletion(ctx context.Context, id, op string) (Completion, error) {

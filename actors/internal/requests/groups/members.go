@@ -112,7 +112,7 @@ func MustJoin(ctx context.Context, s *Requests, spec *request.Spec) (bool, error
 	return true, nil
 }
 
-// lookUp returns the phase, the creation time and the task kind of a completion group, and whether it has a
+// lookUp returns the phase, the error, the creation time and the task of a completion group, and whether it has a
 // member. The state is zero if there is no such group.
 func lookUp(ctx context.Context, through entity.Requester, id, member string) (completion.State, error) {
 	if id == "" {

@@ -20,8 +20,8 @@ import (
 const (
 	// maxMemberReads is how many members are read at a time.
 	maxMemberReads = 64
-	// adoptedPoll is the interval for checking a group that takes over members.
-	adoptedPoll = 25 * time.Millisecond
+	// groupPoll is the interval for checking a group that takes over members, or whose task is being attempted.
+	groupPoll = 25 * time.Millisecond
 	// completedWait is how long a retry waits for the completed members to move.
 	completedWait = 2 * time.Second
 )
@@ -117,7 +117,7 @@ func (s *Requests) adopted(ctx context.Context, c Completion, unsuccessful int) 
 	began := time.Now()
 	retryCtx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	for c.State.Phase == completion.PhaseOpen && retry.Sleep(retryCtx, adoptedPoll) == nil {
+	for c.State.Phase == completion.PhaseOpen && retry.Sleep(retryCtx, groupPoll) == nil {
 		next, err := s.Completion(ctx, c.State.Spec.ID)
 		if err != nil {
 			return c, err

@@ -38,6 +38,13 @@ func NewCompletion(a *cli.App) *cobra.Command {
 			Do:      retryCompletion,
 			Print:   printCompletion,
 		}),
+		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
+			Use:     "cancel ID...",
+			Short:   "End completion groups without running their tasks, keeping their transfers",
+			Example: "  godwit completion cancel release",
+			Do:      (*session.Session).CancelCompletionGroup,
+			Print:   printCompletion,
+		}),
 		session.NewVerb(a, session.Removal("rm ID...", "Remove open or finished completion groups, keeping their transfers", "  godwit completion rm release",
 			&pb.DeleteCompletionGroupResponse{}, (*session.Session).ForceDeleteCompletionGroup)),
 	)

@@ -51,7 +51,7 @@ member. The source, destination, group and label values may contain {id}, {name}
 
 Running the command again with the same settings returns the existing group. For a nightly job, use
 --again to replace a finished group. If the group is still open, it keeps its members and its
-deadline is updated.
+deadline is updated. If its task is failing, the task first gets one more attempt.
 
 --notify takes CHANNEL:SUCCESS|FAILURE, where SUCCESS and FAILURE are the messages to send.
 Either may be empty. Notifications require a service. The log channel is always available.`,

@@ -37,7 +37,9 @@ type transfer struct {
 func (t *transfer) ended() bool { return client.Terminal(t.status) }
 
 // protected reports whether the record must not expire.
-func (t *transfer) protected() bool { return t.group != nil && !t.group.gone && !t.group.done() }
+func (t *transfer) protected() bool {
+	return t.group != nil && !t.group.gone && !t.group.done() && !t.group.canceled
+}
 
 // needs reports whether the group of a transfer prevents users from removing it.
 func (w *world) needs(t *transfer) bool {
@@ -56,6 +58,7 @@ type group struct {
 	members       map[string]*transfer
 	retry         *group
 	enabled, gone bool
+	canceled      bool // it then counts as enabled and decided, with an empty outcome
 	// outcome is nil until the decision. It omits the members that may have been running when a quorum was reached.
 	outcome map[string]pb.Transfer_Status
 	met     bool // the policy is met
@@ -246,6 +249,9 @@ func (w *world) checkGroup(g *group) {
 	case !g.decided():
 		w.require(!g.ended(), "%s ended too early", g.id)
 		w.require(int(counts.GetCompleted()) == g.count(completed), "%s counts %d completed members, want %d", g.id, counts.GetCompleted(), g.count(completed))
+	case g.canceled:
+		w.require(g.ended() && !g.done() && g.shown.GetAttention() == nil, "the canceled group %s is %v", g.id, g.shown)
+		return
 	case !g.met:
 		w.require(g.ended() && !g.done(), "%s did not fail", g.id)
 		w.require((g.attempts > 0) == w.has("on-failure"), "%s sent %d failure events", g.id, g.attempts)
@@ -268,10 +274,22 @@ func (w *world) checkGroup(g *group) {
 	}
 }
 
+// checkEvents checks the new events without waiting.
+func (w *world) checkEvents() {
+	var events []event
+	w.locked(func() {
+		events = w.events
+		w.events = nil
+	})
+	for _, e := range events {
+		w.checkEvent(e)
+	}
+}
+
 func (w *world) checkEvent(e event) {
 	w.logf("    event %s %+v", e.ID, e.Data)
 	g := w.lastGroup(func(g *group) bool { return g.id == e.Subject && !g.shown.GetCreateTime().AsTime().After(e.Time) })
-	w.require(g != nil && g.decided() && g.met == strings.HasSuffix(e.Type, ".finished"), "unexpected event %s for %s", e.Type, e.Subject)
+	w.require(g != nil && g.decided() && !g.canceled && g.met == strings.HasSuffix(e.Type, ".finished"), "unexpected event %s for %s", e.Type, e.Subject)
 	g.attempts++
 	if e.accepted {
 		g.accepted++
@@ -293,15 +311,17 @@ func (w *world) checkEvent(e event) {
 		status := pb.Transfer_Status(pb.Transfer_Status_value[member.Status])
 		listed[status]++
 		want, known := g.outcome[t.id]
-		// A member that was retried after the decision has its current status, as long as its record exists.
-		retried := want == failed && !t.removed && (status == t.status || status == t.previous || !client.Terminal(status))
-		// A quorum may be reached before the group learns how the other members ended.
-		uncounted := g.quorum > 0 && t.removed && status == pb.Transfer_STATUS_UNSPECIFIED
+		// A member that was retried after the decision counts as failed until it completes.
+		retried := want == failed && !t.removed && status == completed
+		// A quorum may be reached before the group learns how the other members ended. The event then has only the
+		// transfer's record, which may show a later cancellation, and is not saved once the group is done.
+		uncounted := g.quorum > 0 && ((status == canceled && t.status == canceled) || (t.removed && status == pb.Transfer_STATUS_UNSPECIFIED))
 		w.require(!known || status == want || retried || uncounted, "the event reports %s as %s, want %s", t.id, status, want)
 		w.require(status != completed || t.arrived(e.files), "the event arrived before the file %s", t.file)
 	}
 	w.require(counts.Total == len(e.Data.Transfers) && counts.Completed == listed[completed] &&
 		counts.Failed == listed[failed] && counts.Canceled == listed[canceled], "the counts of the event differ from its list")
+	w.require(g.quorum > 0 || counts.Completed+counts.Failed+counts.Canceled == counts.Total, "the counts of the event do not add up")
 	w.require(counts.Completed >= w.required(g), "the event has %d completed members, want %d", counts.Completed, w.required(g))
 }
 
@@ -313,7 +333,7 @@ func (w *world) checkRejectedRetry(g *group, res result) {
 	w.wantExit(res, exitConflict)
 	lost := g.lostMembers()
 	switch {
-	case !g.decided(), len(g.members) < g.quorum:
+	case !g.decided(), g.canceled, len(g.members) < g.quorum:
 	case w.lastGroup(func(other *group) bool { return other.depth == g.depth+1 && other.busy() }) != nil:
 		// A retry from an earlier night still has the ID.
 	case g.met:

@@ -45,6 +45,10 @@ func (w *world) do(verb, arg string) {
 		w.setOrigin(w.fileName(arg), "ok")
 	case "break": // FILE
 		w.setOrigin(w.fileName(arg), "404")
+	case "stall": // FILE, unless it has arrived and may be copied from the origin
+		if name := w.fileName(arg); w.files()[name] == "" {
+			w.setOrigin(name, "slow")
+		}
 	case "receiver": // HTTP status
 		w.locked(func() { w.receiver, _ = strconv.Atoi(arg) })
 	case "repair":
@@ -60,6 +64,8 @@ func (w *world) do(verb, arg string) {
 		w.clean()
 	case "group-retry":
 		w.retryGroup()
+	case "group-cancel":
+		w.cancelGroup(w.current.lastRetry())
 	case "group-rm":
 		w.removeGroup(w.current.lastRetry())
 	case "redeliver":
@@ -158,7 +164,13 @@ func (w *world) createAgain() {
 	old := w.current
 	if old != nil && old.busy() && shown.GetStatus() != pb.CompletionGroup_OPEN {
 		w.wantExit(res, 0, exitConflict)
+		w.require(!old.met || w.receiver != http.StatusOK, "an undelivered event blocks the next night, although the receiver is up")
 		return
+	}
+	if old != nil && old.busy() { // the command made an extra attempt
+		w.checkEvents()
+		w.require(old.accepted > 0, "%s was replaced before its event was delivered", old.id)
+		old.shown.Status = pb.CompletionGroup_DONE
 	}
 	w.wantExit(res, 0)
 	w.require(deadline.IsZero() || shown.GetDeadline().AsTime().Sub(deadline).Abs() < time.Millisecond, "the deadline was not renewed")
@@ -266,6 +278,23 @@ func (w *world) removeGroup(g *group) {
 	}
 }
 
+func (w *world) cancelGroup(g *group) {
+	if g.gone {
+		return
+	}
+	switch res := w.godwit("completion", "cancel", g.id); {
+	case res.exit == exitNotFound && g.mayExpire():
+	case g.decided() && !g.canceled:
+		w.wantExit(res, exitConflict)
+	default:
+		w.wantExit(res, 0)
+		g.canceled = true
+		g.enabled = true
+		g.outcome = map[string]pb.Transfer_Status{}
+		w.wantExit(w.godwit("completion", "wait", g.id), exitSomeFailed)
+	}
+}
+
 func (w *world) redeliver(g *group) {
 	switch res := w.godwit("task", "redeliver", g.task); {
 	case res.exit != 0 && g.mayExpire():
@@ -296,7 +325,7 @@ func (w *world) retryGroup() {
 		w.checkRejectedRetry(g, res)
 		return
 	}
-	w.require(g.decided(), "%s was retried before it ended", g.id)
+	w.require(g.decided() && !g.canceled, "%s was retried before it ended, or after it was canceled", g.id)
 	w.require(shown.GetId() == fmt.Sprint("g-r", g.depth+1), "the retry has the ID %s", shown.GetId())
 	members := maps.Clone(g.members)
 	quorum := g.quorum

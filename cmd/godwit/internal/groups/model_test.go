@@ -42,6 +42,12 @@ func TestCompletionScenarios(t *testing.T) {
 		"quorum with a removed member":   "quorum: add a ok; add b ok; add c 404; enable; rm c; redeliver",
 		"reused id is not the member":    "all-succeeded overwrite: receiver 503; add a ok; add b 404; enable; fix b; group-retry; rm a; night; add a 404; redeliver",
 		"retry outlives its parent":      "all-succeeded: add a ok; add b 404; enable; rm a; add b slow; group-retry; night; restart",
+		"retry during a delivery":        "all-finished: receiver 503; add a ok; add b 404; enable; stall b; retry b; redeliver; cancel b; redeliver",
+		"retry after an early quorum":    "quorum: receiver 503; add a ok; add b ok; add c 404; enable; stall c; retry c; redeliver",
+		"next night repeats a delivery":  "all-finished: receiver 503; add a ok; enable; redeliver; night; receiver 200; night",
+		"canceled group runs no task":    "all-finished on-failure: add a slow; add b 404; enable; group-rm; group-cancel & restart; group-retry; fix a",
+		"canceled group frees members":   "all-finished submit: add a ok; add b slow; group-cancel; group-cancel; enable; rm a; fix b",
+		"cancel comes too late":          "all-finished: receiver 503; add a ok; enable; group-cancel; receiver 200; redeliver; group-cancel",
 	} {
 		t.Run(name, func(t *testing.T) { play(t, scenario) })
 	}
@@ -79,6 +85,7 @@ func randomScenario(seed uint64) string {
 				add(file), "fix "+file, "repair", "break "+file, "retry "+file, "cancel "+file, "rm "+file, "rm "+file,
 				"group-retry", "group-retry", "fix "+file+"; group-retry", "group-retry & "+crash(), "group-rm",
 				"clean", "expire", crash(), "redeliver", "redeliver", "receiver "+pick("200", "410", "503"),
+				"group-cancel", "group-cancel & "+crash(), "stall "+file+"; retry "+file+"; redeliver",
 			))
 		}
 	}
@@ -93,6 +100,10 @@ func randomScenario(seed uint64) string {
 		}
 		incidents(r.IntN(3), files)
 		steps = append(steps, pick("enable", "enable", "enable", "enable", "enable & "+crash(), "expire"))
+		if r.IntN(3) == 0 { // a member is retried between two attempts of the task
+			file := pick(files...)
+			steps = append(steps, "receiver 503", "redeliver", "stall "+file, "retry "+file, "redeliver")
+		}
 		incidents(r.IntN(6), files)
 	}
 	return strings.Join(strings.Fields(strings.Join(options, " ")), " ") + ": " + strings.Join(steps, "; ")

@@ -18,6 +18,7 @@ import (
 	"godwit/node/background"
 	"godwit/node/background/handover"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 const (
@@ -230,6 +231,9 @@ func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
 	}
 	if fired, err := k.groupHasFired(ctx, t, r); !fired || err != nil {
 		return err // the ticket stays, and is followed again
+	}
+	if r.group.GetTask() == nil && r.group.GetError().GetCode() == string(errcode.TaskCanceled) {
+		return k.Remove(t.Name) // the group was canceled
 	}
 	text := r.String()
 	failure, err := k.runThen(ctx, t, r)

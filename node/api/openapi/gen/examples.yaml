@@ -59,6 +59,7 @@ RetryCompletionGroup: {id: quarter}
 RedeliverTask: {id: task_quarter}
 DeleteTask: {id: task_quarter}
 DeleteCompletionGroup: {id: quarter}
+CancelCompletionGroup: {id: mistake}
 
 CreateSync:
   sync:

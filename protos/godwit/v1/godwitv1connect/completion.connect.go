@@ -48,6 +48,9 @@ const (
 	// CompletionServiceEnableCompletionGroupProcedure is the fully-qualified name of the
 	// CompletionService's EnableCompletionGroup RPC.
 	CompletionServiceEnableCompletionGroupProcedure = "/godwit.v1.CompletionService/EnableCompletionGroup"
+	// CompletionServiceCancelCompletionGroupProcedure is the fully-qualified name of the
+	// CompletionService's CancelCompletionGroup RPC.
+	CompletionServiceCancelCompletionGroupProcedure = "/godwit.v1.CompletionService/CancelCompletionGroup"
 	// CompletionServiceRetryCompletionGroupProcedure is the fully-qualified name of the
 	// CompletionService's RetryCompletionGroup RPC.
 	CompletionServiceRetryCompletionGroupProcedure = "/godwit.v1.CompletionService/RetryCompletionGroup"
@@ -67,6 +70,10 @@ type CompletionServiceClient interface {
 	AddTransfers(context.Context, *connect.Request[v1.AddTransfersRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Closes a group to new members and allows it to fire. Has no effect on an enabled group.
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
+	// Ends an OPEN or ENABLED group as FAILED, with the error task.canceled. Its task never runs, it sends no
+	// notifications, and its transfers are unchanged. Has no effect on a canceled group. Fails with state.conflict if
+	// the task has started or the group has ended.
+	CancelCompletionGroup(context.Context, *connect.Request[v1.CancelCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Creates a new group from an ended group, with that group's task and failed members. It then
 	// retries those members, enables the new group and returns it. The new group also takes the members that
 	// have been retried since the end and, if the task has not run, all other members. Fails with state.conflict if too
@@ -119,6 +126,12 @@ func NewCompletionServiceClient(httpClient connect.HTTPClient, baseURL string, o
 			connect.WithSchema(completionServiceMethods.ByName("EnableCompletionGroup")),
 			connect.WithClientOptions(opts...),
 		),
+		cancelCompletionGroup: connect.NewClient[v1.CancelCompletionGroupRequest, v1.CompletionGroup](
+			httpClient,
+			baseURL+CompletionServiceCancelCompletionGroupProcedure,
+			connect.WithSchema(completionServiceMethods.ByName("CancelCompletionGroup")),
+			connect.WithClientOptions(opts...),
+		),
 		retryCompletionGroup: connect.NewClient[v1.RetryCompletionGroupRequest, v1.CompletionGroup](
 			httpClient,
 			baseURL+CompletionServiceRetryCompletionGroupProcedure,
@@ -141,6 +154,7 @@ type completionServiceClient struct {
 	listCompletionGroups  *connect.Client[v1.ListCompletionGroupsRequest, v1.ListCompletionGroupsResponse]
 	addTransfers          *connect.Client[v1.AddTransfersRequest, v1.CompletionGroup]
 	enableCompletionGroup *connect.Client[v1.EnableCompletionGroupRequest, v1.CompletionGroup]
+	cancelCompletionGroup *connect.Client[v1.CancelCompletionGroupRequest, v1.CompletionGroup]
 	retryCompletionGroup  *connect.Client[v1.RetryCompletionGroupRequest, v1.CompletionGroup]
 	deleteCompletionGroup *connect.Client[v1.DeleteCompletionGroupRequest, v1.DeleteCompletionGroupResponse]
 }
@@ -170,6 +184,11 @@ func (c *completionServiceClient) EnableCompletionGroup(ctx context.Context, req
 	return c.enableCompletionGroup.CallUnary(ctx, req)
 }
 
+// CancelCompletionGroup calls godwit.v1.CompletionService.CancelCompletionGroup.
+func (c *completionServiceClient) CancelCompletionGroup(ctx context.Context, req *connect.Request[v1.CancelCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
+	return c.cancelCompletionGroup.CallUnary(ctx, req)
+}
+
 // RetryCompletionGroup calls godwit.v1.CompletionService.RetryCompletionGroup.
 func (c *completionServiceClient) RetryCompletionGroup(ctx context.Context, req *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
 	return c.retryCompletionGroup.CallUnary(ctx, req)
@@ -191,6 +210,10 @@ type CompletionServiceHandler interface {
 	AddTransfers(context.Context, *connect.Request[v1.AddTransfersRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Closes a group to new members and allows it to fire. Has no effect on an enabled group.
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
+	// Ends an OPEN or ENABLED group as FAILED, with the error task.canceled. Its task never runs, it sends no
+	// notifications, and its transfers are unchanged. Has no effect on a canceled group. Fails with state.conflict if
+	// the task has started or the group has ended.
+	CancelCompletionGroup(context.Context, *connect.Request[v1.CancelCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Creates a new group from an ended group, with that group's task and failed members. It then
 	// retries those members, enables the new group and returns it. The new group also takes the members that
 	// have been retried since the end and, if the task has not run, all other members. Fails with state.conflict if too
@@ -239,6 +262,12 @@ func NewCompletionServiceHandler(svc CompletionServiceHandler, opts ...connect.H
 		connect.WithSchema(completionServiceMethods.ByName("EnableCompletionGroup")),
 		connect.WithHandlerOptions(opts...),
 	)
+	completionServiceCancelCompletionGroupHandler := connect.NewUnaryHandler(
+		CompletionServiceCancelCompletionGroupProcedure,
+		svc.CancelCompletionGroup,
+		connect.WithSchema(completionServiceMethods.ByName("CancelCompletionGroup")),
+		connect.WithHandlerOptions(opts...),
+	)
 	completionServiceRetryCompletionGroupHandler := connect.NewUnaryHandler(
 		CompletionServiceRetryCompletionGroupProcedure,
 		svc.RetryCompletionGroup,
@@ -263,6 +292,8 @@ func NewCompletionServiceHandler(svc CompletionServiceHandler, opts ...connect.H
 			completionServiceAddTransfersHandler.ServeHTTP(w, r)
 		case CompletionServiceEnableCompletionGroupProcedure:
 			completionServiceEnableCompletionGroupHandler.ServeHTTP(w, r)
+		case CompletionServiceCancelCompletionGroupProcedure:
+			completionServiceCancelCompletionGroupHandler.ServeHTTP(w, r)
 		case CompletionServiceRetryCompletionGroupProcedure:
 			completionServiceRetryCompletionGroupHandler.ServeHTTP(w, r)
 		case CompletionServiceDeleteCompletionGroupProcedure:
@@ -294,6 +325,10 @@ func (UnimplementedCompletionServiceHandler) AddTransfers(context.Context, *conn
 
 func (UnimplementedCompletionServiceHandler) EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.CompletionService.EnableCompletionGroup is not implemented"))
+}
+
+func (UnimplementedCompletionServiceHandler) CancelCompletionGroup(context.Context, *connect.Request[v1.CancelCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.CompletionService.CancelCompletionGroup is not implemented"))
 }
 
 func (UnimplementedCompletionServiceHandler) RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error) {
