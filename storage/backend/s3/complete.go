@@ -2,6 +2,7 @@ package s3
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/xml"
 	"errors"
@@ -49,6 +50,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	onFolder := false
 	again := func(err error) bool { return onFolder || errors.Is(err, storage.ErrConflict) || isDamagedRequest(err) }
 	err = objstore.RetryIf(ctx, again, func() (err error) {
+		var etag string
 		switch err = s.checkReplaceable(ctx, op, up.Name, opts); {
 		case errors.Is(err, storage.ErrExists) && len(parts) > 0:
 			// If the upload is gone, report that instead of ErrExists, as the server itself would.
@@ -58,14 +60,15 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 			}
 		case err != nil:
 		default:
-			_, err = s.replaceVersion(ctx, op, up.Name, opts, func(opts backend.CompleteOptions) (string, error) {
+			etag, err = s.replaceVersion(ctx, op, up.Name, opts, func(opts backend.CompleteOptions) (string, error) {
 				if len(parts) == 0 { // S3 completes no upload without parts
 					return s.putObject(ctx, bucket, key, nil, opts)
 				}
-				return "", s.assemble(ctx, up, bucket, key, parts, opts)
+				return s.assemble(ctx, up, bucket, key, parts, opts)
 			})
 		}
 		info, err = s.confirm(ctx, up.Name, opts, err)
+		info.ETag = cmp.Or(info.ETag, etag) // the credentials may not allow reading the object
 		onFolder = s.mayBeOnFolder(ctx, bucket, key, err)
 		return err
 	})
@@ -105,8 +108,8 @@ func (s *Backend) mayBeOnFolder(ctx context.Context, bucket, key string, err err
 	return false
 }
 
-// assemble sends one CompleteMultipartUpload with exactly the given ETags.
-func (s *Backend) assemble(ctx context.Context, up backend.Upload, bucket, key string, parts []backend.Part, opts backend.CompleteOptions) error {
+// assemble sends one CompleteMultipartUpload with exactly the given ETags, and returns the ETag of the object.
+func (s *Backend) assemble(ctx context.Context, up backend.Upload, bucket, key string, parts []backend.Part, opts backend.CompleteOptions) (string, error) {
 	id, checked := uploadID(up)
 	list := make([]minio.CompletePart, len(parts))
 	for i, p := range parts {
@@ -124,20 +127,25 @@ func (s *Backend) assemble(ctx context.Context, up backend.Upload, bucket, key s
 	defer cancel()
 	ctx, t := newExchange(ctx, bucket)
 	t.answer = new(bytes.Buffer)
-	if _, err := s.core.CompleteMultipartUpload(ctx, bucket, key, id, list, put); err != nil && !describesObject(t.answer.Bytes()) {
-		return uploadGone(t.fail("complete", up.Name, kind, err))
+	_, err := s.core.CompleteMultipartUpload(ctx, bucket, key, id, list, put)
+	etag := completedETag(t.answer.Bytes())
+	if err != nil && etag == "" {
+		return "", uploadGone(t.fail("complete", up.Name, kind, err))
 	}
-	return nil
+	return etag, nil
 }
 
-// describesObject reports whether a response body describes an object, and thus means success.
+// completedETag returns the ETag of the object that a response body describes, or "". An ETag means success, although
 // minio-go treats such a response as an error if the bucket name is missing.
-func describesObject(answer []byte) bool {
+func completedETag(answer []byte) string {
 	var object struct {
 		XMLName xml.Name
 		ETag    string
 	}
-	return xml.Unmarshal(answer, &object) == nil && object.XMLName.Local != "Error" && object.ETag != ""
+	if xml.Unmarshal(answer, &object) != nil || object.XMLName.Local == "Error" {
+		return ""
+	}
+	return strings.Trim(object.ETag, `"`)
 }
 
 // confirm determines the outcome of a Complete. If that is uncertain, it looks at the object.
