@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -116,10 +117,14 @@ func contentType(req Request, info Info) string {
 // MediaType returns the media type for the extension of a file name, or "".
 func MediaType(name string) string {
 	extension := path.Ext(name)
-	if strings.EqualFold(extension, ".webmanifest") { // missing in the tables of Go and of many systems
-		return "application/manifest+json"
-	}
-	return mime.TypeByExtension(extension)
+	return cmp.Or(mediaTypes[strings.ToLower(extension)], mime.TypeByExtension(extension))
+}
+
+// mediaTypes has the types that are missing or unsuitable in the tables of Go and of many systems.
+var mediaTypes = map[string]string{
+	".ts":          "video/mp2t",
+	".webm":        "video/webm",
+	".webmanifest": "application/manifest+json",
 }
 
 // storedBody reads a range of an object, and fails if the object changes meanwhile.

@@ -7,6 +7,8 @@ func TestContentTypeFor(t *testing.T) {
 		{"site/app.webmanifest", "", "application/manifest+json"},
 		{"APP.WEBMANIFEST", "", "application/manifest+json"},
 		{"app.webmanifest", "application/json", "application/json"},
+		{"live/0001.ts", "", "video/mp2t"},
+		{"film.webm", "", "video/webm"},
 		{"logo.png", "", "image/png"},
 		{"webmanifest", "", ""},
 	} {
