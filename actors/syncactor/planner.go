@@ -35,6 +35,9 @@ func (p *planner) all(ctx context.Context) iter.Seq2[*plan.Page, error] {
 			if err == nil && hides.Load() {
 				page.Next.Findings.SourceMayHide = true
 			}
+			if err == nil && p.rules.Run == 1 && page.Next.Listed.Source == 0 {
+				page.Next.Findings.EmptySource = p.lister.IsEmptyLocalSource(ctx)
+			}
 			return yield(page, err)
 		})
 	}

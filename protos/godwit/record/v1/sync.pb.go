@@ -1776,6 +1776,7 @@ type SyncCursor struct {
 	FirstOtherMode      []byte                 `protobuf:"bytes,61,opt,name=first_other_mode,json=firstOtherMode,proto3" json:"first_other_mode,omitempty"`
 	ForeignDeletions    int64                  `protobuf:"varint,160,opt,name=foreign_deletions,json=foreignDeletions,proto3" json:"foreign_deletions,omitempty"`
 	TakenAway           int64                  `protobuf:"varint,161,opt,name=taken_away,json=takenAway,proto3" json:"taken_away,omitempty"`
+	EmptySource         bool                   `protobuf:"varint,365,opt,name=empty_source,json=emptySource,proto3" json:"empty_source,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -1955,6 +1956,13 @@ func (x *SyncCursor) GetTakenAway() int64 {
 		return x.TakenAway
 	}
 	return 0
+}
+
+func (x *SyncCursor) GetEmptySource() bool {
+	if x != nil {
+		return x.EmptySource
+	}
+	return false
 }
 
 type SyncGap struct {
@@ -2844,7 +2852,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\abinding\x18< \x01(\v2\x1d.godwit.record.v1.SyncBindingR\abinding\x12>\n" +
 	"\facknowledged\x18d \x01(\v2\x1a.google.protobuf.TimestampR\facknowledged\x12\x1f\n" +
 	"\vrepeated_by\x18n \x01(\x03R\n" +
-	"repeatedBy\"\x90\x06\n" +
+	"repeatedBy\"\xb4\x06\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
@@ -2872,7 +2880,8 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x10first_other_mode\x18= \x01(\fR\x0efirstOtherMode\x12,\n" +
 	"\x11foreign_deletions\x18\xa0\x01 \x01(\x03R\x10foreignDeletions\x12\x1e\n" +
 	"\n" +
-	"taken_away\x18\xa1\x01 \x01(\x03R\ttakenAway\"w\n" +
+	"taken_away\x18\xa1\x01 \x01(\x03R\ttakenAway\x12\"\n" +
+	"\fempty_source\x18\xed\x02 \x01(\bR\vemptySource\"w\n" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
