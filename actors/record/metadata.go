@@ -24,6 +24,7 @@ func encodeMetadata(m *content.Metadata) *recordpb.Metadata {
 		ContentLanguage:    []byte(m.ContentLanguage),
 		CacheControl:       []byte(m.CacheControl),
 		Expires:            []byte(m.Expires),
+		Sparse:             m.Sparse,
 	}
 	if m.HasMode {
 		out.Mode = proto.Uint32(m.Mode)
@@ -51,6 +52,7 @@ func decodeMetadata(b *recordpb.Metadata) content.Metadata {
 		ContentLanguage:    string(b.GetContentLanguage()),
 		CacheControl:       string(b.GetCacheControl()),
 		Expires:            string(b.GetExpires()),
+		Sparse:             b.GetSparse(),
 	}
 	if len(b.GetUser()) > 0 {
 		m.User = make(map[string]string, len(b.GetUser()))

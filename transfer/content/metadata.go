@@ -13,6 +13,8 @@ type Metadata struct {
 	// Mode has the permission bits, if HasMode.
 	Mode    uint32
 	HasMode bool
+	// Sparse is set for a local file with holes.
+	Sparse bool
 
 	// These fields have the values of the HTTP headers with the same names.
 	ContentType        string
@@ -38,7 +40,7 @@ func (m Metadata) ModeOrZero() uint32 {
 
 // WithoutHeaders returns the part of the metadata that a file system can store.
 func (m Metadata) WithoutHeaders() Metadata {
-	return Metadata{ModTime: m.ModTime, Mode: m.Mode, HasMode: m.HasMode}
+	return Metadata{ModTime: m.ModTime, Mode: m.Mode, HasMode: m.HasMode, Sparse: m.Sparse}
 }
 
 // Or returns m, or the other metadata if m is empty.

@@ -52,7 +52,7 @@ func TestSystemCallsOfSmallDownload(t *testing.T) {
 		counts[call[1]]++
 	}
 	t.Logf("system calls for %d files: %v", files, counts)
-	if counts["write"] != files || len(calls) > most*files {
+	if counts["pwrite64"] != files || len(calls) > most*files {
 		t.Errorf("%d system calls, want at most %d for each file, with one write", len(calls), most)
 	}
 }

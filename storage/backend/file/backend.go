@@ -153,7 +153,7 @@ func (o *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 			return backend.Upload{}, o.fail(op, name, err)
 		}
 	}
-	if err := o.createUpload(p, up.ID, opts.Size); err != nil {
+	if err := o.createUpload(p, up.ID, opts.Size, opts.Metadata.Sparse); err != nil {
 		return backend.Upload{}, o.fail(op, name, err)
 	}
 	p.uploadBegun(up.ID)
@@ -161,19 +161,22 @@ func (o *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 }
 
 // createUpload creates the partial file and the journal of an upload, either both or neither. Small
-// objects need no journal and no reserved space.
-func (o *Backend) createUpload(p *objectFolder, id string, size int64) error {
+// objects need no journal and no reserved space. No space is reserved for a sparse file either.
+func (o *Backend) createUpload(p *objectFolder, id string, size int64, sparse bool) error {
 	partial, err := p.createFile(id)
 	if err != nil {
 		return err
 	}
 	defer partial.Close()
 	o.giveGroup(p.Root, id)
+	sparse = sparse && makeSparse(partial, size)
 	if 0 <= size && size <= preferredPart {
 		return nil
 	}
 	var journal *os.File
-	err = reserve(partial, size)
+	if !sparse {
+		err = reserve(partial, size)
+	}
 	if err == nil && o.syncs.isFAT(p.handle) {
 		err = o.syncClusters(p, partial)
 	}

@@ -168,7 +168,8 @@ func (f *wholeFile) write(content []byte, mode fs.FileMode) (err error) {
 		return err
 	}
 	f.o.giveGroup(f.Root, f.up.ID)
-	if _, err := f.file.Write(content); err != nil {
+	sparse := f.opts.Metadata.Sparse && makeSparse(f.file, int64(len(content)))
+	if err := writeAt(f.file, content, 0, sparse); err != nil {
 		return err
 	}
 	f.setMetadata()

@@ -158,7 +158,7 @@ func describeWithToken(info fs.FileInfo, token string) backend.Info {
 		Mode:      info.Mode().Perm(),
 		ETag:      etagOf(info),
 		Token:     token,
-		Metadata:  content.Metadata{ModTime: info.ModTime(), Mode: uint32(info.Mode().Perm()), HasMode: true},
+		Metadata:  content.Metadata{ModTime: info.ModTime(), Mode: uint32(info.Mode().Perm()), HasMode: true, Sparse: hasHoles(info)},
 	}
 }
 

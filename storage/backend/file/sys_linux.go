@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -77,6 +78,17 @@ func reserve(f *os.File, size int64) error {
 func isReserved(f *os.File, size int64) bool {
 	var stat unix.Stat_t
 	return unix.Fstat(int(f.Fd()), &stat) == nil && stat.Blocks*512 >= size
+}
+
+// hasHoles reports whether a file occupies less space than its size. That is also true of a compressed file.
+func hasHoles(info fs.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	return ok && stat.Blocks*512+holeSize <= info.Size()
+}
+
+// punchHole frees a range of a file, which then reads as zeros.
+func punchHole(f *os.File, offset, size int64) error {
+	return unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, offset, size)
 }
 
 // startWriteback asks the system to begin writing a range, so that less is left to write when the

@@ -27,6 +27,10 @@ func startWriteback(*os.File, int64, int64) {}
 
 func isReserved(*os.File, int64) bool { return false }
 
+func hasHoles(fs.FileInfo) bool { return false }
+
+func punchHole(*os.File, int64, int64) error { return errors.ErrUnsupported }
+
 // renameNew is unsupported, because without a special system call a rename may replace a file.
 func renameNew(*folder, string, string) error { return errors.ErrUnsupported }
 

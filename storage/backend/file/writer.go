@@ -39,6 +39,8 @@ type partWriter struct {
 	// number and offset give the position of the part, and size is its maximum length.
 	number       int
 	offset, size int64
+	// sparse means that the part lies within a file with holes, so zeros need not be written.
+	sparse bool
 
 	// buf comes from the pool; buf[:buffered] is not yet written. It is nil after Commit or
 	// Discard.
@@ -94,6 +96,7 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 		_ = p.Close()
 		return nil, disk.Error(op, up.Name, storage.ErrUnavailable, err)
 	}
+	info, statErr := file.Stat()
 	writing := p.uploadBegun(up.ID) // the folder may have been opened again since Begin
 	return &partWriter{
 		o:       o,
@@ -105,6 +108,7 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 		number:  beginning.Number,
 		offset:  beginning.Offset,
 		size:    size,
+		sparse:  statErr == nil && hasHoles(info) && beginning.Offset+size <= info.Size(),
 		length:  beginning.Size,
 		crc:     beginning.CRC64,
 	}, nil
@@ -141,7 +145,7 @@ func (w *partWriter) flush(op string) (err error) {
 	defer w.writing.Unlock()
 	at := w.offset + w.length - int64(w.buffered)
 	for done := 0; done < w.buffered && err == nil; done += maxWrite {
-		_, err = w.file.WriteAt(w.buf[done:min(done+maxWrite, w.buffered)], at+int64(done))
+		err = writeAt(w.file, w.buf[done:min(done+maxWrite, w.buffered)], at+int64(done), w.sparse)
 	}
 	if errors.Is(err, syscall.EPERM) {
 		return disk.Invalid(op, w.up.Name, "file system supports only sequential writes; for an rclone mount, use --vfs-cache-mode writes")

@@ -1,0 +1,38 @@
+package file
+
+import (
+	"bytes"
+	"os"
+)
+
+// The copy of a sparse file starts as one hole of its final size, and only blocks with data are written. The partial
+// file itself shows that it is sparse, so a resumed copy needs no record of that.
+
+// holeSize is the size in bytes of the smallest hole, which is the usual size of a block.
+const holeSize = 4096
+
+var zeroBlock [holeSize]byte
+
+// makeSparse extends an empty file to size bytes. It reports false if the file system does not support holes.
+func makeSparse(f *os.File, size int64) bool {
+	return punchHole(f, 0, size) == nil && f.Truncate(size) == nil
+}
+
+// writeAt writes data to a file. If sparse is set, the range must lie within the file's size, and blocks of zeros become
+// holes. They are punched instead of skipped, because an earlier attempt may have left other bytes there.
+func writeAt(f *os.File, data []byte, offset int64, sparse bool) error {
+	isZero := func(at int) bool { return sparse && bytes.HasPrefix(data[at:], zeroBlock[:]) }
+	for start, end := 0, 0; start < len(data); start = end {
+		zero := isZero(start)
+		for end < len(data) && isZero(end) == zero {
+			end = min(end+holeSize, len(data))
+		}
+		if zero && punchHole(f, offset+int64(start), int64(end-start)) == nil {
+			continue
+		}
+		if _, err := f.WriteAt(data[start:end], offset+int64(start)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
