@@ -27,7 +27,8 @@ func (s *State) FindResult(there current.Destination, response content.Response,
 	}
 }
 
-// ExpectResult makes a new download verify the file at its destination before it fetches anything; see [State.KeepsEqual].
+// ExpectResult makes a new download verify the file at its destination before it fetches anything; see
+// [State.KeepsEqual] and [request.Spec.ComparesExisting].
 func (s *State) ExpectResult(there current.Destination) { s.Gen.Stored = there.ETag }
 
 // Remembered is like [State.Result], but returns nil unless the transfer has completed and can be compared with its

@@ -33,6 +33,7 @@ func Difference(a, b *request.Spec) string {
 	there.ListedSize = a.ListedSize
 	there.KeepOtherURL = a.KeepOtherURL
 	there.ReplaceOtherURL = a.ReplaceOtherURL
+	there.KeepIdentical = a.KeepIdentical
 	there.RetryFor = a.RetryFor   // a command without --detach may join background work
 	there.CreatedBy = a.CreatedBy // a colleague may repeat the request
 	there.CreatedByUser = a.CreatedByUser

@@ -21,9 +21,9 @@ type keptCheck struct {
 	at     backend.Location
 }
 
-// keptCheck returns nil unless [transfer.State.ExaminesKept].
+// keptCheck returns nil unless [transfer.State.ExaminesKept] or [request.Spec.ComparesExisting].
 func (t *transferActor) keptCheck() *keptCheck {
-	if !t.state.ExaminesKept() {
+	if !t.state.ExaminesKept() && !t.state.Spec.ComparesExisting() {
 		return nil
 	}
 	return t.newKeptCheck()
@@ -43,7 +43,11 @@ func (k *keptCheck) review(ctx context.Context, ev transfer.Event) transfer.Even
 	if k == nil || !reportsExisting(ev) {
 		return ev
 	}
-	examined, err := k.examine(ctx)
+	examine := k.examine
+	if k.spec.ComparesExisting() {
+		examine = k.compare
+	}
+	examined, err := examine(ctx)
 	switch {
 	case err == nil:
 		return examined
@@ -73,6 +77,20 @@ func reportsExisting(ev transfer.Event) bool {
 		return ev.Err.Code == errcode.DestExists && !ev.Unknown
 	}
 	return false
+}
+
+// compare fails with dest.exists unless the destination has the content of the source, or the error is temporary.
+func (k *keptCheck) compare(ctx context.Context) (examined transfer.KeptExamined, _ error) {
+	proof, err := k.stores.FindCopy(ctx, &k.spec)
+	switch {
+	case backend.IsTransient(err), errcode.Has(err, errcode.DestExists):
+		return examined, err
+	case proof == nil:
+		return examined, errcode.Errorf(errcode.DestExists, "destination already exists, and cannot be compared with the source")
+	}
+	examined.Size = proof.Source.Size
+	examined.Digests = transfer.Digested{SHA256: k.spec.SHA256, Other: k.spec.Declared.Digits} // FindCopy verified them
+	return examined, nil
 }
 
 func (k *keptCheck) examine(ctx context.Context) (examined transfer.KeptExamined, _ error) {

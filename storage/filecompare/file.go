@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/storage/filecopy"
 	"godwit/transfer/content"
@@ -119,6 +120,9 @@ func (f *File) copyTo(ctx context.Context, w io.Writer, expected []content.Check
 		return 0, 0, err
 	}
 	defer func() { _ = resp.Body.Close() }()
+	if f.Local { // it would be read regardless of ctx
+		defer context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = resp.Body.Close() }))()
+	}
 	r := filecopy.NewReader(resp.Body, resp.Size)
 	for _, sum := range expected {
 		r.Expect(sum)

@@ -20,6 +20,8 @@ import (
 type File struct {
 	Backend backend.Backend
 	At      backend.Location
+	// Stays means that the file is the source of a copy, and is not removed.
+	Stays bool
 	// keepUnopened is passed on to comparisons; see [filecompare.File.KeepUnopened].
 	keepUnopened bool
 }

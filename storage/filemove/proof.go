@@ -253,8 +253,8 @@ type Proof struct {
 }
 
 // FindCopy compares an existing destination with a source, which must also have the given checksums. It
-// returns nil if it finds no destination, and fails with dest.exists if that is not a copy. The caller must
-// have used [Probe.CheckDistinct].
+// returns nil if it finds no destination, and fails with dest.exists if that is not a copy. Unless the source
+// stays, the caller must have used [Probe.CheckDistinct].
 func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Proof, error) {
 	to, err := dst.stat(ctx, content.Regular)
 	if isTemporary(err) {
@@ -283,7 +283,7 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	if entry != nil && entry.Kind == content.Link {
 		return nil, errcode.Errorf(errcode.DestExists, "%s exists and is a symlink", dst.redacted())
 	}
-	if err := CheckAdoptable(src, dst); err != nil && from.Size == to.Size {
+	if err := CheckAdoptable(src, dst); err != nil && from.Size == to.Size && !src.Stays {
 		return nil, err
 	}
 	p.Source.Size = from.Size

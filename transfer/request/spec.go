@@ -2,6 +2,7 @@ package request
 
 import (
 	"path"
+	"strings"
 	"time"
 
 	"godwit/transfer/content"
@@ -112,6 +113,8 @@ type Spec struct {
 	NoMetadata bool `option:"no_metadata" template:"no_metadata"`
 	// RemoveSource removes the source once its copy is durable.
 	RemoveSource bool `option:"remove_source"`
+	// KeepIdentical accepts an existing destination with the content of the source; see [Spec.ComparesExisting].
+	KeepIdentical bool `option:"keep_identical"`
 	// ReplaceETag, if set, allows overwriting the destination only if it has this ETag.
 	ReplaceETag string `record:"replace_etag"`
 	// OfMove is true if the transfer is part of a sync that deletes the source afterwards.
@@ -289,6 +292,15 @@ func (s *Spec) MayGrow(source place.Place) bool { return s.IgnoreSize && !source
 // ContinuesDestination reports whether the download resumes an existing partial file at the destination.
 func (s *Spec) ContinuesDestination() bool {
 	return s.IfExists == IfExistsFail && !s.ContinueFrom.IsZero() && s.ContinueFrom == s.Destination.Place
+}
+
+// ComparesExisting reports whether an existing destination is compared with the source before it fails the transfer.
+func (s *Spec) ComparesExisting() bool {
+	// Such a request may have side effects, or its link may work only once.
+	singleUse := s.Source.Scheme().TakesHTTPOptions() &&
+		(s.Method != "GET" || len(s.Body) > 0 || !s.BodySource.IsZero() || strings.Contains(s.Source.URL(), "?"))
+	readable := s.Direction == Download || s.Destination.Scheme().ServesFiles()
+	return s.KeepIdentical && s.IfExists == IfExistsFail && readable && !singleUse && !s.Stream && !s.NameLater && !s.RemoveSource
 }
 
 // Replaces reports whether the result may replace an existing object.

@@ -58,6 +58,7 @@ class Options(FetchOptions, total=False):
     defer_join: bool
     direction: str
     if_exists: Literal["FAIL", "OVERWRITE", "SKIP"]
+    keep_identical: bool
     list_id: str
     method: str
     name_later: bool

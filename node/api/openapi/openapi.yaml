@@ -7426,6 +7426,9 @@ components:
         ignoreSize:
           description: Accepts a source that is appended to while it is read. The result has at least the bytes that the source had at the start. A source on a server is read in one request, which cannot resume.
           type: boolean
+        keepIdentical:
+          description: 'With if_exists FAIL: compare an existing destination with the source, and complete as skipped if the contents are equal. It has no effect on streams, HTTP uploads, and HTTP sources with a query, a body or another method than GET.'
+          type: boolean
         kind:
           description: 'Output only: "move" with remove_source. Otherwise "download" from a server or bucket to a local file, "upload" for the reverse, and "copy" if both ends are local or neither is.'
           readOnly: true

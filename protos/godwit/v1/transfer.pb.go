@@ -701,7 +701,10 @@ type Transfer struct {
 	// Set by godwit get -O -: the disk space in bytes for a download to a local file that one client reads once, from
 	// start to end. If the file is larger or has no size, the download waits for that client and discards what it has
 	// read, so the file at the destination is not usable. At least 32 MiB are used. A service ignores this field.
-	WindowSize    *int64 `protobuf:"varint,370,opt,name=window_size,json=windowSize,proto3,oneof" json:"window_size,omitempty"`
+	WindowSize *int64 `protobuf:"varint,370,opt,name=window_size,json=windowSize,proto3,oneof" json:"window_size,omitempty"`
+	// With if_exists FAIL: compare an existing destination with the source, and complete as skipped if the contents are
+	// equal. It has no effect on streams, HTTP uploads, and HTTP sources with a query, a body or another method than GET.
+	KeepIdentical *bool `protobuf:"varint,365,opt,name=keep_identical,json=keepIdentical,proto3,oneof" json:"keep_identical,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1343,6 +1346,13 @@ func (x *Transfer) GetWindowSize() int64 {
 		return *x.WindowSize
 	}
 	return 0
+}
+
+func (x *Transfer) GetKeepIdentical() bool {
+	if x != nil && x.KeepIdentical != nil {
+		return *x.KeepIdentical
+	}
+	return false
 }
 
 // Network specifies how the server is reached.
@@ -5525,7 +5535,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbe#\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfe#\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x12\x17\n" +
@@ -5634,7 +5644,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\aoutages\x18\xd4\x02 \x01(\x05H\x14R\aoutages\x88\x01\x01\x126\n" +
 	"\x14queue_if_unavailable\x18\xd5\x02 \x01(\bH\x15R\x12queueIfUnavailable\x88\x01\x01\x12%\n" +
 	"\vwindow_size\x18\xf2\x02 \x01(\x03H\x16R\n" +
-	"windowSize\x88\x01\x01\x1a9\n" +
+	"windowSize\x88\x01\x01\x12+\n" +
+	"\x0ekeep_identical\x18\xed\x02 \x01(\bH\x17R\rkeepIdentical\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5692,7 +5703,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
 	"\b_outagesB\x17\n" +
 	"\x15_queue_if_unavailableB\x0e\n" +
-	"\f_window_size\"\xb8\x04\n" +
+	"\f_window_sizeB\x11\n" +
+	"\x0f_keep_identical\"\xb8\x04\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +

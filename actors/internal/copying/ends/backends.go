@@ -30,6 +30,16 @@ func (s Stores) Files(spec *request.Spec) (src, dst filemove.File, err error) {
 	return src, dst, err
 }
 
+// FindCopy compares the destination of a transfer with its source; see [filemove.FindCopy].
+func (s Stores) FindCopy(ctx context.Context, spec *request.Spec) (*filemove.Proof, error) {
+	src, dst, err := s.Files(spec)
+	if err != nil {
+		return nil, err
+	}
+	src.Stays = true
+	return filemove.FindCopy(ctx, src, dst, spec.Checksums()...)
+}
+
 // DestinationStore returns the store for the destination of a transfer, nil if there is none. The store uses
 // the server where the transfer was created, regardless of the current settings.
 func (s Stores) DestinationStore(spec *request.Spec) backend.PartWriter {

@@ -76,6 +76,9 @@ func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *reco
 	if spec.IfExists == request.IfExistsSkip && !sent.Skipped && strictness != current.Lenient {
 		return false, nil // a new upload keeps the file without reading it
 	}
+	if sent.Skipped && sent.Spec.ComparesExisting() && strictness != current.Lenient {
+		return false, nil // the file is not the result of that upload, so the policy of spec applies to it
+	}
 	e := in.Spool.RenewPins(ctx, spec)
 	missing := e != nil && e.Code == errcode.SourceMissing
 	if e != nil && !missing {

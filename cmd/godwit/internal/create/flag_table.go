@@ -529,7 +529,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				in:     putCmd | cpCmd,
 				common: putCmd | cpCmd,
 				needs:  []condition{notStdout, canFailIfBlobExists, canFailIfExists},
-				usage:  "what to do if the destination exists (default fail; over HTTP the server decides)",
+				usage:  "what to do if the destination exists (default fail unless it is identical; over HTTP the server decides)",
 			},
 			{
 				name:   "if-newer",

@@ -100,7 +100,7 @@ func TestPutRequest(t *testing.T) {
 	got.Id = ""
 	want := &pb.Transfer{
 		Direction: pb.Transfer_UPLOAD, Source: &pb.Endpoint{Url: "file://" + folder + "/x.bin"}, Destination: &pb.Endpoint{Url: "http://h/x"},
-		Method: "PATCH", PartSize: 16 << 20, LimitRate: 1 << 20,
+		Method: "PATCH", PartSize: 16 << 20, LimitRate: 1 << 20, KeepIdentical: new(true),
 		Upload: &pb.Upload{
 			Protocol: "s3-presigned", IdempotencyKey: "k", RepeatUnsafe: true, DigestHeaders: true, ExpectContinue: true,
 			Presigned: &pb.Presigned{PartUrls: []string{"http://h/1"}, CompleteUrl: "http://h/c"},

@@ -64,6 +64,9 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	}
 	t.Digest = b.digest.algorithm
 	t.IfExists = existsPolicy(b.ifExists)
+	if b.ifExists == "" && b.kind&(cpCmd|putCmd) != 0 { // scripts use an explicit "fail" as a lock
+		t.KeepIdentical = new(true)
+	}
 	t.PartSize = int64(b.partSize)
 	if t.Notifications, err = cli.ParseNotifications(b.notify); err != nil {
 		return nil, err

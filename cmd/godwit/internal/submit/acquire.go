@@ -243,6 +243,9 @@ func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew 
 			return acquired{}, q.cancelOutdated(ctx, t)
 		}
 	}
+	if q.derivedID && t.GetError().GetCode() == string(errcode.DestExists) && t.GetKeepIdentical() != want.GetKeepIdentical() {
+		same = false // a retry would follow the other policy
+	}
 	if !same && q.derivedID && mayResumeUpload(t) {
 		var err error
 		if t, same, err = q.changeOptions(ctx, t, want); err != nil {

@@ -184,6 +184,9 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 	if last.GetStatus() == pb.Transfer_FAILED {
 		q.continueExistingFile(ctx, want)
 		if err := checkDestinationFree(q.session, want); err != nil {
+			if want.GetKeepIdentical() {
+				return acquired{}, nil // a new transfer compares the files
+			}
 			return acquired{}, err
 		}
 	}
