@@ -79,6 +79,11 @@ func serve(url, dir, program string, args ...string) (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
+	return start(cmd, url)
+}
+
+// start is like serve, for a prepared command.
+func start(cmd *exec.Cmd, url string) (stop func(), err error) {
 	var output bytes.Buffer
 	cmd.Stderr = &output
 	if err := cmd.Start(); err != nil {
@@ -95,7 +100,7 @@ func serve(url, dir, program string, args ...string) (stop func(), err error) {
 	}
 	if err := Await(running, url, "SELECT true"); err != nil {
 		stop()
-		return nil, fmt.Errorf("%s: %w\n%s", program, err, &output)
+		return nil, fmt.Errorf("%s: %w\n%s", cmd.Path, err, &output)
 	}
 	return stop, nil
 }
