@@ -310,7 +310,8 @@ func TestMoveToWriteOnlyBucket(t *testing.T) {
 		{name: "MD5 in the ETag", ignores: true},
 		{name: "rejected MD5", ignores: true, damages: true},
 		{name: "other MD5 in the ETag", ignores: true, ignoresMD5: true, damages: true, code: 1},
-		{name: "unverified parts", ignores: true, size: 6 << 20, code: 1},
+		{name: "MD5 of the parts in the ETag", ignores: true, size: 6 << 20},
+		{name: "other MD5 of the parts in the ETag", ignores: true, ignoresMD5: true, damages: true, size: 6 << 20, code: 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newCopyWorld(t)
@@ -325,6 +326,7 @@ func TestMoveToWriteOnlyBucket(t *testing.T) {
 			front := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if c.ignoresMD5 {
 					r.Header.Del("Content-Md5")
+					r.Header.Del("X-Amz-Checksum-Crc64nvme") // also that of a part
 				}
 				server.ServeHTTP(w, r)
 			})
