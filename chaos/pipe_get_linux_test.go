@@ -231,3 +231,18 @@ func TestDiscardedBytesAreNeverDelivered(t *testing.T) {
 	}
 	g.want(0, "--if-exists", "skip")
 }
+
+// A download with a window must not offer its discarded parts to another download of its URL.
+func TestPipeSharesNoDownload(t *testing.T) {
+	g := newPipedGet(t, webtest.Behavior{})
+	p, out := g.start()
+	offset := g.read(out, 0, 40*mib)
+	file := filepath.Join(t.TempDir(), "dump")
+	if got := godwit(t, g.env, "get", "--data-dir", g.data, g.origin.URL("/dump"), "-O", file); got.code != 0 {
+		t.Fatalf("got exit code %d: %s", got.code, got.stderr)
+	}
+	matches(t, file, g.origin.Content())
+	if code := g.finish(p, out, offset); code != 0 {
+		t.Fatalf("got exit code %d", code)
+	}
+}

@@ -23,7 +23,7 @@ const maxChanges = 1
 func keyOf(s *transfer.State) []byte {
 	spec := &s.Spec
 	switch {
-	case spec.NoShare, spec.WindowSize > 0, spec.IgnoreSize, spec.HasRateLimit(), spec.RandomAccess, !spec.ContinueFrom.IsZero(), s.SourceIndex > 0, s.Changes > maxChanges:
+	case spec.NoShare, s.Window() > 0, spec.IgnoreSize, spec.HasRateLimit(), spec.RandomAccess, !spec.ContinueFrom.IsZero(), s.SourceIndex > 0, s.Changes > maxChanges:
 		return nil
 	case !spec.Source.Scheme().OverHTTP():
 		return nil

@@ -1,7 +1,9 @@
 package watch
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,6 +60,8 @@ type source struct {
 	onCopying func(bool)
 	// grows means that the transfer's own result can be read while it grows.
 	grows bool
+	// maxSize is the size above which the transfer may need a window, and must therefore fetch its parts in order.
+	maxSize int64
 
 	// leaderState is the leader's record as last read, nil if it was not read.
 	leaderState atomic.Pointer[leaderState]
@@ -96,6 +100,7 @@ func (h *Sharing) Source(s *transfer.State, origin backend.Opener, copies func(b
 		id:        s.Spec.ID,
 		since:     s.Created,
 		grows:     s.Traits.ReadBack,
+		maxSize:   cmp.Or(s.Spec.WindowSize, math.MaxInt64),
 	}
 }
 
@@ -179,7 +184,7 @@ func (s *source) probeOrigin(ctx context.Context, req backend.Request) (*backend
 	if err != nil {
 		return nil, err
 	}
-	if answer.Ranges && answer.Size >= 0 && answer.Validator.Strong() {
+	if answer.Ranges && 0 <= answer.Size && answer.Size <= s.maxSize && answer.Validator.Strong() {
 		known := *answer
 		known.Body = nil
 		s.mu.Lock()

@@ -133,6 +133,7 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	case c.sync.GetDryRun():
 		return c.Preview(ctx, requests(all))
 	case c.stdout.chosen:
+		tuneCollectorForStream()
 		return c.ToStdout(ctx, s, all[0].request.Message())
 	case isList:
 		if err := c.newSpellingCheck(s).addFiles(ctx, c.checks.sharing(all, (*file).spelling)); err != nil {

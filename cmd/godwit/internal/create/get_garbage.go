@@ -33,6 +33,14 @@ func tuneCollector(lines int) {
 	}
 }
 
+// tuneCollectorForStream makes collections rarer. Each byte for standard output passes through a new buffer, which would
+// otherwise cost a quarter of the CPU time. GOGC takes precedence.
+func tuneCollectorForStream() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(maxGCPercent)
+	}
+}
+
 // adjustCollector sets GOGC now, and again after each collection.
 func adjustCollector(lines *atomic.Int64) {
 	heap := uint64(listHeap)
