@@ -176,3 +176,12 @@ func TestEarlierServerMayIgnoreAHintBesideAnOptionThatItKnows(t *testing.T) {
 		t.Errorf("the earlier server executed %d requests, want 1", got)
 	}
 }
+
+// The commands cp and put set the field by default.
+func TestEarlierServerMayIgnoreKeepIdentical(t *testing.T) {
+	earlier, executed := earlierServer(t)
+	_, err := connectIn(t, "default", earlier).Create(t.Context(), &pb.Transfer{KeepIdentical: new(true)}, true)
+	if err != nil || executed.Load() != 1 {
+		t.Errorf("%v; %d requests were executed, want 1", err, executed.Load())
+	}
+}
