@@ -67,6 +67,11 @@ func (s *System) Spool(ctx context.Context, r io.Reader) (url string, size int64
 	return s.spool.Keep(ctx, r)
 }
 
+// AddPipe continues spooled content with the rest of an input. See [spool.Spool.AddPipe].
+func (s *System) AddPipe(start string, rest io.Reader, interrupt func()) (remove func(), err error) {
+	return s.spool.AddPipe(start, rest, interrupt)
+}
+
 // NewSpoolURL returns the source for a new stream. See [spool.Spool.NewURL].
 func (s *System) NewSpoolURL(ctx context.Context) (string, *errcode.Error) {
 	return s.spool.NewURL(ctx)

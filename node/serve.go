@@ -85,7 +85,7 @@ func (n *Node) openAPI() error {
 		ErrorLog:          slog.NewLogLogger(n.cfg.Logger.Handler(), slog.LevelDebug),
 	}
 	if n.role.foreground {
-		n.server.Handler = n.callers.Handler(n.server.Handler, n.closing)
+		n.server.Handler = n.callers.Handler(n.withPipes(n.server.Handler), n.closing)
 	}
 	n.server.Protocols.SetHTTP1(true)
 	if n.cert == nil {

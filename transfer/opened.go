@@ -17,6 +17,9 @@ func (s *State) SourceOpened() bool {
 // explainLoss says so if a file that is missing on a file server was there for an earlier attempt. It returns
 // other errors unchanged.
 func (s *State) explainLoss(err *errcode.Error) *errcode.Error {
+	if err.Code == errcode.InputLost && s.Err != nil && s.Err.Code != errcode.InputLost {
+		return errcode.Errorf(err.Code, "%s (previous attempt: %s)", err.Message, errcode.WithoutAdvice(s.Err.Message))
+	}
 	if err.Code != errcode.SourceMissing || !s.Spec.Source.Scheme().ReadsUnchecked() || !s.SourceOpened() {
 		return err
 	}

@@ -22,6 +22,9 @@ type firstBytes struct {
 func (t *transferActor) firstBytes() firstBytes {
 	spec := &t.state.Spec
 	t.io.source = t.cfg.Stores.Source(spec)
+	if spec.Piped() {
+		t.io.source = backend.OpenFunc(t.cfg.Spool.OpenPipe)
+	}
 	if !t.state.UsesFirstBytes() {
 		return firstBytes{}
 	}

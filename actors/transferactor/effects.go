@@ -397,7 +397,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 			return part
 		},
 		Source:      t.io.source,
-		Store:       t.store(),
+		Store:       t.fetchStore(),
 		Connections: state.MaxConnections(),
 		MayOpenOnce: state.SourceScheme().ReadsUnchecked(),
 		Hash:        state.HashesOnTheFly(),

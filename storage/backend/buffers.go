@@ -135,6 +135,9 @@ func (p *BufferPool) Put(buf []byte) {
 	p.release(min(int64(size), p.budget))
 }
 
+// minOutgrown is the size in bytes from which idle buffers are dropped when one of twice their size is allocated.
+const minOutgrown = 16 << 20
+
 // take adds size to the bytes in use and returns an idle buffer of that size. If there is none, it
 // drops other idle buffers until the pool is within its budget, and returns nil.
 func (p *BufferPool) take(size int) []byte {
@@ -144,6 +147,11 @@ func (p *BufferPool) take(size int) []byte {
 	if list := p.free[size]; len(list) > 0 {
 		p.idle -= int64(size)
 		return p.pop(size)
+	}
+	// The parts of a stream double in size, and their earlier buffers would stay idle until it ends.
+	for size >= minOutgrown*2 && len(p.free[size/2]) > 0 {
+		p.pop(size / 2)
+		p.idle -= int64(size / 2)
 	}
 	p.dropIdle()
 	return nil

@@ -168,3 +168,17 @@ func TestReserveDropsIdleBuffers(t *testing.T) {
 		}
 	}
 }
+
+func TestBufferPoolDropsOutgrownBuffers(t *testing.T) {
+	for size, wantReuse := range map[int]bool{8 << 20: true, 16 << 20: false} {
+		pool := backend.NewBufferPool(256 << 20)
+		first, _ := pool.Get(t.Context(), size)
+		pool.Put(first)
+		if _, err := pool.Get(t.Context(), 2*size); err != nil {
+			t.Fatal(err)
+		}
+		if again, _ := pool.Get(t.Context(), size); (&again[0] == &first[0]) != wantReuse {
+			t.Errorf("a buffer of %d bytes was reused: %t, want %t", size, !wantReuse, wantReuse)
+		}
+	}
+}

@@ -159,6 +159,7 @@ const (
 
 	SourceChanged  Code = "source.changed"
 	SourceCommand  Code = "source.command_failed"
+	InputLost      Code = "source.input_lost"
 	SourceEmpty    Code = "source.empty"
 	NotRemoved     Code = "source.not_removed"
 	AttributesLost Code = "source.attributes_lost"

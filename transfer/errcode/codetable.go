@@ -153,6 +153,7 @@ var codeTable = [...]Info{
 	{SourceChanged, Restart, "PRECONDITION_FAILED", exitFailed, 502, "Retry when the source stops changing. For an append-only file, use 'godwit cp --ignore-size'."},
 	{NotRemoved, Permanent, "FORBIDDEN", exitFailed, 502, "Check that you can delete the source, then run the command again. An intact copy is reused."},
 	{SourceCommand, Permanent, "UNKNOWN", exitFailed, 502, "See the command's own error output. The destination is unchanged."},
+	{InputLost, Permanent, "UNKNOWN", exitFailed, 502, "Run the command again."},
 	{SourceEmpty, Permanent, "UNKNOWN", exitFailed, 502, "Warning only. Check whether the program that wrote the input failed."},
 	{AttributesLost, Permanent, "UNKNOWN", exitFailed, 502, "Warning only. To keep attributes, copy objects instead, or move them within one store."},
 	{TimeNotKept, Permanent, "UNKNOWN", exitFailed, 502, "Warning only. Most WebDAV servers cannot set modification times."},

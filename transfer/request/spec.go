@@ -306,6 +306,14 @@ func (s *Spec) ComparesExisting() bool {
 // Replaces reports whether the result may replace an existing object.
 func (s *Spec) Replaces() bool { return s.IfExists == IfExistsOverwrite || s.ContinuesDestination() }
 
+// PipeSuffix turns the URL of spooled content into that of a source that continues with the rest of a command's input.
+const PipeSuffix = "-rest"
+
+// Piped reports whether the source is an input that did not fit on the disk, and can therefore be read only once.
+func (s *Spec) Piped() bool {
+	return s.Outgoing.Spooled && strings.HasSuffix(s.Source.URL(), PipeSuffix)
+}
+
 // NoObject is a ReplaceETag value that requires the destination not to exist. It is kept for backward compatibility.
 const NoObject = "-"
 

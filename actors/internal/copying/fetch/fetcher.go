@@ -204,8 +204,7 @@ func Fetch(run *Run, cfg Config) {
 		done:        make(chan struct{}),
 	}
 	f.Gen.Ledger = cfg.Gen.Ledger.Clone()
-	held := inFlight / max(cfg.Gen.Plan.PartSize, 1)
-	held = max(held, minPartsInFlight, int64(cfg.Connections))
+	held := f.partsInFlight(cfg.Gen.Plan.PartSize)
 	f.tokens = make(chan struct{}, held)
 	most := maxConnections
 	if cfg.Connections > 0 {
@@ -221,7 +220,7 @@ func Fetch(run *Run, cfg Config) {
 		f.hash = newHasher(cfg.Digests, cfg.Gen.Hashed, cfg.Gen.HashedBytes)
 	}
 	f.inOrder = !f.Gen.Ledger.Has(f.Gen.Plan.Count())
-	f.connectionLimit = min(most, int(held))
+	f.connectionLimit = min(most, held)
 	f.tuner = parts.NewTuner(f.connectionLimit)
 	f.dispatcher = parts.NewDispatcher(cfg.Gen.Plan, &f.Gen.Ledger)
 	f.share = f.dispatcher.Outstanding() / f.connectionLimit
@@ -232,6 +231,11 @@ func Fetch(run *Run, cfg Config) {
 		f.Serving()
 	}
 	f.loop()
+}
+
+// partsInFlight returns how many parts of a size in bytes may be unstored at a time.
+func (f *fetcher) partsInFlight(size int64) int {
+	return max(int(inFlight/max(size, 1)), minPartsInFlight, f.Connections)
 }
 
 func (f *fetcher) loop() {

@@ -49,6 +49,8 @@ type worker struct {
 	// unstored is how many bytes have arrived since stepBegan and are not stored.
 	unstored  int64
 	stepBegan time.Time
+	// keptTokens is how many of the fetcher's tokens are out of use because the parts have grown.
+	keptTokens int
 	// extra means that the worker was added to others and has sent no request yet. declined means that it has
 	// ended because the host had no connection for it.
 	extra, declined bool
@@ -143,12 +145,16 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 	if !w.awaitLeader() || !w.awaitWindow() {
 		return false, nil, nil
 	}
+	offset, size := w.Gen.Plan.Part(w.part)
+	// A stream has one worker, which keeps some tokens when the parts grow so that fewer of them are in flight.
+	for ; w.Gen.Plan.Growing && cap(w.tokens)-w.keptTokens > w.partsInFlight(size); w.keptTokens++ {
+		w.tokens <- struct{}{}
+	}
 	select {
 	case w.tokens <- struct{}{}:
 	case <-ctx.Done():
 		return false, nil, nil
 	}
-	offset, size := w.Gen.Plan.Part(w.part)
 	pw, storeErr := w.openPart(ctx, offset, size)
 	if storeErr != nil {
 		<-w.tokens

@@ -56,7 +56,7 @@ func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Er
 // CheckStored refuses a new transfer whose source does not exist. It accepts an existing transfer,
 // which might no longer need its source.
 func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
-	if !spec.Source.Scheme().IsStore() || spec.Stream {
+	if !spec.Source.Scheme().IsStore() || spec.Stream || spec.Piped() {
 		return nil
 	}
 	err := s.checkSpooled(spec)

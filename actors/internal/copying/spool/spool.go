@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/oklog/ulid/v2"
@@ -31,6 +32,9 @@ type Spool struct {
 	// DropTimeout is the timeout for removing incomplete content.
 	DropTimeout time.Duration
 	Logger      *slog.Logger
+
+	// pipes has a *pipe for each URL from [Spool.AddPipe].
+	pipes sync.Map
 }
 
 // Keep stores content for an upload under a random name in the namespace of ctx, and returns its

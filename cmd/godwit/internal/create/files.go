@@ -3,6 +3,7 @@ package create
 import (
 	"context"
 	"iter"
+	"os"
 
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
@@ -134,6 +135,10 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 		return c.Preview(ctx, requests(all))
 	case c.stdout.chosen:
 		tuneCollectorForStream()
+		// The reader may be a streamed upload, for whose end this command waits before it exits.
+		if file, ok := c.App.Stdout.(*os.File); ok {
+			defer func() { _ = file.Close() }()
+		}
 		return c.ToStdout(ctx, s, all[0].request.Message())
 	case isList:
 		if err := c.newSpellingCheck(s).addFiles(ctx, c.checks.sharing(all, (*file).spelling)); err != nil {

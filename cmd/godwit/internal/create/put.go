@@ -28,7 +28,8 @@ func NewPut(a *cli.App) *cobra.Command {
 USER@HOST:PATH. If URL ends with a slash, you can upload multiple files and folders. To resume after
 an interruption or a crash, run the same command again.
 
-SRC can be a path, an object, or - for standard input, which is buffered in a temporary file.
+SRC can be a path, an object, or - for standard input, which is buffered in a temporary file. An
+upload to a bucket streams what does not fit into half of the free space, and then cannot resume.
 URL is the target file, or the upload endpoint for tus, ietf and gcs. As in rsync, FOLDER uploads
 the folder itself and FOLDER/ only its contents. With --form, omit SRC: the fields are sent as a
 multipart body. For wildcards and --include, use 'godwit cp'.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -24,6 +25,8 @@ type producer struct {
 	cancel context.CancelFunc
 	// wait waits for the command to exit, and returns source.command_failed unless it succeeded.
 	wait func() error
+	// failed reports that Read returned the error of wait.
+	failed atomic.Bool
 }
 
 // startProducer starts a command without a shell. The caller must call [producer.stop].
@@ -58,6 +61,7 @@ func commandFailed(name string, err error) error {
 func (p *producer) Read(b []byte) (int, error) {
 	n, err := p.output.Read(b)
 	if errors.Is(err, io.EOF) && p.wait() != nil {
+		p.failed.Store(true)
 		return n, p.wait()
 	}
 	return n, err

@@ -11,33 +11,49 @@ import (
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // putInput uploads standard input or the output of the producer.
 func (u *uploader) putInput(ctx context.Context, s *session.Session, t *pb.Transfer) error {
-	input := &contextReader{ctx: ctx, r: u.App.Stdin}
-	if len(u.producer) > 0 {
-		p, err := startProducer(ctx, u.App, u.producer)
-		if err != nil {
-			return err
-		}
-		defer p.stop()
-		input.r = p
+	if len(u.producer) == 0 {
+		return u.putFrom(ctx, s, t, u.App.Stdin)
 	}
-	if err := u.spool(ctx, s, t, input); err != nil {
-		return input.explain(err)
+	p, err := startProducer(ctx, u.App, u.producer)
+	if err != nil {
+		return err
+	}
+	defer p.stop()
+	err = u.putFrom(ctx, s, t, p)
+	if err != nil && p.failed.Load() {
+		return cmp.Or(context.Cause(ctx), p.wait()) // Ctrl-C also ends the producer
+	}
+	return err
+}
+
+// putFrom spools an input and uploads it. An upload to a bucket starts early if the input is too large for the disk and
+// the command can supply the rest.
+func (u *uploader) putFrom(ctx context.Context, s *session.Session, t *pb.Transfer, input io.Reader) error {
+	start := &startReader{r: contextReader{ctx: ctx, r: input}}
+	if s.Embedded() && !u.Detached() && !u.NoStart && place.SchemeOf(t.GetDestination().GetUrl()).HasBuckets() {
+		start.isFull = s.SpoolIsFull
+	}
+	if err := u.spool(ctx, s, t, start); err != nil {
+		return err
+	}
+	if start.full {
+		return u.stream(ctx, s, t, input)
 	}
 	return u.RunOne(ctx, s, t)
 }
 
 // spool sends the input to the server's spool, and makes it the source of t.
-func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer, input *contextReader) error {
+func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer, input io.Reader) error {
 	k := &spoolReader{r: input, w: io.Discard, now: time.Now, lastPrint: time.Now()}
 	if !u.Quiet.Quiet && !u.Quiet.NoProgress {
 		k.w = u.App.Stderr
 		k.inPlace = cli.IsTerminal(u.App.Stderr)
-		if cli.IsTerminal(input.r) {
+		if cli.IsTerminal(u.App.Stdin) && len(u.producer) == 0 {
 			fmt.Fprintln(u.App.Stderr, "Reading from standard input; press Ctrl-D to finish.")
 		}
 	}
@@ -57,8 +73,7 @@ func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer
 	return nil
 }
 
-// spoolReader periodically prints how much of standard input has been read. Nothing is sent before
-// the input ends.
+// spoolReader periodically prints how much of standard input has been spooled.
 type spoolReader struct {
 	r   io.Reader
 	w   io.Writer
@@ -100,19 +115,9 @@ func (k *spoolReader) clearLine() {
 type contextReader struct {
 	ctx context.Context
 	r   io.Reader
-	// err is the error of the last read from r.
-	err error
 }
 
-// explain returns the failure of the producer if that caused err, and otherwise err.
-func (i *contextReader) explain(err error) error {
-	if errcode.Has(i.err, errcode.SourceCommand) {
-		return cmp.Or(context.Cause(i.ctx), i.err) // Ctrl-C also ends the producer
-	}
-	return err
-}
-
-func (i *contextReader) Read(p []byte) (int, error) {
+func (i contextReader) Read(p []byte) (int, error) {
 	type result struct {
 		n   int
 		err error
@@ -125,7 +130,6 @@ func (i *contextReader) Read(p []byte) (int, error) {
 	}()
 	select {
 	case r := <-done:
-		i.err = r.err
 		return copy(p, own[:r.n]), r.err
 	case <-i.ctx.Done():
 		return 0, context.Cause(i.ctx)

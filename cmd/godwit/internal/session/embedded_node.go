@@ -82,6 +82,13 @@ func (m *embeddedNode) hosting() bool {
 	return m.at != nil && m.at.Hosting()
 }
 
+// hasGuests reports whether other processes use the node in this process.
+func (m *embeddedNode) hasGuests() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.at != nil && m.at.Guests() > 0
+}
+
 // stopIfAlone stops the node if it runs in this process and has no guests, and reports whether it has done so.
 func (m *embeddedNode) stopIfAlone() bool {
 	m.mu.Lock()

@@ -137,6 +137,14 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 	_ = g.Wait() // the functions return no errors
 }
 
+// Abandon cancels a transfer that cannot continue without its command, even if ctx has ended.
+func (s *Session) Abandon(ctx context.Context, id string) {
+	s.stopBy = time.Now().Add(stopTimeout)
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), s.stopBy)
+	defer cancel()
+	_, _ = s.Cancel(ctx, id, "its command ended") // otherwise it fails when it runs again
+}
+
 // PauseInterrupted stops the run of an interrupted command in the node of another process, unless it runs in the
 // background. A node in this process stops with the command, and no other node resumes what it leaves.
 func (s *Session) PauseInterrupted(ctx context.Context, name string) {

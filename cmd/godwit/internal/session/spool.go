@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"godwit/client"
+	"godwit/node/health/shortage"
 	"godwit/transfer/errcode"
 )
 
@@ -52,6 +53,16 @@ func (s *Session) spoolBuffered(ctx context.Context, content io.ReaderAt, size i
 			return "", context.Cause(ctx)
 		}
 	}
+}
+
+// SpoolIsFull reports whether an input of which [Session.Spool] has read size bytes needs half of the space that was
+// free in the data folder, or a third if it is stored twice. Only an embedded session may call it.
+func (s *Session) SpoolIsFull(size int64) bool {
+	if !s.Hosting() {
+		size *= 2
+	}
+	free, err := shortage.FreeSpace(s.node.dataDir)
+	return err == nil && float64(size) >= free
 }
 
 func isNodeLeaving(err error) bool {

@@ -30,6 +30,8 @@ type Runner struct {
 	Verbose bool
 	// CustomID is true if the user specified the ID. FromStdin is true if the source is standard input.
 	CustomID, FromStdin bool
+	// Streaming is true if the transfer reads its input from the command, and cannot continue without it.
+	Streaming bool
 	// PipedList is true if the list of transfers was read from standard input or another pipe.
 	PipedList bool
 	// OnlyNewer keeps an existing file if it is up to date, even if there is no record of downloading it.
@@ -123,6 +125,10 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	d := progress.NewDisplay(r.App, r.Quiet, 1)
 	last, err := followOne(ctx, s, found, d, want.GetRetryFor().AsDuration() > 0, q.newWaitLimit(want, found.transfer))
 	d.Close()
+	if err != nil && r.Streaming {
+		s.Abandon(ctx, last.GetId())
+		return err
+	}
 	if errors.Is(err, errGaveUp) {
 		return r.giveUp(s, last, err)
 	}

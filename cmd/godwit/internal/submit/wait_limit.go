@@ -63,9 +63,9 @@ func (w *waitLimit) check(t *pb.Transfer) error {
 	}
 	w.failures += t.GetOutages() - w.outages
 	w.outages = t.GetOutages()
-	// A small file counts as done while it is only in memory.
+	// A small file counts as done while it is only in memory. A stream has no total.
 	done := t.GetProgress().GetBytesDone()
-	w.storedPart = w.storedPart || (done > 0 && done < progress.Total(t))
+	w.storedPart = w.storedPart || (done > 0 && done != progress.Total(t))
 	if w.startOnly && (w.storedPart || t.GetError().GetCode() != string(errcode.StoreUnavailable)) {
 		return nil
 	}

@@ -94,6 +94,7 @@ func TestWaitLimitEndsInputForBucketThatIsDownFromStart(t *testing.T) {
 		"a retry is left":  {states: []*pb.Transfer{failed(down, 10, 0)}},
 		"raised":           {retries: new(int32(50)), states: []*pb.Transfer{failed(down, 11, 0)}},
 		"a part is stored": {states: []*pb.Transfer{failed(down, 0, 10), failed(down, 500, size)}},
+		"streamed a part":  {states: []*pb.Transfer{waiting(0, size), failed(down, 500, size)}},
 		"full disk":        {states: []*pb.Transfer{failed("store.full", 500, 0)}},
 		"no network":       {states: []*pb.Transfer{failed("net.offline", 500, 0)}},
 		"retry-for is set": {retryFor: time.Hour, states: []*pb.Transfer{failed(down, 500, 0)}},

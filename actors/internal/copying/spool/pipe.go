@@ -1,0 +1,105 @@
+package spool
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"strings"
+	"sync/atomic"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/place"
+	"godwit/transfer/request"
+)
+
+// A pipe is a source that does not fit on the disk: its start is spooled, and its rest is read from a command while the
+// transfer runs. It exists only in the memory of the node. No file has its URL, so the start can never be published
+// alone, even after a crash or by an older version.
+type pipe struct {
+	start *os.File
+	rest  io.Reader
+	// interrupt makes current and future reads of rest fail.
+	interrupt func()
+	// claimed is set by the only reader that may read rest. Until then, a new attempt can read the start again.
+	claimed atomic.Bool
+}
+
+// AddPipe turns spooled content into the start of a source whose URL ends with [request.PipeSuffix]. Reads of rest must
+// return [io.EOF] only at the true end of the content, and must fail after interrupt was called. The caller must call
+// remove, which frees the disk space of the start.
+func (s *Spool) AddPipe(start string, rest io.Reader, interrupt func()) (remove func(), err error) {
+	if name, below := strings.CutPrefix(start, s.Folder); !below || strings.Contains(name, "/") || !place.SchemeOf(start).IsLocal() {
+		return nil, errors.New("start is not in the spool folder")
+	}
+	file, err := os.Open(place.NameInStore(start))
+	if err != nil {
+		return nil, err
+	}
+	// Without a name, the file cannot outlast the process.
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	s.pipes.Store(start+request.PipeSuffix, &pipe{start: file, rest: rest, interrupt: interrupt})
+	return func() {
+		s.pipes.Delete(start + request.PipeSuffix)
+		_ = file.Close() // the reader may have closed it
+	}, nil
+}
+
+// OpenPipe opens a source from [Spool.AddPipe] as a response without a size or ranges. It fails with source.input_lost
+// if the source is gone, or if an earlier attempt read more than its start.
+func (s *Spool) OpenPipe(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	found, _ := s.pipes.Load(req.URL)
+	p, ok := found.(*pipe)
+	if !ok || p.claimed.Load() {
+		return nil, errcode.Errorf(errcode.InputLost, "input did not fit on the disk and cannot be sent again")
+	}
+	const unknown = content.UnknownSize
+	body := io.NopCloser(&pipeReader{pipe: p, ctx: ctx})
+	return &backend.Response{Size: unknown, Length: unknown, ReportedSize: unknown, Exact: true, OpenOnce: true, Body: body}, nil
+}
+
+// pipeReader reads a pipe for one attempt.
+type pipeReader struct {
+	*pipe
+	ctx context.Context
+	// offset is the position in the start, and inRest reports that this reader claimed the rest.
+	offset int64
+	inRest bool
+}
+
+func (r *pipeReader) Read(b []byte) (int, error) {
+	n, err := r.read(b)
+	switch {
+	case err == nil, errors.Is(err, io.EOF):
+		return n, err
+	case r.ctx.Err() != nil:
+		return n, context.Cause(r.ctx)
+	}
+	return n, errcode.Errorf(errcode.InputLost, "input was interrupted before its end")
+}
+
+func (r *pipeReader) read(b []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	if !r.inRest {
+		n, err := r.start.ReadAt(b, r.offset)
+		r.offset += int64(n)
+		switch {
+		case n > 0:
+			return n, nil
+		case !errors.Is(err, io.EOF):
+			return 0, err
+		case r.claimed.Swap(true):
+			return 0, io.ErrClosedPipe
+		}
+		r.inRest = true
+		context.AfterFunc(r.ctx, r.interrupt)
+		_ = r.start.Close() // frees its disk space
+	}
+	return r.rest.Read(b)
+}

@@ -1,0 +1,67 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"godwit/node"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// pipeIdle is how long a command waits for the streamed upload of another command that receives no input. That input
+// may come from a script that is waiting for this command to exit.
+const pipeIdle = time.Minute
+
+// Pipe returns the URL of a source that consists of spooled content and rest. The source can be read once, until ctx
+// ends. Only an embedded session may call it.
+func (s *Session) Pipe(ctx context.Context, start string, rest io.Reader) (string, error) {
+	target := node.AttachedURL + node.PipePath + "?start=" + url.QueryEscape(start)
+	req, err := http.NewRequestWithContext(ctx, http.MethodPut, target, io.NopCloser(rest))
+	if err != nil {
+		return "", err
+	}
+	resp, err := s.node.Do(req)
+	if err == nil && resp.StatusCode != http.StatusOK {
+		err = errors.Join(errors.New(resp.Status), resp.Body.Close())
+	}
+	if err != nil {
+		return "", cmp.Or[error](context.Cause(ctx), errcode.Errorf(errcode.InputLost, "cannot stream the input: %v", err))
+	}
+	go func() {
+		_, _ = io.Copy(io.Discard, resp.Body) // heartbeats; the transfer reports a failure
+		_ = resp.Body.Close()
+	}()
+	return start + request.PipeSuffix, nil
+}
+
+// awaitPipes keeps the node in this process running for the streamed uploads of other commands, which cannot resume.
+func (s *Session) awaitPipes(ctx context.Context, notes io.Writer) {
+	if !s.Embedded() || !s.stopBy.IsZero() || !s.node.hasGuests() {
+		return
+	}
+	running := &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{pb.Transfer_RUNNING}}
+	for t := range s.List(ctx, running) {
+		if !t.GetUpload().GetSpooled() || !strings.HasSuffix(t.GetSource().GetUrl(), request.PipeSuffix) {
+			continue
+		}
+		fmt.Fprintln(notes, "Waiting for the streamed upload of another command, which runs in this process.")
+		active, stop := context.WithCancel(ctx)
+		idle := time.AfterFunc(pipeIdle, stop)
+		for next := range s.Watch(active, t.GetId()) {
+			if next.GetProgress().GetBytesOnWire() > t.GetProgress().GetBytesOnWire() {
+				idle.Reset(pipeIdle)
+			}
+			t = next
+		}
+		stop()
+	}
+}
