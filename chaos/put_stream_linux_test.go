@@ -250,9 +250,11 @@ func TestKillStreamedPut_Long(t *testing.T) {
 	random := rand.New(rand.NewPCG(seedtest.Seed(), 0))
 	for i := range 50 {
 		victim := []string{"command", "producer", "interrupted command", "guest", "host"}[i%5]
-		offset, request := random.IntN(dumpSize+1), 0
+		offset := random.IntN(dumpSize + 1)
+		request := 0
 		if random.IntN(3) == 0 && victim != "producer" {
-			offset, request = dumpSize, 1+random.IntN(9) // the upload begins, has seven parts, and completes
+			offset = dumpSize
+			request = 1 + random.IntN(9) // the upload begins, has seven parts, and completes
 		}
 		replaces := random.IntN(2) == 0
 		t.Run(fmt.Sprintf("%s at byte %d or request %d", victim, offset, request), func(t *testing.T) {
@@ -260,7 +262,8 @@ func TestKillStreamedPut_Long(t *testing.T) {
 			var old []byte
 			var flags []string
 			if replaces {
-				old, flags = []byte("old"), []string{"--if-exists=overwrite"}
+				old = []byte("old")
+				flags = []string{"--if-exists=overwrite"}
 				putObject(t, w.s3, "bucket/dump", old)
 			}
 			var host fedPut

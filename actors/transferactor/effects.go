@@ -397,7 +397,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 			return part
 		},
 		Source:      t.io.source,
-		Store:       t.fetchStore(),
+		Store:       t.store(),
 		Connections: state.MaxConnections(),
 		MayOpenOnce: state.SourceScheme().ReadsUnchecked(),
 		Hash:        state.HashesOnTheFly(),
@@ -407,6 +407,10 @@ func (t *transferActor) fetch(ctx actor.Context) {
 		Received:    t.counter(t.cfg.Meter.Received),
 		Refetched:   t.cfg.Meter.Refetched,
 		Window:      t.followReader(ctx),
+	}
+	if state.Spec.Piped() {
+		cfg.PartRetries = state.Spec.Retries
+		cfg.PartRetryFor = state.Spec.RetryFor
 	}
 	if state.Spec.RandomAccess {
 		cfg.Readers = t.cfg.Readers

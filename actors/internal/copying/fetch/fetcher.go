@@ -47,6 +47,10 @@ type Config struct {
 	// MayOpenOnce means that the server may serve the file only once, so a response is not closed
 	// before the server has accepted the next request.
 	MayOpenOnce bool
+	// PartRetries and PartRetryFor are how often and how long a buffered part is retried from memory. They are set if
+	// the source cannot deliver the part to another attempt of the transfer.
+	PartRetries  int
+	PartRetryFor time.Duration
 	// Hash computes the digests while the bytes arrive, in one connection.
 	Hash bool
 	// Digests has the algorithms for Hash.

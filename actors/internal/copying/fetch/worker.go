@@ -344,6 +344,7 @@ func (w *worker) commit(pw backend.PartSink, offset int64) {
 		w.messages <- w.store(pw, done, size)
 		return
 	}
+	pw = retryingSink{PartSink: pw, cfg: &w.Config}
 	done.background = true
 	w.messages <- committing{}
 	if w.appends != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"godwit/internal/panics"
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -98,7 +99,7 @@ func (r *pipeReader) read(b []byte) (int, error) {
 			return 0, io.ErrClosedPipe
 		}
 		r.inRest = true
-		context.AfterFunc(r.ctx, r.interrupt)
+		context.AfterFunc(r.ctx, panics.Guard(r.ctx, r.interrupt))
 		_ = r.start.Close() // frees its disk space
 	}
 	return r.rest.Read(b)
