@@ -35,6 +35,9 @@ func LoadSealer(path, dataDir string) (*Sealer, error) {
 
 // FindSealer is like [LoadSealer], but returns nil instead of creating a key.
 func FindSealer(path, dataDir string) (*Sealer, error) {
+	if path == "" {
+		removeGroupAccess(filepath.Join(dataDir, KeyFile))
+	}
 	content, err := Read(cmp.Or(path, filepath.Join(dataDir, KeyFile)), GroupAndOtherBits)
 	if path == "" && errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -47,6 +50,18 @@ func FindSealer(path, dataDir string) (*Sealer, error) {
 		return nil, err
 	}
 	return NewSealer(keys...)
+}
+
+// removeGroupAccess restores the mode of a generated key. Kubernetes gives the group access to all files of a volume
+// before it starts a pod with an fsGroup. A link, another user's file, and a key that anyone can access are unchanged.
+func removeGroupAccess(path string) {
+	info, err := os.Lstat(path)
+	if err != nil || !info.Mode().IsRegular() || !ownedBy(info, os.Geteuid()) {
+		return
+	}
+	if mode := info.Mode().Perm(); mode&GroupAndOtherBits != 0 && mode&OtherBits == 0 {
+		_ = os.Chmod(path, mode&^GroupAndOtherBits) // Read reports a mode that is still wrong
+	}
 }
 
 // ReadKey reads a key of 32 bytes from a file that only its owner may read.

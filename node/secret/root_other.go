@@ -4,4 +4,4 @@ package secret
 
 import "os"
 
-func ownedByRoot(os.FileInfo) bool { return false }
+func ownedBy(os.FileInfo, int) bool { return false }

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-func ownedByRoot(info os.FileInfo) bool {
+func ownedBy(info os.FileInfo, uid int) bool {
 	st, ok := info.Sys().(*syscall.Stat_t)
-	return ok && st.Uid == 0
+	return ok && int(st.Uid) == uid
 }

@@ -36,7 +36,7 @@ func checkPermissions(path string, info os.FileInfo, forbidden os.FileMode) erro
 	if !info.Mode().IsRegular() {
 		return fmt.Errorf("%s is not a regular file", path)
 	}
-	if mode := info.Mode().Perm(); mode&forbiddenBits(forbidden, ownedByRoot(info), os.Getuid()) != 0 {
+	if mode := info.Mode().Perm(); mode&forbiddenBits(forbidden, ownedBy(info, 0), os.Getuid()) != 0 {
 		return fmt.Errorf("%w: %s has mode %04o, use chmod 600", errPermissions, path, mode)
 	}
 	return nil

@@ -246,6 +246,42 @@ func TestKeyThatOthersCanReadIsRefused(t *testing.T) {
 	}
 }
 
+func TestGroupAccessIsRemovedOnlyFromGeneratedKey(t *testing.T) {
+	for name, tc := range map[string]struct {
+		mode, want     os.FileMode
+		link, supplied bool
+	}{
+		"after fsGroup":      {mode: 0o660, want: 0o600},
+		"read-only":          {mode: 0o440, want: 0o400},
+		"readable by anyone": {mode: 0o664, want: 0o664},
+		"link":               {mode: 0o660, want: 0o660, link: true},
+		"named by the user":  {mode: 0o660, want: 0o660, supplied: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			path := filepath.Join(dir, KeyFile)
+			_, err := LoadSealer("", dir)
+			if tc.link {
+				err = errors.Join(err, os.Rename(path, path+".own"), os.Symlink(path+".own", path))
+			}
+			if err := errors.Join(err, os.Chmod(path, tc.mode)); err != nil {
+				t.Fatal(err)
+			}
+			var supplied string
+			if tc.supplied {
+				supplied = path
+			}
+			_, err = LoadSealer(supplied, dir)
+			if refused := tc.mode == tc.want; errors.Is(err, errPermissions) != refused || (err != nil) != refused {
+				t.Errorf("LoadSealer: %v, want a refusal: %t", err, refused)
+			}
+			if info, err := os.Stat(path); err != nil || info.Mode() != tc.want {
+				t.Errorf("Stat = %v, %v; want mode %04o", info, err, tc.want)
+			}
+		})
+	}
+}
+
 // TestGroupMayReadFilesOfRoot covers the files of a mounted Kubernetes Secret and of systemd's
 // LoadCredential=, which belong to root and are readable by the group of the service.
 func TestGroupMayReadFilesOfRoot(t *testing.T) {
