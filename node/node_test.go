@@ -225,6 +225,33 @@ func tlsClient(t *testing.T, cert, key string, present bool, maxVersion uint16) 
 	return &http.Client{Transport: tr}
 }
 
+func TestOptionalClientCertificates(t *testing.T) {
+	dir := t.TempDir()
+	cert, key := writeCertificate(t, dir)
+	tokens := filepath.Join(dir, "tokens")
+	if err := os.WriteFile(tokens, []byte("the-first-token-1234\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := startNode(t, config.Config{APIAddr: "127.0.0.1:0", TLSCert: cert, TLSKey: key, TLSCA: cert, APITokenFile: tokens, ClientCerts: "optional"})
+	for _, withCertificate := range []bool{false, true} {
+		for token, want := range map[string]int{"the-first-token-1234": http.StatusOK, "another-token-123456": http.StatusUnauthorized, "": http.StatusUnauthorized} {
+			req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+n.Addr()+"/openapi.yaml", nil)
+			req.Header.Set("Authorization", "Bearer "+token)
+			resp, err := tlsClient(t, cert, key, withCertificate, 0).Do(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = resp.Body.Close()
+			if resp.StatusCode != want {
+				t.Errorf("token %q, certificate %t: status %d, want %d", token, withCertificate, resp.StatusCode, want)
+			}
+		}
+	}
+	if got := n.cert.ForNodes()().ClientAuth; got != tls.RequireAndVerifyClientCert {
+		t.Errorf("ClientAuth for nodes = %v, want a required certificate", got)
+	}
+}
+
 func TestTLSAndTokens(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := writeCertificate(t, dir)

@@ -167,10 +167,10 @@ func TestNodeThatLosesLargePacketsIsCutOffAsSoonAmongEight(t *testing.T) {
 	}
 }
 
-// The node can still call the others, so it must learn of its fault from them.
-func TestNodeWithAnotherCertificateIsCutOff(t *testing.T) {
+func TestNodeWithAnotherCAIsCutOff(t *testing.T) {
 	speedtest.Full(t)
 	keys := t.TempDir() + "/keys"
+	newKeys := t.TempDir() + "/new"
 	var once sync.Once
 	secure := func(cfg *config.Config) {
 		once.Do(func() { nodetest.Must(secret.InitAuthority(keys))(t) })
@@ -180,21 +180,31 @@ func TestNodeWithAnotherCertificateIsCutOff(t *testing.T) {
 		cfg.TLSKey = bundle.Path(secret.NodeKey)
 	}
 	inTrio(t, func(c *trio) {
-		n := c.simulation.Nodes[nodetest.IP3]
-		replace := func(name, host string) {
-			bundle := nodetest.Must(secret.IssueNode(keys, name, []string{host}))(c)
+		nodetest.Must(secret.InitAuthority(newKeys))(c)
+		renew := func(host string) {
+			n := c.simulation.Nodes[host]
+			bundle := nodetest.Must(secret.IssueNode(newKeys, host, []string{host}))(c)
+			os.Rename(bundle.Path(secret.AuthorityCert), n.cfg.TLSCA)
 			os.Rename(bundle.Path(secret.NodeCert), n.cfg.TLSCert)
 			os.Rename(bundle.Path(secret.NodeKey), n.cfg.TLSKey)
-			n.cert.Reload()
+			if err := n.cert.Reload(); err != nil {
+				c.Fatal(err)
+			}
 		}
-		replace("wrong", "10.0.0.9")
-		time.Sleep(100 * time.Millisecond)
-		for _, other := range c.simulation.Nodes {
-			other.member.client.Close()
+		renew(nodetest.IP3)
+		for _, n := range c.simulation.Nodes {
+			n.member.client.Close()
 		}
-		time.Sleep(35 * time.Second)
-		c.wantImpaired(placement.CutOff, "certificate is valid for")
-		replace("right", nodetest.IP3)
+		time.Sleep(2 * time.Minute)
+		for name, n := range c.simulation.Nodes {
+			if err := n.readiness.check(); err != nil {
+				c.Errorf("%s is not ready while the CA changes: %v", name, err)
+			}
+		}
+		time.Sleep(14 * time.Minute)
+		c.wantImpaired(placement.CutOff, "certificate")
+		renew(nodetest.IP1)
+		renew(nodetest.IP2)
 		c.wantRecovered()
 	}, secure)
 }

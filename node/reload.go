@@ -60,7 +60,7 @@ func (n *Node) reloadOn(ctx context.Context, hangup <-chan os.Signal) error {
 // files returns the file info of each file that Reload reads, with nil for a missing file.
 func (n *Node) files() []os.FileInfo {
 	var out []os.FileInfo
-	for _, path := range []string{n.cfg.APITokenFile, n.cfg.TLSCert, n.cfg.TLSKey, n.cfg.File, n.keyFile()} {
+	for _, path := range []string{n.cfg.APITokenFile, n.cfg.TLSCert, n.cfg.TLSKey, n.cfg.TLSCA, n.cfg.File, n.keyFile()} {
 		info, _ := os.Stat(path)
 		out = append(out, info)
 	}
@@ -77,7 +77,7 @@ func unchanged(a, b os.FileInfo) bool {
 	return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size()
 }
 
-// Reload rereads the secrets keys, the token file, the certificate and the limits of links and hosts, and
+// Reload rereads the secrets keys, the token file, the certificate, the CAs and the limits of links and hosts, and
 // reopens the audit log. A file that cannot be read, or has an invalid setting, changes nothing.
 func (n *Node) Reload() error {
 	failures := []error{n.audit.Reopen()}

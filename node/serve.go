@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -41,7 +42,7 @@ func (n *Node) openAPI() error {
 		Teams:         n.teams,
 		Issuers:       n.issuers,
 		Audit:         n.audit,
-		Certificates:  n.cert != nil && n.cfg.TLSCA != "",
+		Certificates:  n.cert != nil && n.cfg.RequiresClientCerts(),
 		LoopbackHosts: n.tokens == nil && (n.role.foreground || config.IsLoopback(n.Addr())),
 		SigningKeys:   n.sealer.SigningKeys,
 		WebhookKeys:   n.sealer.WebhookKeys,
@@ -93,7 +94,8 @@ func (n *Node) openAPI() error {
 		return nil
 	}
 	n.server.Protocols.SetHTTP2(true)
-	n.server.TLSConfig = n.cert.ForCallers()
+	n.server.TLSConfig = &tls.Config{GetConfigForClient: n.cert.ForCallers}
+	n.server.Handler = n.cert.CloseUntrusted(n.server.Handler)
 	return nil
 }
 

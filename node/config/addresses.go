@@ -55,6 +55,12 @@ func (c *Config) checkExposure() error {
 		return Errorf("tls-ca", "requires tls-cert and tls-key")
 	}
 	switch {
+	case c.ClientCerts != "" && c.ClientCerts != "required" && c.ClientCerts != "optional":
+		return Errorf("client-certs", "must be required or optional")
+	case c.ClientCerts == "required" && c.TLSCA == "":
+		return Errorf("client-certs", "cannot require certificates without tls-ca")
+	case c.ClientCerts == "optional" && c.APITokenFile == "":
+		return Errorf("client-certs", "cannot be optional without api-token-file: the API would have no authentication")
 	case c.Insecure:
 	case !IsLoopback(c.GossipAddr) && c.GossipKeyFile == "":
 		return Errorf("gossip-addr", "%s is not a loopback address: set gossip-key-file, or set insecure", c.GossipAddr)
@@ -65,6 +71,9 @@ func (c *Config) checkExposure() error {
 	}
 	return nil
 }
+
+// RequiresClientCerts reports whether API clients must present a certificate.
+func (c *Config) RequiresClientCerts() bool { return c.TLSCA != "" && c.ClientCerts != "optional" }
 
 // IsLoopback reports whether only this machine can reach host:port.
 func IsLoopback(hostPort string) bool {

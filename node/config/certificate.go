@@ -1,26 +1,50 @@
 package config
 
 import (
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
+	"net/http"
 	"os"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"godwit/internal/textfile"
 	"godwit/node/secret"
 )
 
-// Certificate is the API's certificate; it may be loaded anew while the node
-// serves.
+// caOverlap is how long a node whose certificate moved to another CA still accepts nodes of the previous CA.
+const caOverlap = 15 * time.Minute
+
+// Certificate holds a node's certificate and CAs, which can be reloaded while the node serves.
+//
+// Nodes get the files of a new CA at different moments. For caOverlap, a node therefore also trusts the previous CA
+// on connections between nodes, and presents its previous certificate to nodes that have not switched. A client names
+// the CA of its certificate in an extra ALPN protocol. A server's CA is evident from its certificate.
 type Certificate struct {
-	cfg     Config
-	current atomic.Pointer[tls.Certificate]
+	cfg    Config
+	loaded atomic.Pointer[credentials]
+}
+
+// credentials are the contents of tls-cert, tls-key and tls-ca at one time. They are immutable once stored.
+type credentials struct {
+	cfg  *Config
+	pair *tls.Certificate
 	// authorities has the certificates of tls-ca, or is nil.
 	authorities *x509.CertPool
-	// chain begins with the current certificate; see chainOf.
-	chain atomic.Pointer[[]*x509.Certificate]
+	// chain begins with the certificate; see findChain.
+	chain   []*x509.Certificate
+	overlap overlap
+}
+
+// overlap holds the previous certificate, and the current CAs together with the previous one.
+type overlap struct {
+	pair        *tls.Certificate
+	authorities *x509.CertPool
+	end         time.Time
 }
 
 // LoadCertificate loads the certificate of a configuration. It returns nil if the configuration has none.
@@ -29,19 +53,14 @@ func LoadCertificate(cfg Config) (*Certificate, error) {
 		return nil, nil
 	}
 	c := &Certificate{cfg: cfg}
-	if cfg.TLSCA != "" {
-		var err error
-		if c.authorities, err = c.authority(); err != nil {
-			return nil, err
-		}
-	}
 	return c, c.Reload()
 }
 
-// Current is the certificate that was read last.
-func (c *Certificate) Current() *tls.Certificate { return c.current.Load() }
+// Current returns the certificate in use.
+func (c *Certificate) Current() *tls.Certificate { return c.loaded.Load().pair }
 
-// Reload reads the files again; on an error the certificate stays.
+// Reload reads the certificate and the CAs again. After an error, both are unchanged. It refuses to replace a
+// certificate that other nodes accept with one that they would reject.
 func (c *Certificate) Reload() error {
 	if err := secret.Check(c.cfg.TLSKey, secret.OtherBits); err != nil {
 		return &Error{Key: "tls-key", Message: "cannot load private key", Err: err}
@@ -50,31 +69,63 @@ func (c *Certificate) Reload() error {
 	if err != nil {
 		return &Error{Key: "tls-cert", Message: "cannot load certificate", Err: err}
 	}
-	c.chain.Store(new(c.chainOf(&pair)))
-	c.current.Store(&pair)
+	next := &credentials{cfg: &c.cfg, pair: &pair}
+	if next.authorities, err = loadAuthorities(c.cfg.TLSCA); err != nil {
+		return err
+	}
+	next.chain = next.findChain()
+	switch last := c.loaded.Load(); {
+	case last == nil || last.checkUsable() != nil:
+	case next.checkUsable() != nil:
+		return next.checkUsable()
+	case next.servesNodes() && !rootOf(next.chain).Equal(rootOf(last.chain)):
+		next.overlap = overlap{last.pair, next.authorities.Clone(), time.Now().Add(min(caOverlap, time.Until(last.expiry())))}
+		next.overlap.authorities.AddCert(rootOf(last.chain))
+	case next.authorities.Equal(last.authorities): // a further change of tls-ca ends the overlap
+		next.overlap = last.overlap
+	}
+	c.loaded.Store(next)
 	return nil
 }
 
-// ForCallers returns the TLS configuration of the API, which requires TLS 1.2 or newer. If there is
-// a CA for clients, any certificate that a client presents must come from that CA. The handshake
-// also succeeds without a certificate, because health probes have none; the API rejects calls that
-// lack one.
-func (c *Certificate) ForCallers() *tls.Config {
-	out := &tls.Config{
-		MinVersion: tls.VersionTLS12,
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return c.Current(), nil
-		},
-	}
-	if c.authorities != nil {
-		out.ClientCAs = c.authorities
+func rootOf(chain []*x509.Certificate) *x509.Certificate { return chain[len(chain)-1] }
+
+// ForCallers returns the TLS configuration of the API, which requires TLS 1.2 or newer. If clients need certificates,
+// any certificate that a client presents must come from a CA in tls-ca. The handshake also succeeds without a
+// certificate, because health probes have none; the API rejects calls that lack one. Otherwise clients are not asked
+// for a certificate, so that browsers do not prompt for one.
+func (c *Certificate) ForCallers(*tls.ClientHelloInfo) (*tls.Config, error) {
+	now := c.loaded.Load()
+	out := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{*now.pair}, NextProtos: []string{"h2", "http/1.1"}}
+	if c.cfg.RequiresClientCerts() {
+		out.ClientCAs = now.authorities
 		out.ClientAuth = tls.VerifyClientCertIfGiven
 	}
-	return out
+	return out, nil
 }
 
-func (c *Certificate) authority() (*x509.CertPool, error) {
-	pem, err := os.ReadFile(c.cfg.TLSCA)
+// CloseUntrusted closes an API connection after the current request if the client's CA was removed from tls-ca.
+func (c *Certificate) CloseUntrusted(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 && checkRoot(r.TLS, c.loaded.Load().authorities) != nil {
+			w.Header().Set("Connection", "close")
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// checkRoot returns an error unless the CA that verified a connection's peer is among the authorities.
+func checkRoot(s *tls.ConnectionState, authorities *x509.CertPool) error {
+	_, err := rootOf(s.VerifiedChains[0]).Verify(x509.VerifyOptions{Roots: authorities, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	return err
+}
+
+// loadAuthorities returns nil if path is empty.
+func loadAuthorities(path string) (*x509.CertPool, error) {
+	if path == "" {
+		return nil, nil
+	}
+	pem, err := os.ReadFile(path)
 	if err != nil {
 		return nil, &Error{Key: "tls-ca", Message: "cannot read file", Err: err}
 	}
@@ -85,25 +136,45 @@ func (c *Certificate) authority() (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// ForNodes returns the TLS configuration for both sides of a connection between nodes, each of
-// which presents a certificate from the CA. Without a CA it returns nil, and connections are not
-// encrypted.
-func (c *Certificate) ForNodes() *tls.Config {
+// ForNodes returns a function that makes the TLS configuration for either side of one connection between nodes, each
+// of which presents a certificate. Without a CA it returns nil, and connections are not encrypted.
+func (c *Certificate) ForNodes() func() *tls.Config {
 	if c == nil || c.cfg.TLSCA == "" {
 		return nil
 	}
+	return func() *tls.Config { return c.loaded.Load().forNode() }
+}
+
+func (c *credentials) forNode() *tls.Config {
+	pair := c.pair
+	authorities := c.authorities
+	if time.Now().Before(c.overlap.end) {
+		pair = c.overlap.pair // until the peer shows that it has switched
+		authorities = c.overlap.authorities
+	}
+	ownCA := fmt.Sprintf("godwit-ca-%x", sha256.Sum256(rootOf(c.chain).Raw))
 	return &tls.Config{
-		RootCAs:              c.authorities,
-		ClientCAs:            c.authorities,
-		ClientAuth:           tls.RequireAndVerifyClientCert,
-		MinVersion:           tls.VersionTLS13,
-		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.Current(), nil },
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c.Current(), nil },
+		RootCAs:    authorities,
+		ClientCAs:  authorities,
+		ClientAuth: tls.RequireAndVerifyClientCert,
+		MinVersion: tls.VersionTLS13,
+		NextProtos: []string{"h2", ownCA},
+		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+			if slices.Contains(hello.SupportedProtos, ownCA) {
+				return c.pair, nil
+			}
+			return pair, nil
+		},
+		// A client calls this after VerifyConnection.
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair, nil },
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if !isNode(s.PeerCertificates[0]) {
 				return errors.New("expected a node certificate, got an API client certificate")
 			}
-			return nil
+			if rootOf(s.VerifiedChains[0]).Equal(rootOf(c.chain)) {
+				pair = c.pair
+			}
+			return checkRoot(&s, authorities)
 		},
 	}
 }

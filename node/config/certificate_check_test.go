@@ -50,10 +50,11 @@ func TestWarningFollowsLifetime(t *testing.T) {
 		ca := sign(tc.ca, nil)
 		leaf := sign(tc.own, ca)
 		pair := &tls.Certificate{Certificate: [][]byte{leaf.Raw}, Leaf: leaf}
-		c := &Certificate{authorities: x509.NewCertPool()}
-		c.authorities.AddCert(ca)
-		c.current.Store(pair)
-		c.chain.Store(new(c.chainOf(pair)))
+		loaded := &credentials{cfg: new(Config), pair: pair, authorities: x509.NewCertPool()}
+		loaded.authorities.AddCert(ca)
+		loaded.chain = loaded.findChain()
+		c := new(Certificate)
+		c.loaded.Store(loaded)
 		if err := c.Warning(); (err == nil) != (tc.want == "") || (err != nil && !strings.Contains(err.Error(), tc.want)) {
 			t.Errorf("%s: Warning() = %v, want an error that names %q", name, err, tc.want)
 		}

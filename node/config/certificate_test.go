@@ -14,21 +14,20 @@ import (
 
 // peerConfigOf returns the TLS configuration with which a node with these files talks to other
 // nodes.
-func peerConfigOf(t *testing.T, made secret.Bundle, cert, key string) *tls.Config {
+func peerConfigOf(t *testing.T, made secret.Bundle, cert, key string) func() *tls.Config {
 	t.Helper()
 	c, err := LoadCertificate(Config{TLSCert: made.Path(cert), TLSKey: made.Path(key), TLSCA: made.Path(secret.AuthorityCert)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	config := c.ForNodes()
-	return config
+	return c.ForNodes()
 }
 
 // TestNodesKnowEachOtherByCertificate calls a node as other nodes would.
 func TestNodesKnowEachOtherByCertificate(t *testing.T) {
 	ours := t.TempDir() + "/ours"
 	theirs := t.TempDir() + "/theirs"
-	configs := map[string]*tls.Config{}
+	configs := map[string]func() *tls.Config{}
 	for _, dir := range []string{ours, theirs} {
 		if _, err := secret.InitAuthority(dir); err != nil {
 			t.Fatal(err)
@@ -51,21 +50,21 @@ func TestNodesKnowEachOtherByCertificate(t *testing.T) {
 	server := peers.Serve(listener, configs[ours], "1", func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil }, slog.New(slog.DiscardHandler))
 	defer server.Close()
 
-	with := func(change func(*tls.Config)) *tls.Config {
-		config := configs[ours].Clone()
+	with := func(change func(*tls.Config)) func() *tls.Config {
+		config := configs[ours]()
 		change(config)
-		return config
+		return config.Clone
 	}
 	for name, tc := range map[string]struct {
-		config   *tls.Config
+		config   func() *tls.Config
 		answered bool
 	}{
 		"a node":                    {configs[ours], true},
 		"plaintext":                 {nil, false},
 		"a caller's certificate":    {configs[ours+" caller"], false},
 		"another authority":         {configs[theirs], false},
-		"a foreign certificate":     {with(func(c *tls.Config) { c.GetClientCertificate = configs[theirs].GetClientCertificate }), false},
-		"a node of their authority": {with(func(c *tls.Config) { c.RootCAs = configs[theirs].RootCAs }), false},
+		"a foreign certificate":     {with(func(c *tls.Config) { c.GetClientCertificate = configs[theirs]().GetClientCertificate }), false},
+		"a node of their authority": {with(func(c *tls.Config) { c.RootCAs = configs[theirs]().RootCAs }), false},
 		"an older version": {with(func(c *tls.Config) {
 			c.MinVersion = tls.VersionTLS12
 			c.MaxVersion = tls.VersionTLS12

@@ -91,6 +91,9 @@ type Config struct {
 	TLSCert string `yaml:"tls-cert"`
 	TLSKey  string `yaml:"tls-key"`
 	TLSCA   string `yaml:"tls-ca"`
+	// ClientCerts is "required" or "optional". With "optional", API clients need only a token. The default is
+	// "required" if TLSCA is set.
+	ClientCerts string `yaml:"client-certs"`
 	// GossipKeyFile holds the 32-byte key that all nodes encrypt gossip with.
 	GossipKeyFile string `yaml:"gossip-key-file"`
 	// Gossip probes a member every GossipProbeInterval (default 1 s), suspects the member if it

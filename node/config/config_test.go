@@ -104,7 +104,7 @@ func TestConfigKeysAreTheServeFlags(t *testing.T) {
 	want := []string{
 		"name", "data-dir", "api-addr", "remote-addr", "gossip-addr", "advertise", "join",
 		"state-store", "slots", "memory-budget", "file-root", "egress-allow", "keys-dir", "api-token-file",
-		"tls-cert", "tls-key", "tls-ca", "gossip-key-file", "secrets-key-file", "insecure",
+		"tls-cert", "tls-key", "tls-ca", "client-certs", "gossip-key-file", "secrets-key-file", "insecure",
 		"gossip-probe-interval", "gossip-probe-timeout", "gossip-suspicion", "retention", "proxy", "no-proxy", "known-hosts", "log-level", "no-ui", "limit-rate", "min-free-disk", "min-free-memory", "audit-log",
 		"host-connections", "request-rate", "retry-for",
 		"commands", "channels", "links", "hosts", "issuers", // no flags
@@ -188,6 +188,9 @@ func TestValidateRefuses(t *testing.T) {
 		"secrets key":             {Config{SecretsKeyFile: open}, "secrets-key-file"},
 		"cert without key":        {Config{TLSCert: open}, "tls-cert"},
 		"ca without cert":         {Config{TLSCA: open}, "tls-ca"},
+		"unknown client-certs":    {Config{ClientCerts: "none"}, "client-certs"},
+		"required without ca":     {Config{ClientCerts: "required", TLSCert: open, TLSKey: private}, "client-certs"},
+		"optional without token":  {Config{ClientCerts: "optional", TLSCert: open, TLSKey: private, TLSCA: open, Insecure: true}, "client-certs"},
 		"all interfaces":          {Config{APIAddr: ":7480"}, "api-addr"},
 		"unspecified":             {Config{APIAddr: "0.0.0.0:7480"}, "api-addr"},
 		"lan":                     {Config{APIAddr: "192.168.1.2:7480"}, "api-addr"},

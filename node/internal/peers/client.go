@@ -75,9 +75,9 @@ type Client struct {
 	transport    *http.Transport
 }
 
-// NewClient returns a client for the node with the given name. If config is nil, connections are
-// not encrypted. If dial is nil, they use TCP.
-func NewClient(name string, config *tls.Config, dial func(ctx context.Context, addr string) (net.Conn, error)) *Client {
+// NewClient returns a client for the node with the given name. It calls config for each connection, and the result must
+// offer the protocol h2. If config is nil, connections are not encrypted. If dial is nil, they use TCP.
+func NewClient(name string, config func() *tls.Config, dial func(ctx context.Context, addr string) (net.Conn, error)) *Client {
 	connect := func(ctx context.Context, network, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
@@ -93,7 +93,6 @@ func NewClient(name string, config *tls.Config, dial func(ctx context.Context, a
 			Protocols:             onlyHTTP2(),
 			HTTP2:                 &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
 			DialContext:           connect,
-			TLSHandshakeTimeout:   dialTimeout,
 			ExpectContinueTimeout: 2 * maxWait, // after it the body would be sent unasked
 			IdleConnTimeout:       idleTimeout,
 			DisableCompression:    true,
@@ -101,9 +100,28 @@ func NewClient(name string, config *tls.Config, dial func(ctx context.Context, a
 	}
 	if config != nil {
 		c.scheme = "https://"
-		c.transport.TLSClientConfig = config.Clone()
+		c.transport.DialTLSContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			conn, err := connect(ctx, network, addr)
+			if err != nil {
+				return nil, err
+			}
+			return handshake(ctx, conn, addr, config())
+		}
 	}
 	return c
+}
+
+// handshake starts TLS on a connection to addr. It closes the connection if that fails.
+func handshake(ctx context.Context, conn net.Conn, addr string, config *tls.Config) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	config.ServerName, _, _ = net.SplitHostPort(addr)
+	secured := tls.Client(conn, config)
+	if err := secured.HandshakeContext(ctx); err != nil {
+		_ = conn.Close()
+		return nil, fmt.Errorf("TLS handshake: %w", err)
+	}
+	return secured, nil
 }
 
 func onlyHTTP2() *http.Protocols {

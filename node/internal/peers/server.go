@@ -41,9 +41,10 @@ type Server struct {
 }
 
 // Serve serves the requests that arrive at a listener and are meant for this incarnation, until
-// Close. config must require certificates from other nodes. If config is nil, anyone who can reach
-// the port is served.
-func Serve(listener net.Listener, config *tls.Config, incarnation string, handler Handler, log *slog.Logger) *Server {
+// Close. It calls config for each connection. The result must offer the protocol h2, require certificates from other
+// nodes, and have a VerifyConnection function, which is called again for each request. If config is nil, anyone who
+// can reach the port is served.
+func Serve(listener net.Listener, config func() *tls.Config, incarnation string, handler Handler, log *slog.Logger) *Server {
 	s := &Server{handler: handler, log: log, slots: make(chan struct{}, maxRequests), served: make(chan struct{})}
 	s.SetIncarnation(incarnation)
 	s.server = &http.Server{
@@ -60,7 +61,14 @@ func Serve(listener net.Listener, config *tls.Config, incarnation string, handle
 	}
 	serve := s.server.Serve
 	if config != nil {
-		s.server.TLSConfig = config.Clone()
+		s.server.TLSConfig = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return config(), nil }}
+		s.server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if config().VerifyConnection(*r.TLS) != nil {
+				// The caller's CA was removed. The caller may have a new certificate, so this request still succeeds.
+				w.Header().Set("Connection", "close")
+			}
+			s.serve(w, r)
+		})
 		serve = func(l net.Listener) error { return s.server.ServeTLS(l, "", "") }
 	}
 	go func() {

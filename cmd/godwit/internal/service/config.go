@@ -54,7 +54,8 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&c.AuditLog, "audit-log", "", "append a JSON audit log of changes, content reads and denied requests to this `file` (- for standard output)")
 	fs.StringVar(&c.TLSCert, "tls-cert", "", "PEM `file` with the API's TLS certificate")
 	fs.StringVar(&c.TLSKey, "tls-key", "", "PEM `file` with the private key for --tls-cert")
-	fs.StringVar(&c.TLSCA, "tls-ca", "", "require client certificates signed by the CA in this PEM `file`")
+	fs.StringVar(&c.TLSCA, "tls-ca", "", "PEM `file` with the CAs that sign the certificates of clients and nodes")
+	cli.AddWord(cmd, &c.ClientCerts, "client-certs", "", "whether API clients need a certificate as well as a token (default: required with --tls-ca)", "required", "optional")
 	fs.BoolVar(&c.NoUI, "no-ui", false, "disable the web UI")
 	fs.BoolVar(&c.Insecure, "insecure", false, "allow the API to listen on a non-loopback address without a token and TLS")
 }

@@ -42,7 +42,7 @@ func TestEveryKeyWorksEverywhere(t *testing.T) {
 	samples := map[string]string{
 		"int": "7", "duration": "90m0s", "bool": "true", "stringSlice": "a:1,b:2", "stringArray": "/one,/two", "string": "text",
 		"log-level": "debug", "memory-budget": "64M", "min-free-disk": "1G", "min-free-memory": "1G",
-		"host-connections": "7", "request-rate": "0.5",
+		"host-connections": "7", "request-rate": "0.5", "client-certs": "optional",
 	}
 	file := filepath.Join(t.TempDir(), "godwit.yaml")
 	keys := 0

@@ -15,7 +15,7 @@ func nodeLayout(common string) cli.HelpLayout {
 			{Title: "Storage", Names: "config data-dir file-root state-store bucket secrets-key-file retention"},
 			{
 				Title: "API",
-				Names: "api-addr keys-dir api-token-file tls-cert tls-key tls-ca insecure no-ui " +
+				Names: "api-addr keys-dir api-token-file tls-cert tls-key tls-ca client-certs insecure no-ui " +
 					"api-* tls-* oidc* audit* *token*",
 			},
 			{Title: "Cluster", Names: "name join advertise remote-addr gossip-addr gossip-*"},
