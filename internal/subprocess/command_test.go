@@ -47,14 +47,15 @@ func TestCommandDiesWithItsNode(t *testing.T) {
 	for name, body := range map[string]string{
 		"no child":   "echo x >&9; exec sleep 1000",
 		"pipeline":   "sleep 1000 | { echo x >&9; sleep 1000; }",
+		"own group":  "timeout 1000 sh -c 'echo x >&9; sleep 1000'; exit 1",
 		"background": "trap '' TERM HUP IO; sleep 1000 >/dev/null 2>&1 & echo x >&9; wait",
 	} {
 		t.Run(name, func(t *testing.T) { killNodeDuring(t, body) })
 	}
 }
 
-// awaitNode waits until the script's parent has a descriptor with O_ASYNC, which it sets just after the start.
-const awaitNode = "until grep -qs '^flags:.*[2367]....$' /proc/$PPID/fdinfo/*; do :; done; "
+// awaitWatcher waits for the process that has the script's process ID as an argument. It starts just after the script.
+const awaitWatcher = `until grep -qszx "0*$$" /proc/[0-9]*/cmdline; do :; done; `
 
 // killNodeDuring kills a node once its script has written to descriptor 9, and waits until no process has that open.
 func killNodeDuring(t *testing.T, body string) {
@@ -62,7 +63,7 @@ func killNodeDuring(t *testing.T, body string) {
 	runs := make(chan struct{})
 	fifo, gone := watchFIFO(t, func() { close(runs) })
 	node := exec.Command(os.Args[0])
-	node.Env = append(os.Environ(), orphanScript+"="+script(t, "exec 9>"+fifo+"; "+awaitNode+body))
+	node.Env = append(os.Environ(), orphanScript+"="+script(t, "exec 9>"+fifo+"; "+awaitWatcher+body))
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -213,13 +214,14 @@ func TestGroupIsKilled(t *testing.T) {
 		body string
 		code errcode.Code
 	}{
-		"runs for ever":         {"sleep 1000 9>$0.fifo", errcode.ExecTimeout},
-		"ignores TERM":          {"trap '' TERM; (trap '' TERM; sleep 1000) 9>$0.fifo; sleep 1000", errcode.ExecTimeout},
-		"child ignores TERM":    {"(trap '' TERM; sleep 1000) 9>$0.fifo & wait", errcode.ExecTimeout},
-		"leaves a child":        {"sleep 1000 9>$0.fifo & exit 0", ""},
-		"forks twice":           {"(sleep 1000 9>$0.fifo &) & exit 0", ""},
-		"child without output":  {"sleep 1000 9>$0.fifo >/dev/null 2>&1 </dev/null & exit 0", ""},
-		"fails and leaves some": {"for i in 1 2 3; do sleep 1000 9>$0.fifo & done; exit 1", errcode.ExecFailed},
+		"runs for ever":          {"sleep 1000 9>$0.fifo", errcode.ExecTimeout},
+		"ignores TERM":           {"trap '' TERM; (trap '' TERM; sleep 1000) 9>$0.fifo; sleep 1000", errcode.ExecTimeout},
+		"child ignores TERM":     {"(trap '' TERM; sleep 1000) 9>$0.fifo & wait", errcode.ExecTimeout},
+		"child in its own group": {"timeout 1000 sleep 1000 9>$0.fifo; exit 1", errcode.ExecTimeout},
+		"leaves a child":         {"sleep 1000 9>$0.fifo & exit 0", ""},
+		"forks twice":            {"(sleep 1000 9>$0.fifo &) & exit 0", ""},
+		"child without output":   {"sleep 1000 9>$0.fifo >/dev/null 2>&1 </dev/null & exit 0", ""},
+		"fails and leaves some":  {"for i in 1 2 3; do sleep 1000 9>$0.fifo & done; exit 1", errcode.ExecFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fifo, gone := watchFIFO(t, func() {})
@@ -250,7 +252,12 @@ func TestDaemonHoldsNobodyUp(t *testing.T) {
 		t.Skip("no setsid")
 	}
 	r := newRunner(t, Config{Argv: []string{script(t, `mkfifo $0.fifo; /usr/bin/setsid sh -c "echo \$\$ >$0.fifo; exec sleep 1000" & cat $0.fifo`)}})
-	res := run(t, r)
+	wantSurvivor(t, run(t, r))
+}
+
+// wantSurvivor checks that a command succeeded and printed the ID of a process that is still running, and kills that.
+func wantSurvivor(t *testing.T, res Result) {
+	t.Helper()
 	pid, err := strconv.Atoi(strings.TrimSpace(res.Output))
 	if res.Err != nil || err != nil {
 		t.Fatalf("Run of a command that leaves a daemon = %+v, want no error and a process ID", res)
@@ -259,6 +266,12 @@ func TestDaemonHoldsNobodyUp(t *testing.T) {
 	if stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)); err != nil || strings.Contains(string(stat), ") Z") {
 		t.Errorf("the daemon was killed: %s, %v", stat, err)
 	}
+}
+
+func TestOtherGroupOutlivesCommandThatExits(t *testing.T) {
+	speedtest.Slow(t)
+	r := newRunner(t, Config{Argv: []string{script(t, `mkfifo $0.fifo; timeout 1000 sh -c "echo \$\$ >$0.fifo; exec sleep 1000" & cat $0.fifo`)}})
+	wantSurvivor(t, run(t, r))
 }
 
 func TestRunIsCanceled(t *testing.T) {

@@ -2,8 +2,11 @@ package subprocess
 
 import (
 	"errors"
+	"fmt"
 	"os"
+	"os/exec"
 	"os/signal"
+	"strconv"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -11,10 +14,10 @@ import (
 
 const supported = true
 
-// attributes returns the attributes that make a process the leader of its own group, and kill the
+// attributes returns the attributes that make a process the leader of its own session and group, and kill the
 // process when the thread that started it ends.
 func attributes() *syscall.SysProcAttr {
-	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	return &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 }
 
 // awaitExit waits until a child has ended, without reaping it.
@@ -30,22 +33,30 @@ func awaitExit(pid int) {
 // signalGroup sends a signal to all processes of a group, if there are any.
 func signalGroup(leader int, sig syscall.Signal) { _ = syscall.Kill(-leader, sig) }
 
-// killGroupOnExit makes the kernel kill a process group when this process ends, even by SIGKILL, or when done is called.
-//
-// When one end of a pipe is closed, the kernel signals the owner of the other end if that has O_ASYNC. This process
-// holds both ends, the group owns both, and the signal is SIGKILL. The order in which they are closed thus does not
-// matter, and no watcher process is needed. Errors are ignored, because the command can run without this protection.
-func killGroupOnExit(leader int) (done func()) {
-	var ends [2]int
-	if unix.Pipe2(ends[:], unix.O_CLOEXEC) != nil {
-		return func() {}
+// killSession is a shell script that waits for a line or the end of its input. Unless it reads "true", it kills all
+// process groups of the session $0. In a stat file, the state, parent, group and session follow the program's name.
+// Counting the fields skips a name that contains a newline.
+const killSession = `read -r spare && [ "$spare" = true ] && exit
+for stat in /proc/[0-9]*/stat; do
+	read -r line <"$stat" || continue
+	set -- ${line##*) }
+	[ $# -gt 20 ] && [ "$4" = "$0" ] && kill -9 "-$3"
+done`
+
+// watchSession starts a process that kills a session when this process ends, even by SIGKILL, or when done is called
+// with false. A signal to the leader's group is not enough, because programs such as timeout start a group of their own.
+// Errors are ignored, because the command can run without this protection.
+func watchSession(leader int) (done func(spare bool)) {
+	watcher := exec.Command("/bin/sh", "-c", killSession, strconv.Itoa(leader))
+	watcher.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it must survive a signal to the node's group
+	stdin, err := watcher.StdinPipe()
+	if err != nil || watcher.Start() != nil {
+		return func(bool) {}
 	}
-	for _, fd := range ends {
-		_, _ = unix.FcntlInt(uintptr(fd), unix.F_SETOWN, -leader)
-		_, _ = unix.FcntlInt(uintptr(fd), unix.F_SETSIG, int(unix.SIGKILL))
-		_, _ = unix.FcntlInt(uintptr(fd), unix.F_SETFL, unix.O_ASYNC)
+	return func(spare bool) {
+		_, _ = fmt.Fprintln(stdin, spare)
+		_ = watcher.Wait()
 	}
-	return func() { _ = errors.Join(unix.Close(ends[0]), unix.Close(ends[1])) }
 }
 
 // ReapOrphans reaps the processes that this process inherits as process 1. It never returns.

@@ -14,7 +14,7 @@ func awaitExit(int) {}
 
 func signalGroup(int, syscall.Signal) {}
 
-func killGroupOnExit(int) (done func()) { return func() {} }
+func watchSession(int) (done func(spare bool)) { return func(bool) {} }
 
 // ReapOrphans never returns. It reaps processes only on Linux.
 func ReapOrphans() { select {} }

@@ -77,8 +77,9 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 		e.Err = err
 		return Result{Err: e}
 	}
-	defer killGroupOnExit(cmd.Process.Pid)()
+	done := watchSession(cmd.Process.Pid)
 	exitedItself := supervise(timed, cmd.Process.Pid, r.grace)
+	done(exitedItself) // a command that exits may leave another group running on purpose
 	// The error of Wait is ignored, because the process state has the same information. The only
 	// other error is that a process outside the group keeps the output open, which is not a failure
 	// of the command.
