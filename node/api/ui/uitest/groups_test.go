@@ -196,6 +196,27 @@ func TestRowsOfGroupsWithFailedMembers(t *testing.T) {
 	}
 }
 
+func TestCanceledGroupOffersNoRetry(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "n1")
+	_, err := s.CreateCompletionGroup(t.Context(), &pb.CompletionGroup{Id: "mistake"})
+	check(t, err)
+	member := s.transfer("a", groupOrigin(t)+"/missing", "a")
+	member.CompletionGroup = "mistake"
+	_, err = s.Create(t.Context(), member, true)
+	check(t, err)
+	p := visit(t, s, "")
+	p.rowShows("mistake", "1 failed")
+	_, err = s.CancelCompletionGroup(t.Context(), "mistake")
+	check(t, err)
+	p.goTo("#/sets/mistake")
+	p.shows(".head", "Canceled")
+	p.shows(".steps", "The group was canceled")
+	if value[bool](p, `document.querySelector('.head').innerText.includes('Retry')`) {
+		t.Error("a canceled group has a Retry button")
+	}
+}
+
 // A task needs attention only after its second failure, but its group tells of the first one too.
 func TestRowsOfGroupsWithFailingWebhooks(t *testing.T) {
 	t.Parallel()

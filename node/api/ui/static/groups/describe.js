@@ -11,6 +11,7 @@ import { done, ended, lossesView, percent, total } from '../transfers/describe.j
 const maxChecked = 100; // failed members whose losses are named
 
 export const groupEnded = (g) => g.status === 'DONE' || g.status === 'FAILED';
+export const groupCanceled = (g) => g.error?.code === 'task.canceled' && !g.task;
 export const finishedMembers = ({ members }) => members.completed + members.failed + members.canceled;
 
 const sum = (items, valueOf) => items.reduce((result, item) => result + valueOf(item), 0);
@@ -57,6 +58,7 @@ export function completionStatus(g) {
   const section = (usual) => (g.attention ? 'attention' : usual);
   if (g.status === 'OPEN') return g.autoEnableAfter ? ['scheduled', 'scheduled', 'Open'] : [section('scheduled'), 'idle', 'Not enabled'];
   if (g.status === 'ENABLED') return ['running', 'running', 'Running'];
+  if (groupCanceled(g)) return ['ended', 'canceled', 'Canceled'];
   if (g.task && (g.attention || g.task.status === 'DEAD_LETTER')) return [section('ended'), 'failed', undelivered(g.task)];
   if (isDelivering(g.task) && g.task.error) return ['running', 'attention', undelivered(g.task)];
   if (g.status === 'TRIGGERED' || isDelivering(g.task)) return ['running', 'running', 'Running its task'];
@@ -78,7 +80,7 @@ export function retryButton(page, g) {
     if (losses && !await ask({ title: `${label}?`, content: losses, action: 'Retry', danger: true })) return;
     await page.act(label, method, { id: g.id });
   };
-  return groupEnded(g) && g.members.failed > 0 && may(method) && attemptButton(page, 'Retry', g.id, retry);
+  return groupEnded(g) && !groupCanceled(g) && g.members.failed > 0 && may(method) && attemptButton(page, 'Retry', g.id, retry);
 }
 
 // queueStatus returns the section, the tone and the status of a transfer group.

@@ -7,7 +7,7 @@ import { h } from '../lib/dom.js';
 import { count, relative, tally } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
 import { actionButton, address, link, statusIcon } from '../lib/widgets.js';
-import { endedTone, finishedMembers } from './describe.js';
+import { endedTone, finishedMembers, groupCanceled } from './describe.js';
 
 export const taskEnded = (task) => task.status === 'SUCCEEDED' || task.status === 'DEAD_LETTER';
 
@@ -77,6 +77,7 @@ export function conditionOf({ policy, quorum }) {
 export function groupSteps(g, task, id) {
   const { total, completed, failed, canceled, waitingOn } = g.members;
   const subject = id ? ['The group ', link(address('sets', g.id), g.id)] : 'The group';
+  if (groupCanceled(g)) return [step(statusIcon('canceled'), [subject, ' was canceled'], 'Its task does not run.')];
   const waiting = g.status === 'OPEN' || g.status === 'ENABLED';
   const missed = g.error && !g.task; // the error of a missed policy has the numbers of the members
   const tone = waiting ? 'idle' : missed ? 'failed' : endedTone(g);
