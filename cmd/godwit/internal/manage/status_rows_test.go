@@ -7,6 +7,7 @@ import (
 	"godwit/actors/record"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/node/api/translate"
+	pb "godwit/protos/godwit/v1"
 	"godwit/syncs"
 	"godwit/syncs/plan"
 	"godwit/transfer"
@@ -43,5 +44,17 @@ func TestStatusOfPatientWorkThatWaits(t *testing.T) {
 	}
 	if row.GetNextStep() != "godwit sync resume s" || row.GetDismissStep() != "godwit sync cancel s" {
 		t.Errorf("the steps are %q and %q, want resume and cancel", row.GetNextStep(), row.GetDismissStep())
+	}
+}
+
+func TestStatusAdvisesRedeliveryOnlyIfItCanHelp(t *testing.T) {
+	for code, want := range map[errcode.Code]string{
+		errcode.ExecFailed: "godwit task redeliver t",
+		errcode.Command:    "godwit task show t",
+	} {
+		task := &pb.Task{Id: "t", Status: pb.Task_PENDING, Error: &pb.Error{Code: string(code)}}
+		if got := taskRow(&cli.App{}, task, false, time.Now()).GetNextStep(); got != want {
+			t.Errorf("the next step after %s is %q, want %q", code, got, want)
+		}
 	}
 }

@@ -84,7 +84,7 @@ func taskRow(a *cli.App, t *pb.Task, lostGroup bool, now time.Time) *pb.StatusRo
 	if t.GetStatus() != pb.Task_DEAD_LETTER {
 		advice.dismiss = "cancel"
 	}
-	if lostGroup || session.IsSetAside(t.GetError()) {
+	if lostGroup || session.IsSetAside(t.GetError()) || t.GetError().GetCode() == string(errcode.Command) {
 		advice.next = "show"
 	}
 	advice.advise(a, row)
