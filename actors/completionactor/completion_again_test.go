@@ -134,11 +134,15 @@ func TestCompletionAgainWithUndeliveredEvent(t *testing.T) {
 				c.Fired("g", 1)
 				systemtest.Settle(time.Minute)
 				id := c.TaskOf("g")
+				began := time.Now() // virtual time
 				for i := range test.calls {
 					_, replaced, err := c.Any(i).RecreateCompletion(c.Context(), completion.Spec{ID: "g", Policy: completion.AllFinished})
 					if replaced != test.replaced || (!replaced && systemtest.CodeOf(err) != errcode.State) {
 						t.Fatalf("replaced: %t, %v", replaced, err)
 					}
+				}
+				if waited := time.Since(began); waited > 10*time.Second {
+					t.Errorf("waited %v, although no attempt was in progress", waited)
 				}
 				if got := c.GetTask(id).Phase; got != test.phase || len(r.IDs()) != test.deliveries {
 					t.Errorf("task is %s after %d deliveries, want %s after %d", got, len(r.IDs()), test.phase, test.deliveries)

@@ -115,6 +115,11 @@ func (t *taskActor) HandleRequest(_ actor.Context, r *message.EntityRequest, to 
 		return t.answerAfter(to, task.Redeliver{})
 	case message.OpTryAgain:
 		return t.answerAfter(to, task.TryAgain{})
+	case message.OpCancelWaiting:
+		if t.state.Attempts > 0 || t.state.Spec.Kind != task.Exec { // a former owner may have sent an unrecorded request
+			return errcode.Errorf(errcode.State, "task may have started")
+		}
+		fallthrough
 	case message.OpCancel:
 		return t.answerAfter(to, task.Cancel{})
 	case message.OpChange:

@@ -173,6 +173,31 @@ func TestWaitingTasksCanBeCanceledAndRedelivered(t *testing.T) {
 	}, s.install)
 }
 
+func TestGroupWithWaitingCommandCanBeCanceled(t *testing.T) {
+	t.Parallel()
+	s := newSlowTargets()
+	systemtest.InNodes(t, 1, 1, func(c *systemtest.Cluster, _ *systemtest.Receiver) {
+		commands := startTasks(c, "command", 4, command("limited"))
+		hooks := startTasks(c, "hook", 9, hook("https://a.example/"))
+		for range 2 {
+			got, err := c.Any(0).CancelCompletion(c.Context(), "command2")
+			if err != nil || got.State.Phase != completion.PhaseFailed || got.Attention() != nil {
+				c.Fatalf("cancel: %+v, %v", got, err)
+			}
+		}
+		for _, group := range []string{"command0", "hook0", "hook8"} {
+			_, err := c.Any(0).CancelCompletion(c.Context(), group)
+			c.Code(err, errcode.State)
+		}
+		systemtest.Settle(3 * attemptTime)
+		_, err := c.Any(0).CancelCompletion(c.Context(), "command3")
+		c.Code(err, errcode.State)
+		wantAttempts(c, commands[2:3], task.PhaseDeadLetter, 0)
+		wantAttempts(c, append(hooks, commands[0], commands[3]), task.PhaseSucceeded, 1)
+		s.want(c, "limited", 3, 2)
+	}, s.install)
+}
+
 func TestWaitingWebhookFollowsItsNewURL(t *testing.T) {
 	t.Parallel()
 	s := newSlowTargets()

@@ -218,7 +218,7 @@ func (m *machine) onRedeliver() {
 // onTryAgain starts an extra attempt. If that counted, a few runs of an inbox would use up the plan in minutes.
 func (m *machine) onTryAgain() {
 	switch {
-	case !m.mayTryAgain():
+	case !m.MayTryAgain(m.c.Now):
 	case m.Phase == PhasePending:
 		m.attempt()
 	case m.Phase == PhaseDeadLetter: // the last attempt of the plan is repeated
@@ -228,14 +228,14 @@ func (m *machine) onTryAgain() {
 	}
 }
 
-// mayTryAgain reports whether the last attempt has failed in a way that allows an extra one.
-func (m *machine) mayTryAgain() bool {
-	if m.Err == nil || len(m.History) == 0 || m.Err.Code == errcode.TaskCanceled || isPermanent(m.Spec.Kind, m.Err) {
+// MayTryAgain reports whether the last attempt has failed in a way that allows an extra one.
+func (s *State) MayTryAgain(now time.Time) bool {
+	if s.Err == nil || len(s.History) == 0 || s.Err.Code == errcode.TaskCanceled || isPermanent(s.Spec.Kind, s.Err) {
 		return false
 	}
-	last := m.History[len(m.History)-1]
-	mayCrashNode := m.Spec.Kind == Exec && !last.HasExit
-	askedToWait := m.Err.RetryAfter > 0 && m.c.Now.Sub(last.End) < min(m.Err.RetryAfter, maxRetryAfter)
+	last := s.History[len(s.History)-1]
+	mayCrashNode := s.Spec.Kind == Exec && !last.HasExit
+	askedToWait := s.Err.RetryAfter > 0 && now.Sub(last.End) < min(s.Err.RetryAfter, maxRetryAfter)
 	return !mayCrashNode && !askedToWait
 }
 

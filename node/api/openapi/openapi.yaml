@@ -236,7 +236,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/CancelCompletionGroup:
     post:
-      description: Ends an OPEN or ENABLED group as FAILED, with the error task.canceled. Its task never runs, it sends no notifications, and its transfers are unchanged. Has no effect on a canceled group. Fails with state.conflict if the task has started or the group has ended.
+      description: Ends an OPEN or ENABLED group as FAILED, with the error task.canceled. Its task never runs, it sends no notifications, and its transfers are unchanged. Has no effect on a canceled group. Fails with state.conflict if the task may have started or the group has ended. For a TRIGGERED group whose command is still waiting for its first attempt, it cancels that task.
       operationId: CancelCompletionGroup
       requestBody:
         content:
@@ -3694,6 +3694,10 @@ components:
           format: int32
           type: integer
         total:
+          format: int32
+          type: integer
+        unfinished:
+          description: The rest of the total, absent if it is 0. In an event, only a group with a quorum has such members.
           format: int32
           type: integer
         waitingOn:

@@ -406,7 +406,9 @@ type CompletionMembers struct {
 	Failed    int32                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
 	Canceled  int32                  `protobuf:"varint,4,opt,name=canceled,proto3" json:"canceled,omitempty"`
 	// Members that have not ended, at most 100.
-	WaitingOn     []string `protobuf:"bytes,5,rep,name=waiting_on,json=waitingOn,proto3" json:"waiting_on,omitempty"`
+	WaitingOn []string `protobuf:"bytes,5,rep,name=waiting_on,json=waitingOn,proto3" json:"waiting_on,omitempty"`
+	// The rest of the total, absent if it is 0. In an event, only a group with a quorum has such members.
+	Unfinished    *int32 `protobuf:"varint,6,opt,name=unfinished,proto3,oneof" json:"unfinished,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -474,6 +476,13 @@ func (x *CompletionMembers) GetWaitingOn() []string {
 		return x.WaitingOn
 	}
 	return nil
+}
+
+func (x *CompletionMembers) GetUnfinished() int32 {
+	if x != nil && x.Unfinished != nil {
+		return *x.Unfinished
+	}
+	return 0
 }
 
 // TaskSummary summarizes the task of a completion group.
@@ -1162,14 +1171,18 @@ const file_godwit_v1_completion_proto_rawDesc = "" +
 	"\x06QUORUM\x10\x03B\x12\n" +
 	"\x10_start_on_enableB\x15\n" +
 	"\x13_webhook_on_failureB\x0f\n" +
-	"\r_member_error\"\x9a\x01\n" +
+	"\r_member_error\"\xce\x01\n" +
 	"\x11CompletionMembers\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x05R\x05total\x12\x1c\n" +
 	"\tcompleted\x18\x02 \x01(\x05R\tcompleted\x12\x16\n" +
 	"\x06failed\x18\x03 \x01(\x05R\x06failed\x12\x1a\n" +
 	"\bcanceled\x18\x04 \x01(\x05R\bcanceled\x12\x1d\n" +
 	"\n" +
-	"waiting_on\x18\x05 \x03(\tR\twaitingOn\"i\n" +
+	"waiting_on\x18\x05 \x03(\tR\twaitingOn\x12#\n" +
+	"\n" +
+	"unfinished\x18\x06 \x01(\x05H\x00R\n" +
+	"unfinished\x88\x01\x01B\r\n" +
+	"\v_unfinished\"i\n" +
 	"\vTaskSummary\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Task.StatusR\x06status\x12\x1a\n" +
@@ -1308,6 +1321,7 @@ func file_godwit_v1_completion_proto_init() {
 	file_godwit_v1_task_proto_init()
 	file_godwit_v1_transfer_proto_init()
 	file_godwit_v1_completion_proto_msgTypes[0].OneofWrappers = []any{}
+	file_godwit_v1_completion_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

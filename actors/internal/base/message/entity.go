@@ -49,6 +49,8 @@ const (
 	OpRedeliver    = "redeliver"
 	OpTryAgain     = "try-again"
 	OpCancel       = "cancel"
+	// OpCancelWaiting cancels a task only if it is certain that it never started.
+	OpCancelWaiting = "cancel-waiting"
 	// OpPause stops a sync or a batch until it receives OpResume or OpCreate. OpRun starts a run of
 	// a sync. OpApprove starts the deletions that a run has held back.
 	OpPause   = "pause"

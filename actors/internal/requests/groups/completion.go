@@ -48,7 +48,7 @@ func (s *Requests) attemptFailingTask(ctx context.Context, id string) bool {
 	attempts := c.Task.State.Attempts
 	for failed := false; !failed && c.State.Phase == completion.PhaseTriggered && retry.Sleep(ctx, groupPoll) == nil; {
 		c, _ = s.askCompletion(ctx, id, message.OpGet) // the caller reports that the group has not finished
-		failed = c.Task != nil && c.Task.State.Phase == task.PhasePending && c.Task.State.Attempts > attempts
+		failed = c.Task != nil && c.Task.State.Phase == task.PhasePending && (c.Task.State.Attempts > attempts || !c.Task.State.MayTryAgain(time.Now()))
 	}
 	return c.State.Phase == completion.PhaseDone
 }
@@ -95,17 +95,24 @@ func (s *Requests) EnableCompletion(ctx context.Context, id string) (Completion,
 	return s.askCompletion(ctx, id, message.OpEnable)
 }
 
-// CancelCompletion ends a group without its task, and fails if the group has decided. It does nothing if the group
+// CancelCompletion ends a group without its task, and fails if that may have started. It does nothing if the group
 // was canceled before.
 func (s *Requests) CancelCompletion(ctx context.Context, id string) (Completion, error) {
 	err := entity.Ask(ctx, s.cluster, completionAt(id), message.OpCancel, &clusterpb.Empty{}, nil)
-	if err == nil {
+	if err == nil || (errcode.Has(err, errcode.State) && s.cancelWaitingTask(ctx, id)) {
 		return s.Completion(ctx, id)
 	}
 	if backend.AsError(err).Message == entity.Unreadable(message.OpCancel).Message {
 		err = errcode.Errorf(errcode.State, "cannot cancel completion group %s: its node runs an older version; upgrade or drain the older nodes", id)
 	}
 	return Completion{}, err
+}
+
+// cancelWaitingTask cancels a group's command that is waiting for its first permit, and reports whether the group ended.
+func (s *Requests) cancelWaitingTask(ctx context.Context, id string) bool {
+	t, err := s.askTask(ctx, completion.TaskID(id, ""), message.OpCancelWaiting)
+	to, report := EndOfTask(&t.State)
+	return err == nil && entity.Ask(ctx, s.cluster, to, message.OpTaskEnded, report, nil) == nil
 }
 
 func (s *Requests) askCompletion(ctx context.Context, id, op string) (Completion, error) {

@@ -321,7 +321,8 @@ func (w *world) checkEvent(e event) {
 	}
 	w.require(counts.Total == len(e.Data.Transfers) && counts.Completed == listed[completed] &&
 		counts.Failed == listed[failed] && counts.Canceled == listed[canceled], "the counts of the event differ from its list")
-	w.require(g.quorum > 0 || counts.Completed+counts.Failed+counts.Canceled == counts.Total, "the counts of the event do not add up")
+	w.require(counts.Completed+counts.Failed+counts.Canceled+counts.Unfinished == counts.Total, "the counts of the event do not add up")
+	w.require(g.quorum > 0 || counts.Unfinished == 0, "the event has unfinished members")
 	w.require(counts.Completed >= w.required(g), "the event has %d completed members, want %d", counts.Completed, w.required(g))
 }
 

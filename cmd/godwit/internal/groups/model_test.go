@@ -43,6 +43,7 @@ func TestCompletionScenarios(t *testing.T) {
 		"reused id is not the member":    "all-succeeded overwrite: receiver 503; add a ok; add b 404; enable; fix b; group-retry; rm a; night; add a 404; redeliver",
 		"retry outlives its parent":      "all-succeeded: add a ok; add b 404; enable; rm a; add b slow; group-retry; night; restart",
 		"retry during a delivery":        "all-finished: receiver 503; add a ok; add b 404; enable; stall b; retry b; redeliver; cancel b; redeliver",
+		"quorum with a running member":   "quorum: add a ok; add b ok; add c slow; enable",
 		"retry after an early quorum":    "quorum: receiver 503; add a ok; add b ok; add c 404; enable; stall c; retry c; redeliver",
 		"next night repeats a delivery":  "all-finished: receiver 503; add a ok; enable; redeliver; night; receiver 200; night",
 		"canceled group runs no task":    "all-finished on-failure: add a slow; add b 404; enable; group-rm; group-cancel & restart; group-retry; fix a",

@@ -57,7 +57,7 @@ type event struct {
 	ID, Type, Subject string
 	Time              time.Time
 	Data              struct {
-		Members      struct{ Total, Completed, Failed, Canceled int }
+		Members      struct{ Total, Completed, Failed, Canceled, Unfinished int }
 		Transfers    []struct{ ID, Status string }
 		Unsuccessful []string
 	}

@@ -72,7 +72,8 @@ type CompletionServiceClient interface {
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Ends an OPEN or ENABLED group as FAILED, with the error task.canceled. Its task never runs, it sends no
 	// notifications, and its transfers are unchanged. Has no effect on a canceled group. Fails with state.conflict if
-	// the task has started or the group has ended.
+	// the task may have started or the group has ended. For a TRIGGERED group whose command is still waiting for its
+	// first attempt, it cancels that task.
 	CancelCompletionGroup(context.Context, *connect.Request[v1.CancelCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Creates a new group from an ended group, with that group's task and failed members. It then
 	// retries those members, enables the new group and returns it. The new group also takes the members that
@@ -212,7 +213,8 @@ type CompletionServiceHandler interface {
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Ends an OPEN or ENABLED group as FAILED, with the error task.canceled. Its task never runs, it sends no
 	// notifications, and its transfers are unchanged. Has no effect on a canceled group. Fails with state.conflict if
-	// the task has started or the group has ended.
+	// the task may have started or the group has ended. For a TRIGGERED group whose command is still waiting for its
+	// first attempt, it cancels that task.
 	CancelCompletionGroup(context.Context, *connect.Request[v1.CancelCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Creates a new group from an ended group, with that group's task and failed members. It then
 	// retries those members, enables the new group and returns it. The new group also takes the members that
