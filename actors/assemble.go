@@ -169,12 +169,13 @@ func newSystem(cfg Config) *System {
 		Checkpoint: cfg.checkpoint(),
 	})
 	s.nodes = &admin.Nodes{
-		Self:   cfg.Node,
-		Lease:  s.actors.Lease,
-		Owners: s.owners,
-		Router: s.router,
-		Lister: s.lists,
-		Gossip: cfg.Gossip,
+		Self:    cfg.Node,
+		Lease:   s.actors.Lease,
+		Owners:  s.owners,
+		Router:  s.router,
+		Lister:  s.lists,
+		Gossip:  cfg.Gossip,
+		Records: s.leases.Records,
 	}
 	s.balancer = &capacity.Balancer{
 		Router:      s.router,

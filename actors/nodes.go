@@ -83,6 +83,9 @@ func (s *System) Drain(ctx context.Context, name string) (NodeStatus, error) {
 	return s.nodes.Drain(ctx, name)
 }
 
+// RemoveNode marks the lease of a dead or stopped node as removed. It fails for a running node.
+func (s *System) RemoveNode(ctx context.Context, name string) error { return s.nodes.Remove(ctx, name) }
+
 // Hosts returns the hosts that the cluster uses, in order. It leaves out the nodes that do not respond.
 func (s *System) Hosts(ctx context.Context) ([]hostlimit.Status, error) { return s.hosts.List(ctx) }
 

@@ -8,8 +8,19 @@ import (
 
 // Nodes returns the members of the cluster as the responding server sees them, ordered by name.
 func (c *Client) Nodes(ctx context.Context) ([]*pb.Node, error) {
-	res, err := call[*pb.ListNodesResponse](ctx, c, operation{name: "list nodes"}, &pb.ListNodesRequest{})
+	res, err := c.AllNodes(ctx)
 	return res.GetNodes(), err
+}
+
+// AllNodes is like [Client.Nodes], but also returns the dead nodes that are not members anymore.
+func (c *Client) AllNodes(ctx context.Context) (*pb.ListNodesResponse, error) {
+	return call[*pb.ListNodesResponse](ctx, c, operation{name: "list nodes"}, &pb.ListNodesRequest{})
+}
+
+// DeleteNode removes a dead node from the lists. It fails for a running node, and is idempotent.
+func (c *Client) DeleteNode(ctx context.Context, name string) error {
+	_, err := call[*pb.DeleteNodeResponse](ctx, c, operation{name: "delete node", id: name}, &pb.DeleteNodeRequest{Name: name})
+	return err
 }
 
 // Node returns one member of the cluster. An unknown name fails with "node.not_found".

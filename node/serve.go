@@ -27,7 +27,7 @@ const (
 func (n *Node) openAPI() error {
 	cfg := api.Config{
 		Engine:        n.engine,
-		Cluster:       &storeCheck{engine: n.engine, node: n},
+		Cluster:       &deadNodes{storeCheck: &storeCheck{engine: n.engine, node: n}},
 		Sets:          n.engine,
 		Syncs:         &n.engine.syncs,
 		Places:        n.backendsOf,

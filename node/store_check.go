@@ -27,7 +27,7 @@ type storeCheck struct {
 // Nodes returns all members. For a request with the header Godwit-Check-Store, it marks this node as impaired if
 // it cannot read the store. The web page polls without that header, because stores bill each request.
 func (c *storeCheck) Nodes(ctx context.Context) ([]actors.NodeStatus, error) {
-	if call, ok := connect.CallInfoForHandlerContext(ctx); !ok || call.RequestHeader().Get("Godwit-Check-Store") == "" {
+	if !wantsStoreCheck(ctx) {
 		return c.engine.Nodes(ctx)
 	}
 	readable := c.start()
@@ -43,6 +43,12 @@ func (c *storeCheck) Nodes(ctx context.Context) ([]actors.NodeStatus, error) {
 		}
 	}
 	return members, err
+}
+
+// wantsStoreCheck reports whether a request has the header Godwit-Check-Store.
+func wantsStoreCheck(ctx context.Context) bool {
+	call, ok := connect.CallInfoForHandlerContext(ctx)
+	return ok && call.RequestHeader().Get("Godwit-Check-Store") != ""
 }
 
 // start begins a check, and returns a function that waits for its result. Concurrent checks share one read.

@@ -24,7 +24,7 @@ import (
 // Cluster is the API's interface to the system that knows the nodes. Its errors are like those of
 // an [Engine]; an unknown node name gives node.not_found.
 type Cluster interface {
-	// Nodes returns all members with their work, ordered by name.
+	// Nodes returns all members with their work, ordered by name, followed by the former members.
 	Nodes(ctx context.Context) ([]actors.NodeStatus, error)
 	// Drain makes a node hand over all its work, and waits until that is done. If ctx ends first,
 	// the wait ends but the drain continues. Drain may be called again.
@@ -32,6 +32,8 @@ type Cluster interface {
 	// Cordon stops new work from being assigned to a node. If cordoned is false, it lifts the
 	// cordon and ends any drain.
 	Cordon(ctx context.Context, name string, cordoned bool) (actors.NodeStatus, error)
+	// RemoveNode removes a dead node from the result of Nodes.
+	RemoveNode(ctx context.Context, name string) error
 	// Hosts returns the servers and buckets that the cluster uses, ordered by name.
 	Hosts(ctx context.Context) ([]hostlimit.Status, error)
 	// Links returns the network links of this node. OpenLink opens a link for all users on behalf
@@ -49,9 +51,13 @@ func (s *service) ListNodes(ctx context.Context, _ *connect.Request[pb.ListNodes
 	if err != nil {
 		return nil, err
 	}
-	out := &pb.ListNodesResponse{Nodes: make([]*pb.Node, len(members))}
-	for i, member := range members {
-		out.Nodes[i] = translate.ToNode(member)
+	out := &pb.ListNodesResponse{}
+	for _, member := range members {
+		if member.Former {
+			out.DeadNodes = append(out.DeadNodes, translate.ToNode(member))
+		} else {
+			out.Nodes = append(out.Nodes, translate.ToNode(member))
+		}
 	}
 	return connect.NewResponse(out), nil
 }
@@ -74,6 +80,10 @@ func (s *service) CordonNode(ctx context.Context, req *connect.Request[pb.Cordon
 
 func (s *service) UncordonNode(ctx context.Context, req *connect.Request[pb.UncordonNodeRequest]) (*connect.Response[pb.Node], error) {
 	return nodes.call(ctx, req.Msg.GetName(), s.cordon(false))
+}
+
+func (s *service) DeleteNode(ctx context.Context, req *connect.Request[pb.DeleteNodeRequest]) (*connect.Response[pb.DeleteNodeResponse], error) {
+	return connect.NewResponse(&pb.DeleteNodeResponse{}), nodes.remove(ctx, req.Msg.GetName(), s.cluster.RemoveNode)
 }
 
 func (s *service) ListHosts(ctx context.Context, _ *connect.Request[pb.ListHostsRequest]) (*connect.Response[pb.ListHostsResponse], error) {
@@ -117,7 +127,7 @@ func (s *service) member(ctx context.Context, name string) (actors.NodeStatus, e
 		return actors.NodeStatus{}, err
 	}
 	for _, member := range members {
-		if member.Name == name {
+		if member.Name == name && !member.Former {
 			return member, nil
 		}
 	}

@@ -105,6 +105,11 @@ func (f *fakeCluster) Cordon(_ context.Context, name string, cordoned bool) (act
 	})
 }
 
+func (f *fakeCluster) RemoveNode(_ context.Context, name string) error {
+	_, err := f.change(name, func(*actors.NodeStatus) {})
+	return err
+}
+
 func (a *testAPI) nodes(opts ...connect.ClientOption) godwitv1connect.ClusterServiceClient {
 	return godwitv1connect.NewClusterServiceClient(a.Client(), a.URL, opts...)
 }
@@ -122,7 +127,7 @@ func TestNodesAsJSON(t *testing.T) {
 	cordoned := strings.Replace(n1JSON, `"warnings"`, `"cordoned":true,"warnings"`, 1)
 	for _, row := range []struct{ method, body, want string }{
 		{"ListHosts", `{}`, `{"hosts":[` + lakeJSON + `]}`},
-		{"ListNodes", `{}`, `{"nodes":[` + n1JSON + `,` + n2JSON + `]}`},
+		{"ListNodes", `{}`, `{"nodes":[` + n1JSON + `,` + n2JSON + `],"deadNodes":[]}`},
 		{"GetNode", `{"name":"n2"}`, n2JSON},
 		{"CordonNode", `{"name":"n1"}`, cordoned},
 		{"CordonNode", `{"name":"n1"}`, cordoned},
@@ -149,6 +154,8 @@ func TestNodesBadInput(t *testing.T) {
 		{"GetNode", `{}`, errcode.ID, "name"},
 		{"GetNode", `{"name":"n9"}`, errcode.NodeNotFound, ""},
 		{"DrainNode", `{"name":"../n1"}`, errcode.ID, "name"},
+		{"DeleteNode", `{"name":"../n1"}`, errcode.ID, "name"},
+		{"DeleteNode", `{"name":"n9"}`, errcode.NodeNotFound, ""},
 		{"DrainNode", `{"name":"n9"}`, errcode.NodeNotFound, ""},
 		{"CordonNode", `{"name":"n 1"}`, errcode.ID, "name"},
 		{"CordonNode", `{"name":"n9"}`, errcode.NodeNotFound, ""},

@@ -19,6 +19,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"godwit/internal/speedtest"
 	"godwit/node/api/openapi"
 	"godwit/node/config"
 	"godwit/node/nodetest"
@@ -79,6 +80,8 @@ func startDescribed(t *testing.T) *describedNode {
 		*c = nodetest.WithRootToken(t, *c)
 		c.Issuers = map[string]config.Issuer{"sso": {URL: issuer.URL, Audience: config.Audiences{"godwit"}}}
 		c.Links = map[string]config.Link{"satellite": {Rate: "1G"}}
+		c.DataDir = speedtest.MemoryDir(t)
+		t.Run("a stopped node for DeleteNode", func(t *testing.T) { startNode(t, config.Config{Name: "n2", DataDir: c.DataDir}) })
 	})
 	return d
 }

@@ -47,12 +47,12 @@ var routesOfRows = map[string]string{
 		START RETRY ACKNOWLEDGE DELETE CreateSync UpdateSync RunSync ApproveSync AcknowledgeSync DeleteSync CreateGroup UpdateGroup DeleteGroup MoveTransfer
 		CreateCompletionGroup AddTransfers EnableCompletionGroup RetryCompletionGroup DeleteCompletionGroup RedeliverTask UpdateTask DeleteTask
 		CreateWarmSet RunWarmSet DeleteWarmSet RemoveEntries PutContent NameSync CompareNames`,
-	"read content":      "ReadTransfer LinkContent InspectSource ListEntries ComparePlaces PlanRemoval VerifySync /v1/transfers/x/content",
-	"manage tokens":     "CreateToken ListTokens RevokeToken CreateRemote UpdateRemote DeleteRemote ListBindings",
-	"see links":         "ListLinks",
-	"read metrics":      "ListNodes GetNode ListHosts /metrics",
-	"drain and cordon":  "DrainNode CordonNode UncordonNode OpenLink",
-	"manage namespaces": "CreateNamespace UpdateNamespace DeleteNamespace CreateBinding DeleteBinding",
+	"read content":             "ReadTransfer LinkContent InspectSource ListEntries ComparePlaces PlanRemoval VerifySync /v1/transfers/x/content",
+	"manage tokens":            "CreateToken ListTokens RevokeToken CreateRemote UpdateRemote DeleteRemote ListBindings",
+	"see links":                "ListLinks",
+	"read metrics":             "ListNodes GetNode ListHosts /metrics",
+	"drain, cordon and remove": "DrainNode CordonNode UncordonNode DeleteNode OpenLink",
+	"manage namespaces":        "CreateNamespace UpdateNamespace DeleteNamespace CreateBinding DeleteBinding",
 }
 
 // documentedRoles returns the roles that may use each route, as the manual says.

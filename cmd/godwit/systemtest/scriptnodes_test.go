@@ -41,7 +41,7 @@ func newScriptNodes() *scriptNodes {
 func (s *scriptNodes) ListNodes(context.Context, *connect.Request[pb.ListNodesRequest]) (*connect.Response[pb.ListNodesResponse], error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return connect.NewResponse(&pb.ListNodesResponse{Nodes: s.members}), nil
+	return connect.NewResponse(&pb.ListNodesResponse{Nodes: s.members, DeadNodes: []*pb.Node{{Name: "n4", State: pb.Node_DEAD}}}), nil
 }
 
 func (s *scriptNodes) GetNode(_ context.Context, r *connect.Request[pb.GetNodeRequest]) (*connect.Response[pb.Node], error) {

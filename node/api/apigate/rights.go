@@ -160,6 +160,7 @@ var routeRules = map[string]rule{
 	"ClusterService/DrainNode":    {operate, audit.Change},
 	"ClusterService/CordonNode":   {operate, audit.Change},
 	"ClusterService/UncordonNode": {operate, audit.Change},
+	"ClusterService/DeleteNode":   {operate, audit.Change},
 	"ClusterService/OpenLink":     {operate, audit.Change},
 
 	"TeamService/GetCaller":       {identify, ""},

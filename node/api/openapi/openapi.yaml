@@ -67,6 +67,27 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - ClusterService
+  /godwit.v1.ClusterService/DeleteNode:
+    post:
+      description: Removes a dead node from the lists. It fails for a node that is running, and succeeds for one that was stopped or already removed. A removed node joins the cluster again if it is started.
+      operationId: DeleteNode
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/DeleteNodeRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DeleteNodeResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - ClusterService
   /godwit.v1.ClusterService/DrainNode:
     post:
       description: Makes a node hand all its work to other nodes, and responds when the node has none left, which may take minutes. The drain continues if the caller disconnects; repeating the call waits for the same drain.
@@ -3993,6 +4014,20 @@ components:
     DeleteNamespaceResponse:
       type: object
       x-go-name: DeleteNamespaceAnswer
+    DeleteNodeRequest:
+      additionalProperties: false
+      examples:
+        - name: n2
+      properties:
+        name:
+          description: Required.
+          type: string
+      required:
+        - name
+      type: object
+    DeleteNodeResponse:
+      type: object
+      x-go-name: DeleteNodeAnswer
     DeleteRemoteRequest:
       additionalProperties: false
       examples:
@@ -5161,6 +5196,11 @@ components:
       type: object
     ListNodesResponse:
       properties:
+        deadNodes:
+          description: The dead nodes that are not in nodes, which drops them after ten minutes, ordered by name. A node is listed until it returns, DeleteNode removes it, or the retention ends. The list may be a minute old.
+          items:
+            $ref: '#/components/schemas/Node'
+          type: array
         nodes:
           items:
             $ref: '#/components/schemas/Node'
@@ -5627,6 +5667,9 @@ components:
           type: string
         cordoned:
           description: True while the node receives no new work; absent otherwise.
+          type: boolean
+        drained:
+          description: True for a DRAINING node whose drain has finished; absent otherwise.
           type: boolean
         epoch:
           description: How many times the node's process has started.

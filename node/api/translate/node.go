@@ -37,6 +37,7 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 		}
 	}
 	m.Cordoned = nonzero(n.Cordoned)
+	m.Drained = nonzero(n.State == actors.MemberDraining && n.Shards == 0)
 	if n.Impairment != "" && n.Serves() {
 		m.Impairment = new(string(n.Impairment.Shown()))
 	}

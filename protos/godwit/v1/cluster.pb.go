@@ -127,7 +127,9 @@ type Node struct {
 	// The running work that cannot resume, and that the node finishes before it hands the rest of its
 	// shards over, such as "transfer report" or "task task_1 in namespace ml". Empty for callers who may
 	// not see the work of all namespaces.
-	Finishing     []string `protobuf:"bytes,30,rep,name=finishing,proto3" json:"finishing,omitempty"`
+	Finishing []string `protobuf:"bytes,30,rep,name=finishing,proto3" json:"finishing,omitempty"`
+	// True for a DRAINING node whose drain has finished; absent otherwise.
+	Drained       *bool `protobuf:"varint,31,opt,name=drained,proto3,oneof" json:"drained,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -293,6 +295,13 @@ func (x *Node) GetFinishing() []string {
 		return x.Finishing
 	}
 	return nil
+}
+
+func (x *Node) GetDrained() bool {
+	if x != nil && x.Drained != nil {
+		return *x.Drained
+	}
+	return false
 }
 
 // NodeLoad is the load that a node has last reported to the others.
@@ -837,8 +846,11 @@ func (*ListNodesRequest) Descriptor() ([]byte, []int) {
 }
 
 type ListNodesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Nodes         []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Nodes []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// The dead nodes that are not in nodes, which drops them after ten minutes, ordered by name. A node is
+	// listed until it returns, DeleteNode removes it, or the retention ends. The list may be a minute old.
+	DeadNodes     []*Node `protobuf:"bytes,2,rep,name=dead_nodes,json=deadNodes,proto3" json:"dead_nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -876,6 +888,13 @@ func (*ListNodesResponse) Descriptor() ([]byte, []int) {
 func (x *ListNodesResponse) GetNodes() []*Node {
 	if x != nil {
 		return x.Nodes
+	}
+	return nil
+}
+
+func (x *ListNodesResponse) GetDeadNodes() []*Node {
+	if x != nil {
+		return x.DeadNodes
 	}
 	return nil
 }
@@ -1060,6 +1079,87 @@ func (x *UncordonNodeRequest) GetName() string {
 	return ""
 }
 
+type DeleteNodeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Name          string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteNodeRequest) Reset() {
+	*x = DeleteNodeRequest{}
+	mi := &file_godwit_v1_cluster_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteNodeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteNodeRequest) ProtoMessage() {}
+
+func (x *DeleteNodeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_cluster_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteNodeRequest.ProtoReflect.Descriptor instead.
+func (*DeleteNodeRequest) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *DeleteNodeRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type DeleteNodeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteNodeResponse) Reset() {
+	*x = DeleteNodeResponse{}
+	mi := &file_godwit_v1_cluster_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteNodeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteNodeResponse) ProtoMessage() {}
+
+func (x *DeleteNodeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_cluster_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteNodeResponse.ProtoReflect.Descriptor instead.
+func (*DeleteNodeResponse) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{16}
+}
+
 type ListHostsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1068,7 +1168,7 @@ type ListHostsRequest struct {
 
 func (x *ListHostsRequest) Reset() {
 	*x = ListHostsRequest{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[15]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +1180,7 @@ func (x *ListHostsRequest) String() string {
 func (*ListHostsRequest) ProtoMessage() {}
 
 func (x *ListHostsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[15]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +1193,7 @@ func (x *ListHostsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHostsRequest.ProtoReflect.Descriptor instead.
 func (*ListHostsRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 type ListHostsResponse struct {
@@ -1105,7 +1205,7 @@ type ListHostsResponse struct {
 
 func (x *ListHostsResponse) Reset() {
 	*x = ListHostsResponse{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[16]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1117,7 +1217,7 @@ func (x *ListHostsResponse) String() string {
 func (*ListHostsResponse) ProtoMessage() {}
 
 func (x *ListHostsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[16]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1130,7 +1230,7 @@ func (x *ListHostsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHostsResponse.ProtoReflect.Descriptor instead.
 func (*ListHostsResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListHostsResponse) GetHosts() []*Host {
@@ -1168,7 +1268,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[17]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1180,7 +1280,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[17]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1193,7 +1293,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Host) GetName() string {
@@ -1274,7 +1374,7 @@ type HostQueue struct {
 
 func (x *HostQueue) Reset() {
 	*x = HostQueue{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[18]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1386,7 @@ func (x *HostQueue) String() string {
 func (*HostQueue) ProtoMessage() {}
 
 func (x *HostQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[18]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1399,7 @@ func (x *HostQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostQueue.ProtoReflect.Descriptor instead.
 func (*HostQueue) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HostQueue) GetNode() string {
@@ -1334,7 +1434,7 @@ var File_godwit_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\x87\a\n" +
+	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xb2\a\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x15.godwit.v1.Node.StateR\x05state\x12\x19\n" +
@@ -1360,7 +1460,8 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\frate_history\x18\x16 \x01(\v2\x16.godwit.v1.RateHistoryR\vrateHistory\x129\n" +
 	"\n" +
 	"state_time\x18\x17 \x01(\v2\x1a.google.protobuf.TimestampR\tstateTime\x12\x1c\n" +
-	"\tfinishing\x18\x1e \x03(\tR\tfinishing\x1aA\n" +
+	"\tfinishing\x18\x1e \x03(\tR\tfinishing\x12\x1d\n" +
+	"\adrained\x18\x1f \x01(\bH\x04R\adrained\x88\x01\x01\x1aA\n" +
 	"\x13WarningDetailsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"N\n" +
@@ -1373,7 +1474,9 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\t_cordonedB\r\n" +
 	"\v_impairmentB\b\n" +
 	"\x06_causeB\a\n" +
-	"\x05_rate\"|\n" +
+	"\x05_rateB\n" +
+	"\n" +
+	"\b_drained\"|\n" +
 	"\bNodeLoad\x12\x14\n" +
 	"\x05slots\x18\x01 \x01(\x05R\x05slots\x12\x1d\n" +
 	"\n" +
@@ -1415,9 +1518,11 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x125\n" +
 	"\bduration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bduration\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\"\x12\n" +
-	"\x10ListNodesRequest\":\n" +
+	"\x10ListNodesRequest\"j\n" +
 	"\x11ListNodesResponse\x12%\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x0f.godwit.v1.NodeR\x05nodes\"$\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x0f.godwit.v1.NodeR\x05nodes\x12.\n" +
+	"\n" +
+	"dead_nodes\x18\x02 \x03(\v2\x0f.godwit.v1.NodeR\tdeadNodes\"$\n" +
 	"\x0eGetNodeRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"&\n" +
 	"\x10DrainNodeRequest\x12\x12\n" +
@@ -1425,7 +1530,10 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\x11CordonNodeRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\")\n" +
 	"\x13UncordonNodeRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"'\n" +
+	"\x11DeleteNodeRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x14\n" +
+	"\x12DeleteNodeResponse\"\x12\n" +
 	"\x10ListHostsRequest\":\n" +
 	"\x11ListHostsResponse\x12%\n" +
 	"\x05hosts\x18\x01 \x03(\v2\x0f.godwit.v1.HostR\x05hosts\"\xc0\x02\n" +
@@ -1444,7 +1552,7 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x1c\n" +
 	"\ttransfers\x18\x03 \x01(\x05R\ttransfers\x12\x1a\n" +
-	"\brequests\x18\x04 \x01(\x05R\brequests2\xad\x04\n" +
+	"\brequests\x18\x04 \x01(\x05R\brequests2\xfa\x04\n" +
 	"\x0eClusterService\x12K\n" +
 	"\tListNodes\x12\x1b.godwit.v1.ListNodesRequest\x1a\x1c.godwit.v1.ListNodesResponse\"\x03\x90\x02\x01\x12:\n" +
 	"\aGetNode\x12\x19.godwit.v1.GetNodeRequest\x1a\x0f.godwit.v1.Node\"\x03\x90\x02\x01\x12;\n" +
@@ -1452,6 +1560,8 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"CordonNode\x12\x1c.godwit.v1.CordonNodeRequest\x1a\x0f.godwit.v1.Node\"\x00\x12A\n" +
 	"\fUncordonNode\x12\x1e.godwit.v1.UncordonNodeRequest\x1a\x0f.godwit.v1.Node\"\x00\x12K\n" +
+	"\n" +
+	"DeleteNode\x12\x1c.godwit.v1.DeleteNodeRequest\x1a\x1d.godwit.v1.DeleteNodeResponse\"\x00\x12K\n" +
 	"\tListHosts\x12\x1b.godwit.v1.ListHostsRequest\x1a\x1c.godwit.v1.ListHostsResponse\"\x03\x90\x02\x01\x12K\n" +
 	"\tListLinks\x12\x1b.godwit.v1.ListLinksRequest\x1a\x1c.godwit.v1.ListLinksResponse\"\x03\x90\x02\x01\x129\n" +
 	"\bOpenLink\x12\x1a.godwit.v1.OpenLinkRequest\x1a\x0f.godwit.v1.Link\"\x00B\"Z godwit/protos/godwit/v1;godwitv1b\x06proto3"
@@ -1469,7 +1579,7 @@ func file_godwit_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_godwit_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_godwit_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_godwit_v1_cluster_proto_goTypes = []any{
 	(Node_State)(0),               // 0: godwit.v1.Node.State
 	(*Node)(nil),                  // 1: godwit.v1.Node
@@ -1487,57 +1597,62 @@ var file_godwit_v1_cluster_proto_goTypes = []any{
 	(*DrainNodeRequest)(nil),      // 13: godwit.v1.DrainNodeRequest
 	(*CordonNodeRequest)(nil),     // 14: godwit.v1.CordonNodeRequest
 	(*UncordonNodeRequest)(nil),   // 15: godwit.v1.UncordonNodeRequest
-	(*ListHostsRequest)(nil),      // 16: godwit.v1.ListHostsRequest
-	(*ListHostsResponse)(nil),     // 17: godwit.v1.ListHostsResponse
-	(*Host)(nil),                  // 18: godwit.v1.Host
-	(*HostQueue)(nil),             // 19: godwit.v1.HostQueue
-	nil,                           // 20: godwit.v1.Node.WarningDetailsEntry
-	(*RateHistory)(nil),           // 21: godwit.v1.RateHistory
-	(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 23: google.protobuf.Duration
-	(*HostLimits)(nil),            // 24: godwit.v1.HostLimits
+	(*DeleteNodeRequest)(nil),     // 16: godwit.v1.DeleteNodeRequest
+	(*DeleteNodeResponse)(nil),    // 17: godwit.v1.DeleteNodeResponse
+	(*ListHostsRequest)(nil),      // 18: godwit.v1.ListHostsRequest
+	(*ListHostsResponse)(nil),     // 19: godwit.v1.ListHostsResponse
+	(*Host)(nil),                  // 20: godwit.v1.Host
+	(*HostQueue)(nil),             // 21: godwit.v1.HostQueue
+	nil,                           // 22: godwit.v1.Node.WarningDetailsEntry
+	(*RateHistory)(nil),           // 23: godwit.v1.RateHistory
+	(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 25: google.protobuf.Duration
+	(*HostLimits)(nil),            // 26: godwit.v1.HostLimits
 }
 var file_godwit_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: godwit.v1.Node.state:type_name -> godwit.v1.Node.State
 	3,  // 1: godwit.v1.Node.transfers:type_name -> godwit.v1.NodeTransfers
 	2,  // 2: godwit.v1.Node.load:type_name -> godwit.v1.NodeLoad
-	20, // 3: godwit.v1.Node.warning_details:type_name -> godwit.v1.Node.WarningDetailsEntry
-	21, // 4: godwit.v1.Node.rate_history:type_name -> godwit.v1.RateHistory
-	22, // 5: godwit.v1.Node.state_time:type_name -> google.protobuf.Timestamp
+	22, // 3: godwit.v1.Node.warning_details:type_name -> godwit.v1.Node.WarningDetailsEntry
+	23, // 4: godwit.v1.Node.rate_history:type_name -> godwit.v1.RateHistory
+	24, // 5: godwit.v1.Node.state_time:type_name -> google.protobuf.Timestamp
 	5,  // 6: godwit.v1.Link.budget:type_name -> godwit.v1.LinkBudget
 	6,  // 7: godwit.v1.Link.openings:type_name -> godwit.v1.LinkOpening
-	22, // 8: godwit.v1.LinkBudget.start_time:type_name -> google.protobuf.Timestamp
-	22, // 9: godwit.v1.LinkBudget.end_time:type_name -> google.protobuf.Timestamp
-	22, // 10: godwit.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	22, // 11: godwit.v1.LinkOpening.end_time:type_name -> google.protobuf.Timestamp
+	24, // 8: godwit.v1.LinkBudget.start_time:type_name -> google.protobuf.Timestamp
+	24, // 9: godwit.v1.LinkBudget.end_time:type_name -> google.protobuf.Timestamp
+	24, // 10: godwit.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	24, // 11: godwit.v1.LinkOpening.end_time:type_name -> google.protobuf.Timestamp
 	4,  // 12: godwit.v1.ListLinksResponse.links:type_name -> godwit.v1.Link
-	23, // 13: godwit.v1.OpenLinkRequest.duration:type_name -> google.protobuf.Duration
+	25, // 13: godwit.v1.OpenLinkRequest.duration:type_name -> google.protobuf.Duration
 	1,  // 14: godwit.v1.ListNodesResponse.nodes:type_name -> godwit.v1.Node
-	18, // 15: godwit.v1.ListHostsResponse.hosts:type_name -> godwit.v1.Host
-	24, // 16: godwit.v1.Host.stated:type_name -> godwit.v1.HostLimits
-	24, // 17: godwit.v1.Host.allowed:type_name -> godwit.v1.HostLimits
-	19, // 18: godwit.v1.Host.waiting:type_name -> godwit.v1.HostQueue
-	10, // 19: godwit.v1.ClusterService.ListNodes:input_type -> godwit.v1.ListNodesRequest
-	12, // 20: godwit.v1.ClusterService.GetNode:input_type -> godwit.v1.GetNodeRequest
-	13, // 21: godwit.v1.ClusterService.DrainNode:input_type -> godwit.v1.DrainNodeRequest
-	14, // 22: godwit.v1.ClusterService.CordonNode:input_type -> godwit.v1.CordonNodeRequest
-	15, // 23: godwit.v1.ClusterService.UncordonNode:input_type -> godwit.v1.UncordonNodeRequest
-	16, // 24: godwit.v1.ClusterService.ListHosts:input_type -> godwit.v1.ListHostsRequest
-	7,  // 25: godwit.v1.ClusterService.ListLinks:input_type -> godwit.v1.ListLinksRequest
-	9,  // 26: godwit.v1.ClusterService.OpenLink:input_type -> godwit.v1.OpenLinkRequest
-	11, // 27: godwit.v1.ClusterService.ListNodes:output_type -> godwit.v1.ListNodesResponse
-	1,  // 28: godwit.v1.ClusterService.GetNode:output_type -> godwit.v1.Node
-	1,  // 29: godwit.v1.ClusterService.DrainNode:output_type -> godwit.v1.Node
-	1,  // 30: godwit.v1.ClusterService.CordonNode:output_type -> godwit.v1.Node
-	1,  // 31: godwit.v1.ClusterService.UncordonNode:output_type -> godwit.v1.Node
-	17, // 32: godwit.v1.ClusterService.ListHosts:output_type -> godwit.v1.ListHostsResponse
-	8,  // 33: godwit.v1.ClusterService.ListLinks:output_type -> godwit.v1.ListLinksResponse
-	4,  // 34: godwit.v1.ClusterService.OpenLink:output_type -> godwit.v1.Link
-	27, // [27:35] is the sub-list for method output_type
-	19, // [19:27] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	1,  // 15: godwit.v1.ListNodesResponse.dead_nodes:type_name -> godwit.v1.Node
+	20, // 16: godwit.v1.ListHostsResponse.hosts:type_name -> godwit.v1.Host
+	26, // 17: godwit.v1.Host.stated:type_name -> godwit.v1.HostLimits
+	26, // 18: godwit.v1.Host.allowed:type_name -> godwit.v1.HostLimits
+	21, // 19: godwit.v1.Host.waiting:type_name -> godwit.v1.HostQueue
+	10, // 20: godwit.v1.ClusterService.ListNodes:input_type -> godwit.v1.ListNodesRequest
+	12, // 21: godwit.v1.ClusterService.GetNode:input_type -> godwit.v1.GetNodeRequest
+	13, // 22: godwit.v1.ClusterService.DrainNode:input_type -> godwit.v1.DrainNodeRequest
+	14, // 23: godwit.v1.ClusterService.CordonNode:input_type -> godwit.v1.CordonNodeRequest
+	15, // 24: godwit.v1.ClusterService.UncordonNode:input_type -> godwit.v1.UncordonNodeRequest
+	16, // 25: godwit.v1.ClusterService.DeleteNode:input_type -> godwit.v1.DeleteNodeRequest
+	18, // 26: godwit.v1.ClusterService.ListHosts:input_type -> godwit.v1.ListHostsRequest
+	7,  // 27: godwit.v1.ClusterService.ListLinks:input_type -> godwit.v1.ListLinksRequest
+	9,  // 28: godwit.v1.ClusterService.OpenLink:input_type -> godwit.v1.OpenLinkRequest
+	11, // 29: godwit.v1.ClusterService.ListNodes:output_type -> godwit.v1.ListNodesResponse
+	1,  // 30: godwit.v1.ClusterService.GetNode:output_type -> godwit.v1.Node
+	1,  // 31: godwit.v1.ClusterService.DrainNode:output_type -> godwit.v1.Node
+	1,  // 32: godwit.v1.ClusterService.CordonNode:output_type -> godwit.v1.Node
+	1,  // 33: godwit.v1.ClusterService.UncordonNode:output_type -> godwit.v1.Node
+	17, // 34: godwit.v1.ClusterService.DeleteNode:output_type -> godwit.v1.DeleteNodeResponse
+	19, // 35: godwit.v1.ClusterService.ListHosts:output_type -> godwit.v1.ListHostsResponse
+	8,  // 36: godwit.v1.ClusterService.ListLinks:output_type -> godwit.v1.ListLinksResponse
+	4,  // 37: godwit.v1.ClusterService.OpenLink:output_type -> godwit.v1.Link
+	29, // [29:38] is the sub-list for method output_type
+	20, // [20:29] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_cluster_proto_init() }
@@ -1554,7 +1669,7 @@ func file_godwit_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_cluster_proto_rawDesc), len(file_godwit_v1_cluster_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   20,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,4 +1,4 @@
-// Package admin implements cluster administration: reporting node status, and draining and cordoning nodes.
+// Package admin implements cluster administration: reporting node status, and draining, cordoning and removing nodes.
 package admin
 
 import (
@@ -18,6 +18,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/internal/retry"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -32,6 +33,8 @@ type Nodes struct {
 	Lister *lists.Lister
 	// Gossip has the loads of the nodes; it may be nil.
 	Gossip admission.Gossip
+	// Records is the store of leases.
+	Records storage.RecordStore
 }
 
 // NodeStatus describes a member and its work.
@@ -50,6 +53,8 @@ type NodeStatus struct {
 	History lists.RateHistory
 	// Since is when this node saw the member enter its state.
 	Since time.Time
+	// Former is set for a dead node that is known only from its lease.
+	Former bool
 }
 
 // drainPoll is the interval for checking a draining node.

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -158,6 +159,7 @@ func Revoked(lease *recordpb.Lease, o Owner, by string, refused bool) *recordpb.
 	proto.Merge(revoked, lease)
 	revoked.Released = true
 	revoked.RevokedBy = by
+	revoked.RevokeTime = timestamppb.Now()
 	revoked.PortRefused = refused || lease.GetPortRefused()
 	return revoked
 }

@@ -33,8 +33,8 @@ func readCluster(ctx context.Context, s *session.Session) clusterStatus {
 	if caller, _ := s.Caller(ctx); !slices.Contains(caller.GetMethods(), "ClusterService/ListNodes") {
 		return nil
 	}
-	nodes, _ := s.Nodes(ctx)
-	return nodes
+	list, _ := s.AllNodes(ctx)
+	return append(list.GetNodes(), list.GetDeadNodes()...)
 }
 
 // checkDrained fails if drains left the jobs without a node, because their lists would then wait in vain.

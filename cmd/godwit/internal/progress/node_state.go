@@ -12,7 +12,9 @@ func Drained(n *pb.Node) bool { return n.GetState() == pb.Node_DRAINING && n.Get
 // NodeReason returns why a node is in its state.
 func NodeReason(n *pb.Node) string {
 	switch state := n.GetState(); {
-	case state == pb.Node_DEAD, state == pb.Node_SUSPECT:
+	case state == pb.Node_DEAD:
+		return cmp.Or(n.GetCause(), "node stopped responding; check its process and network, or remove it with 'godwit node rm'")
+	case state == pb.Node_SUSPECT:
 		return cmp.Or(n.GetCause(), "node stopped responding; check its process and network")
 	case n.GetCause() != "":
 		return n.GetCause()
@@ -22,8 +24,6 @@ func NodeReason(n *pb.Node) string {
 		return "node is handing off its jobs to drain or shut down"
 	case n.GetCordoned():
 		return "node is cordoned and accepts no jobs until uncordoned"
-	case n.GetEpoch() > 1:
-		return "node restarted, reconnected or was uncordoned"
 	}
-	return "node started, reconnected or was uncordoned"
+	return "node is running and accepts jobs"
 }

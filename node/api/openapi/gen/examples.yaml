@@ -133,4 +133,5 @@ ListHosts: {}
 GetNode: {name: n1}
 CordonNode: {name: n1}
 UncordonNode: {name: n1}
+DeleteNode: {name: n2}
 DrainNode: {name: n1}

@@ -62,6 +62,14 @@ func TestImpairmentOfANode(t *testing.T) {
 	p.shows(nodeCard("n1"), "cannot use the state store.\nthe disk is gone")
 }
 
+func TestDeadNodeThatIsNotAMember(t *testing.T) {
+	t.Parallel()
+	p := visit(t, sharedServer(t), "")
+	p.do(amend("ListNodes", "message.deadNodes = [{ name: 'n2', state: 'DEAD', shards: 0, warnings: [], stateTime: '2026-01-01T00:00:00Z' }]"))
+	p.press("1 of 2 nodes")
+	p.shows(nodeCard("n2"), "Down")
+}
+
 func TestProgressOfAPlainPUT(t *testing.T) {
 	t.Parallel()
 	const size = 32 << 20

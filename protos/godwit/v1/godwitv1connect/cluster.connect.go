@@ -48,6 +48,9 @@ const (
 	// ClusterServiceUncordonNodeProcedure is the fully-qualified name of the ClusterService's
 	// UncordonNode RPC.
 	ClusterServiceUncordonNodeProcedure = "/godwit.v1.ClusterService/UncordonNode"
+	// ClusterServiceDeleteNodeProcedure is the fully-qualified name of the ClusterService's DeleteNode
+	// RPC.
+	ClusterServiceDeleteNodeProcedure = "/godwit.v1.ClusterService/DeleteNode"
 	// ClusterServiceListHostsProcedure is the fully-qualified name of the ClusterService's ListHosts
 	// RPC.
 	ClusterServiceListHostsProcedure = "/godwit.v1.ClusterService/ListHosts"
@@ -72,6 +75,9 @@ type ClusterServiceClient interface {
 	CordonNode(context.Context, *connect.Request[v1.CordonNodeRequest]) (*connect.Response[v1.Node], error)
 	// Undoes CordonNode and DrainNode.
 	UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error)
+	// Removes a dead node from the lists. It fails for a node that is running, and succeeds for one that
+	// was stopped or already removed. A removed node joins the cluster again if it is started.
+	DeleteNode(context.Context, *connect.Request[v1.DeleteNodeRequest]) (*connect.Response[v1.DeleteNodeResponse], error)
 	// Lists the servers and buckets that the cluster has used in about the last minute, ordered by name.
 	ListHosts(context.Context, *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error)
 	// Lists the network links in the configuration of the responding node, ordered by name.
@@ -125,6 +131,12 @@ func NewClusterServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			connect.WithSchema(clusterServiceMethods.ByName("UncordonNode")),
 			connect.WithClientOptions(opts...),
 		),
+		deleteNode: connect.NewClient[v1.DeleteNodeRequest, v1.DeleteNodeResponse](
+			httpClient,
+			baseURL+ClusterServiceDeleteNodeProcedure,
+			connect.WithSchema(clusterServiceMethods.ByName("DeleteNode")),
+			connect.WithClientOptions(opts...),
+		),
 		listHosts: connect.NewClient[v1.ListHostsRequest, v1.ListHostsResponse](
 			httpClient,
 			baseURL+ClusterServiceListHostsProcedure,
@@ -155,6 +167,7 @@ type clusterServiceClient struct {
 	drainNode    *connect.Client[v1.DrainNodeRequest, v1.Node]
 	cordonNode   *connect.Client[v1.CordonNodeRequest, v1.Node]
 	uncordonNode *connect.Client[v1.UncordonNodeRequest, v1.Node]
+	deleteNode   *connect.Client[v1.DeleteNodeRequest, v1.DeleteNodeResponse]
 	listHosts    *connect.Client[v1.ListHostsRequest, v1.ListHostsResponse]
 	listLinks    *connect.Client[v1.ListLinksRequest, v1.ListLinksResponse]
 	openLink     *connect.Client[v1.OpenLinkRequest, v1.Link]
@@ -183,6 +196,11 @@ func (c *clusterServiceClient) CordonNode(ctx context.Context, req *connect.Requ
 // UncordonNode calls godwit.v1.ClusterService.UncordonNode.
 func (c *clusterServiceClient) UncordonNode(ctx context.Context, req *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error) {
 	return c.uncordonNode.CallUnary(ctx, req)
+}
+
+// DeleteNode calls godwit.v1.ClusterService.DeleteNode.
+func (c *clusterServiceClient) DeleteNode(ctx context.Context, req *connect.Request[v1.DeleteNodeRequest]) (*connect.Response[v1.DeleteNodeResponse], error) {
+	return c.deleteNode.CallUnary(ctx, req)
 }
 
 // ListHosts calls godwit.v1.ClusterService.ListHosts.
@@ -214,6 +232,9 @@ type ClusterServiceHandler interface {
 	CordonNode(context.Context, *connect.Request[v1.CordonNodeRequest]) (*connect.Response[v1.Node], error)
 	// Undoes CordonNode and DrainNode.
 	UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error)
+	// Removes a dead node from the lists. It fails for a node that is running, and succeeds for one that
+	// was stopped or already removed. A removed node joins the cluster again if it is started.
+	DeleteNode(context.Context, *connect.Request[v1.DeleteNodeRequest]) (*connect.Response[v1.DeleteNodeResponse], error)
 	// Lists the servers and buckets that the cluster has used in about the last minute, ordered by name.
 	ListHosts(context.Context, *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error)
 	// Lists the network links in the configuration of the responding node, ordered by name.
@@ -263,6 +284,12 @@ func NewClusterServiceHandler(svc ClusterServiceHandler, opts ...connect.Handler
 		connect.WithSchema(clusterServiceMethods.ByName("UncordonNode")),
 		connect.WithHandlerOptions(opts...),
 	)
+	clusterServiceDeleteNodeHandler := connect.NewUnaryHandler(
+		ClusterServiceDeleteNodeProcedure,
+		svc.DeleteNode,
+		connect.WithSchema(clusterServiceMethods.ByName("DeleteNode")),
+		connect.WithHandlerOptions(opts...),
+	)
 	clusterServiceListHostsHandler := connect.NewUnaryHandler(
 		ClusterServiceListHostsProcedure,
 		svc.ListHosts,
@@ -295,6 +322,8 @@ func NewClusterServiceHandler(svc ClusterServiceHandler, opts ...connect.Handler
 			clusterServiceCordonNodeHandler.ServeHTTP(w, r)
 		case ClusterServiceUncordonNodeProcedure:
 			clusterServiceUncordonNodeHandler.ServeHTTP(w, r)
+		case ClusterServiceDeleteNodeProcedure:
+			clusterServiceDeleteNodeHandler.ServeHTTP(w, r)
 		case ClusterServiceListHostsProcedure:
 			clusterServiceListHostsHandler.ServeHTTP(w, r)
 		case ClusterServiceListLinksProcedure:
@@ -328,6 +357,10 @@ func (UnimplementedClusterServiceHandler) CordonNode(context.Context, *connect.R
 
 func (UnimplementedClusterServiceHandler) UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.UncordonNode is not implemented"))
+}
+
+func (UnimplementedClusterServiceHandler) DeleteNode(context.Context, *connect.Request[v1.DeleteNodeRequest]) (*connect.Response[v1.DeleteNodeResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.ClusterService.DeleteNode is not implemented"))
 }
 
 func (UnimplementedClusterServiceHandler) ListHosts(context.Context, *connect.Request[v1.ListHostsRequest]) (*connect.Response[v1.ListHostsResponse], error) {

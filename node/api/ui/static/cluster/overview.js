@@ -3,6 +3,7 @@
 
 import { call } from '../lib/api.js';
 import { $, h } from '../lib/dom.js';
+import { allNodes } from '../lib/nodes.js';
 import { may } from '../lib/session.js';
 import { hostsPanel } from './hosts.js';
 import { linksPanel } from './links.js';
@@ -15,7 +16,9 @@ export const title = () => 'Cluster';
 
 export async function run(page) {
   const load = async ([part, method]) => {
-    if (may(method)) page[part] = (await call(method, {}, page.signal))[part];
+    if (!may(method)) return;
+    const response = await call(method, {}, page.signal);
+    page[part] = part === 'nodes' ? allNodes(response) : response[part];
   };
   await Promise.all(Object.entries(methods).map(load));
   await loadTakeovers(page);

@@ -1,4 +1,4 @@
-// The nodes of the cluster, which every node knows without the state store, and the badge with their health.
+// The nodes of the cluster, including the dead ones, and the badge with their health.
 
 import { Failure, call } from './api.js';
 import { h } from './dom.js';
@@ -10,9 +10,12 @@ const method = 'ClusterService/ListNodes';
 
 export let nodes = []; // empty for a caller who may not list them
 
+// A node of version 0.9.0 responds without deadNodes.
+export const allNodes = (response) => [...response.nodes, ...response.deadNodes ?? []];
+
 export async function loadNodes() {
   try {
-    if (may(method)) ({ nodes } = await call(method));
+    if (may(method)) nodes = allNodes(await call(method));
   } catch (error) {
     if (!(error instanceof Failure)) throw error; // the screen reports a lost server
   }
