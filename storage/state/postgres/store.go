@@ -33,6 +33,7 @@ type Store struct {
 	// preparing admits one caller to the migrations. prepared is set once they are applied.
 	preparing chan struct{}
 	prepared  atomic.Bool
+	groups    *groupQueue
 }
 
 var _ storage.RecordStore = (*Store)(nil)
@@ -46,11 +47,14 @@ func Open(cfg *Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Store{pool: p, schema: cfg.schema, migrations: migrations, preparing: make(chan struct{}, 1)}, nil
+	s := &Store{pool: p, schema: cfg.schema, migrations: migrations, preparing: make(chan struct{}, 1)}
+	s.startGroups()
+	return s, nil
 }
 
 // Close waits for running requests and closes all connections.
 func (s *Store) Close() error {
+	s.groups.close()
 	s.pool.close()
 	return nil
 }
@@ -61,15 +65,11 @@ func (s *Store) Create(ctx context.Context, key string, body []byte) (storage.Ve
 	if err := checkRecord(op, key, body); err != nil {
 		return "", err
 	}
-	version := versionOf(body)
-	results, f := s.write(ctx, s.query(insertRecord, key, version, string(body)))
-	switch {
-	case f != nil:
+	w := &groupedWrite{sql: insertRecords, key: key, version: versionOf(body), body: string(body)}
+	if f := s.apply(ctx, w, func() *failure { return s.insert(ctx, w) }); f != nil {
 		return "", f.of(op, key)
-	case results[0].CommandTag.RowsAffected() == 0:
-		return "", &storage.Error{Op: op, Name: key, Kind: storage.ErrExists}
 	}
-	return storage.Version(version), nil
+	return storage.Version(w.version), nil
 }
 
 // CompareAndSwap implements [storage.RecordStore].
@@ -78,11 +78,14 @@ func (s *Store) CompareAndSwap(ctx context.Context, key string, body []byte, old
 	if err := checkRecord(op, key, body); err != nil {
 		return "", err
 	}
-	version := versionOf(body)
-	if f := s.change(ctx, key, s.query(updateRecord, key, version, string(body), string(old))); f != nil {
+	w := &groupedWrite{sql: updateRecords, key: key, version: versionOf(body), body: string(body), oldVersion: string(old)}
+	alone := func() *failure {
+		return s.change(ctx, key, s.query(updateRecord, key, w.version, w.body, w.oldVersion))
+	}
+	if f := s.apply(ctx, w, alone); f != nil {
 		return "", f.of(op, key)
 	}
-	return storage.Version(version), nil
+	return storage.Version(w.version), nil
 }
 
 // Delete implements [storage.RecordStore].
@@ -91,7 +94,9 @@ func (s *Store) Delete(ctx context.Context, key string, old storage.Version) err
 	if err := checkRecord(op, key, nil); err != nil {
 		return err
 	}
-	if f := s.change(ctx, key, s.query(deleteRecord, key, string(old))); f != nil && f.kind != storage.ErrNotFound {
+	w := &groupedWrite{sql: deleteRecords, key: key, oldVersion: string(old)}
+	alone := func() *failure { return s.change(ctx, key, s.query(deleteRecord, key, w.oldVersion)) }
+	if f := s.apply(ctx, w, alone); f != nil && f.kind != storage.ErrNotFound {
 		return f.of(op, key)
 	}
 	return nil
@@ -133,6 +138,15 @@ func (s *Store) ListVersions(ctx context.Context, prefix, startAfter string, lim
 		listed = append(listed, storage.Listed{Key: string(row[0]), Version: storage.Version(row[1])})
 	}
 	return listed, nil
+}
+
+// insert creates a record. It fails with ErrExists if the key is taken.
+func (s *Store) insert(ctx context.Context, w *groupedWrite) *failure {
+	results, f := s.write(ctx, s.query(insertRecord, w.key, w.version, w.body))
+	if f == nil && results[0].CommandTag.RowsAffected() == 0 {
+		return &failure{kind: storage.ErrExists}
+	}
+	return f
 }
 
 // change runs a conditional statement on an existing record. It fails with ErrNotFound or ErrMismatch if no row matches.

@@ -84,13 +84,18 @@ func wantError(t *testing.T, err error, kind storage.Kind, text string) {
 func TestSuite(t *testing.T) {
 	url := os.Getenv("GODWIT_TEST_POSTGRES")
 	if url == "" {
-		url = postgrestest.URL(shared(t).Addr) + "&options=-c%20default_transaction_isolation%3Dserializable"
+		url = postgrestest.URL(shared(t).Addr) + serializable
 	}
 	runSuite(t, url)
 }
 
 func runSuite(t *testing.T, url string) {
-	s := open(t, url) // logins take most of the time
+	t.Run("idle", func(t *testing.T) { runContract(t, open(t, url)) })
+	t.Run("busy", func(t *testing.T) { runContract(t, busy(open(t, url))) })
+}
+
+// runContract uses one store for all tests, because logins take most of the time.
+func runContract(t *testing.T, s *Store) {
 	storagetest.Records(t, func(t *testing.T) storage.RecordStore {
 		s.prepared.Store(false)
 		s.schema = uniqueName()
@@ -103,6 +108,7 @@ func TestBehindPooler_Long(t *testing.T) {
 	speedtest.Long(t)
 	addr := shared(t).Pooler(t)
 	runSuite(t, postgrestest.URL(addr))
+	checkGroupOutcomes(t, open(t, fresh(addr)))
 	raceMigrations(t, fresh(addr))
 	checkRefusals(t, fresh(addr))
 }

@@ -5,11 +5,15 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
+	"regexp"
 	"sync"
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 )
+
+// changedRows matches the tag of a command that changed at least one row.
+var changedRows = regexp.MustCompile(`^(INSERT 0|UPDATE|DELETE) [1-9]`)
 
 // Proxy forwards connections without TLS to a server, and injects faults. It is safe for concurrent use.
 type Proxy struct {
@@ -17,7 +21,7 @@ type Proxy struct {
 	Addr string
 	// LoseEvery is n if every nth commit of a change ends its connection instead of being reported, or 0.
 	LoseEvery atomic.Int64
-	// Lost has as its keys the last notice before each of these commits, with which a trigger can name the change.
+	// Lost has as its keys the notices of these transactions, with which a trigger can name the changes.
 	Lost sync.Map
 
 	listener net.Listener
@@ -80,7 +84,7 @@ func (p *Proxy) forward(client net.Conn, addr string) {
 func (p *Proxy) respond(client net.Conn, server *bufio.Reader) {
 	const headerSize = 5 // the type and the length
 	changed := false
-	var notice pgproto3.NoticeResponse
+	var notices []string
 	for {
 		header, err := server.Peek(headerSize)
 		if err != nil {
@@ -90,18 +94,23 @@ func (p *Proxy) respond(client net.Conn, server *bufio.Reader) {
 		if _, err := io.ReadFull(server, message); err != nil {
 			return
 		}
-		if message[0] == 'N' && notice.Decode(message[headerSize:]) != nil {
-			return
-		}
-		switch string(message[headerSize:]) {
-		case "INSERT 0 1\x00", "UPDATE 1\x00", "DELETE 1\x00":
+		var notice pgproto3.NoticeResponse
+		kind := message[0]
+		body := message[headerSize:]
+		switch {
+		case kind == 'N' && notice.Decode(body) == nil:
+			notices = append(notices, notice.Message)
+		case kind == 'C' && changedRows.Match(body):
 			changed = true
-		case "COMMIT\x00":
+		case kind == 'C' && string(body) == "COMMIT\x00":
 			if n := p.LoseEvery.Load(); changed && n > 0 && p.commits.Add(1)%n == 0 {
-				p.Lost.Store(notice.Message, true)
+				for _, text := range notices {
+					p.Lost.Store(text, true)
+				}
 				return
 			}
 			changed = false
+			notices = nil
 		}
 		if silenced, _ := p.clients.Load(client); !silenced.(bool) {
 			_, _ = client.Write(message) // the other direction notices a closed connection

@@ -34,6 +34,9 @@ type Server struct {
 	// Addr is its "127.0.0.1:port".
 	Addr string
 
+	// Settings are further arguments for the next start, such as "--fsync=on".
+	Settings []string
+
 	dir  string
 	stop func()
 }
@@ -89,8 +92,8 @@ func open(initialize func(dir string) error) (*Server, error) {
 // Start starts the server again after Crash. It runs without fsync, which only a crash of the machine needs.
 func (s *Server) Start() (err error) {
 	host, port, _ := net.SplitHostPort(s.Addr)
-	s.stop, err = serve(URL(s.Addr), s.dir, "postgres", "-D", "data", "-h", host, "-p", port,
-		"--unix-socket-directories=", "--fsync=off", "--shared-buffers=16MB")
+	args := []string{"-D", "data", "-h", host, "-p", port, "--unix-socket-directories=", "--fsync=off", "--shared-buffers=16MB"}
+	s.stop, err = serve(URL(s.Addr), s.dir, "postgres", append(args, s.Settings...)...)
 	return err
 }
 

@@ -1,0 +1,196 @@
+package postgres
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"godwit/internal/panics"
+	"godwit/storage"
+)
+
+// Concurrent writes share a transaction (group commit), which costs the server little more than a single write.
+//
+// A group only tries to apply its writes. It reports no conflicts, and gives up if a row is locked or rejected. Each
+// write that certainly was not applied is then repeated in its own transaction, which yields its own error. If a group
+// may have been committed, nothing is repeated, and all its writes fail with [storage.ErrUnknown].
+
+// The statements of a group return the keys that they changed.
+const (
+	groupRows     = `unnest($1::text[], $2::text[], $3::bytea[], $4::text[]) w (key, version, body, old_version)`
+	groupMatches  = ` WHERE r.key = w.key AND r.version = w.old_version RETURNING r.key`
+	updateRecords = `UPDATE {schema}.godwit_records r SET version = w.version, body = w.body FROM ` + groupRows + groupMatches
+	deleteRecords = `DELETE FROM {schema}.godwit_records r USING ` + groupRows + groupMatches
+	insertRecords = `INSERT INTO {schema}.godwit_records (key, version, body) SELECT key, version, body FROM ` + groupRows +
+		` ON CONFLICT (key) DO NOTHING RETURNING key`
+	// limitLockWait bounds the delay that a locked row, or a deadlock with another node, causes for other writes.
+	limitLockWait = `SET LOCAL lock_timeout = '100ms'`
+)
+
+const (
+	// maxGroupWrites is the maximum number of writes in a group.
+	maxGroupWrites = 256
+	// maxGroupedSize is the size in bytes of the largest record that joins a group.
+	maxGroupedSize = 16 << 10
+)
+
+// rowErrors are the prefixes of the SQLSTATE codes that a single row can cause: invalid data, a constraint, a deadlock,
+// a size limit, a trigger, and corruption. They prove a rollback.
+var rowErrors = []string{"22", "23", "40P01", "54", "P0", "XX001", "XX002"}
+
+// groupedWrite is a conditional write that may join a group.
+type groupedWrite struct {
+	// sql is insertRecords, updateRecords or deleteRecords.
+	sql                            string
+	key, version, body, oldVersion string
+
+	ctx context.Context
+	// done is closed when applied and failure are set.
+	done    chan struct{}
+	applied bool
+	failure *failure
+}
+
+// groupQueue passes writes to the goroutine that commits the groups.
+type groupQueue struct {
+	// writes is unbuffered, so a caller knows whether its write was taken.
+	writes chan *groupedWrite
+	// active counts the running writes that may join a group.
+	active atomic.Int32
+	closed <-chan struct{}
+	close  context.CancelFunc
+}
+
+// startGroups commits groups, one at a time, until the store is closed.
+func (s *Store) startGroups() {
+	ctx, cancel := context.WithCancel(context.Background())
+	s.groups = &groupQueue{writes: make(chan *groupedWrite), closed: ctx.Done(), close: cancel}
+	panics.Go(ctx, func() {
+		for group := s.groups.next(); group != nil; group = s.groups.next() {
+			panics.Guard(ctx, func() { s.commitGroup(group) })()
+		}
+	})
+}
+
+// next waits for a write, and returns it with the others that are waiting. It returns nil when the store is closed.
+func (q *groupQueue) next() (group []*groupedWrite) {
+	select {
+	case w := <-q.writes:
+		group = append(group, w)
+	case <-q.closed:
+		return nil
+	}
+	for len(group) < maxGroupWrites {
+		select {
+		case w := <-q.writes:
+			group = append(group, w)
+		default:
+			return group
+		}
+	}
+	return group
+}
+
+// apply performs a write in a group, or else by calling alone. Leases and the writes of an idle node join no group.
+func (s *Store) apply(ctx context.Context, w *groupedWrite, alone func() *failure) *failure {
+	if !s.prepared.Load() || len(w.body) > maxGroupedSize || storage.PriorityOf(ctx) == storage.PriorityLease {
+		return alone()
+	}
+	defer s.groups.active.Add(-1)
+	if s.groups.active.Add(1) == 1 {
+		return alone()
+	}
+	w.ctx = ctx
+	w.done = make(chan struct{})
+	select {
+	case s.groups.writes <- w:
+	case <-s.groups.closed:
+		return alone()
+	case <-ctx.Done():
+		return &failure{storage.ErrUnavailable, context.Cause(ctx)}
+	}
+	select {
+	case <-w.done:
+	case <-ctx.Done():
+		return &failure{storage.ErrUnknown, context.Cause(ctx)}
+	}
+	if w.applied || w.failure != nil {
+		return w.failure
+	}
+	return alone()
+}
+
+// commitGroup sends a group in one transaction, and sets the outcome of each write.
+func (s *Store) commitGroup(group []*groupedWrite) {
+	failed := &failure{storage.ErrUnknown, errIncomplete} // in case of a panic
+	defer func() {
+		for _, w := range group {
+			w.failure = failed
+			close(w.done)
+		}
+	}()
+	// Nodes that lock rows in the same order seldom deadlock.
+	slices.SortStableFunc(group, func(a, b *groupedWrite) int { return strings.Compare(a.key, b.key) })
+	byKey := map[string]*groupedWrite{}
+	bySQL := map[string][]*groupedWrite{}
+	for _, w := range group {
+		if byKey[w.key] == nil { // the results could not tell two writes of a key apart
+			byKey[w.key] = w
+			bySQL[w.sql] = append(bySQL[w.sql], w)
+		}
+	}
+	statements := []statement{query(limitLockWait)}
+	for _, sql := range []string{insertRecords, updateRecords, deleteRecords} {
+		if writes := bySQL[sql]; writes != nil {
+			statements = append(statements, s.query(sql, columnsOf(writes)...))
+		}
+	}
+	var withheld error
+	ctx := storage.WithPrecondition(context.Background(), func() error {
+		for _, w := range group {
+			withheld = errors.Join(withheld, w.ctx.Err(), storage.CheckPrecondition(w.ctx))
+		}
+		return withheld
+	})
+	results, failed := s.pool.write(ctx, statements...)
+	if withheld != nil || (failed != nil && wasRejected(failed)) {
+		failed = nil
+	}
+	for _, result := range results {
+		for _, row := range result.Rows {
+			byKey[string(row[0])].applied = true
+		}
+	}
+}
+
+// wasRejected reports whether the server rolled a transaction back because of one of its statements.
+func wasRejected(f *failure) bool {
+	refusal, ok := errors.AsType[*pgconn.PgError](f.err)
+	if !ok || refusal.SeverityUnlocalized != "ERROR" {
+		return false
+	}
+	return f.kind != storage.ErrUnknown || slices.ContainsFunc(rowErrors, func(prefix string) bool { return strings.HasPrefix(refusal.Code, prefix) })
+}
+
+// columnsOf returns the arguments of groupRows, in the binary format of arrays.
+func columnsOf(writes []*groupedWrite) (columns []string) {
+	const text, bytea = 25, 17 // the object IDs of the types
+	for i, elementType := range []uint32{text, text, bytea, text} {
+		var array []byte
+		// The header has the number of dimensions, whether there are nulls, the type, the length and the first index.
+		for _, n := range []uint32{1, 0, elementType, uint32(len(writes)), 1} {
+			array = binary.BigEndian.AppendUint32(array, n)
+		}
+		for _, w := range writes {
+			value := [...]string{w.key, w.version, w.body, w.oldVersion}[i]
+			array = append(binary.BigEndian.AppendUint32(array, uint32(len(value))), value...)
+		}
+		columns = append(columns, string(array))
+	}
+	return columns
+}
