@@ -37,7 +37,8 @@ func (r *registry) fitRetention(ctx actor.Context, most int) Crowding {
 	var ended, spared int
 	overdue := map[int]bool{}
 	now := time.Now()
-	r.index.Each(&index.Query{Namespace: namespace.All}, func(e *index.Entry) bool {
+	// The index sorts its entries once for each order that is used, and status needs this order anyway.
+	r.index.Each(&index.Query{Namespace: namespace.All, Order: index.ByEnd}, func(e *index.Entry) bool {
 		if at := e.Finished(); !at.IsZero() {
 			ended++
 			if e.IsKept() {
