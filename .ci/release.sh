@@ -114,6 +114,7 @@ bench() {
 	install_object_stores
 	install_fake_gcs
 	run_bench -scale 0.002 -rounds 1
+	run_bench -scenario week -transfers 3000
 	if git cat-file -e "$last_release^{commit}" 2>/dev/null; then
 		run_bench -against "$last_release" -scale 0.05 \
 			-row one-small,small,local-tree,sync,sftp-tree,sftp-unchanged,webdav-tree,index-ls

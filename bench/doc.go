@@ -8,6 +8,7 @@
 //	go run ./bench -scenario kill     kill -9 halfway, then the same command again
 //	go run ./bench -scenario read     random reads from a running download
 //	go run ./bench -scenario many     a million queued transfers on three nodes
+//	go run ./bench -scenario week     2.3 million finished transfers on three nodes of 1 GiB
 //	go run ./bench -scenario scale-out  clusters limited by network bandwidth
 //
 // Each run starts with an empty destination and empty state. CPU time and peak memory are reported

@@ -49,6 +49,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return compareReads(ctx, o, s, stdout)
 	case "scale-out":
 		return measureScaleOut(ctx, o, s, stdout)
+	case "week":
+		return measureWeek(ctx, o, s, stdout)
 	case "many":
 		return measureMany(ctx, o, s, stdout)
 	}

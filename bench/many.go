@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -21,26 +22,34 @@ const (
 	manyList = 10_000
 )
 
-// cluster is several nodes that share a state folder.
+// cluster is several nodes that share a state store.
 type cluster struct {
 	*stage
+	store     string
 	nodes     [manyNodes]*server
 	addresses [manyNodes][3]string
+	// prefixes are put before the command lines of the nodes.
+	prefixes [manyNodes][]string
+}
+
+// newCluster returns a cluster that does not run yet.
+func newCluster(s *stage, store string) (c *cluster, err error) {
+	c = &cluster{stage: s, store: store}
+	for i := range c.addresses {
+		for j := range c.addresses[i] {
+			if c.addresses[i][j], err = freeAddr(); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return c, os.WriteFile(s.path("key"), []byte(strings.Repeat("0f", 32)), 0o600)
 }
 
 // measureMany reports the cost of very many queued transfers in a cluster: creating them, keeping
 // them, taking them over from a dead node, and starting up with them.
 func measureMany(ctx context.Context, o options, s *stage, w io.Writer) error {
-	c := &cluster{stage: s}
-	for i := range c.addresses {
-		for j := range c.addresses[i] {
-			var err error
-			if c.addresses[i][j], err = freeAddr(); err != nil {
-				return err
-			}
-		}
-	}
-	if err := os.WriteFile(s.path("key"), []byte(strings.Repeat("0f", 32)), 0o600); err != nil {
+	c, err := newCluster(s, "dir://"+s.path("state"))
+	if err != nil {
 		return err
 	}
 	defer c.stop()
@@ -55,41 +64,38 @@ func measureMany(ctx context.Context, o options, s *stage, w io.Writer) error {
 		{"all nodes stop and start again", func() error { c.stop(); return c.start(ctx) }},
 	} {
 		began := time.Now()
+		nodes := c.nodes
 		before := c.cpu()
 		err := step.do()
-		if err == nil && len(t.rows) > 0 {
+		if err == nil && len(t.rows) == 0 {
+			err = c.await(ctx, 0)
+		} else if err == nil {
 			err = c.await(ctx, o.transfers)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
-		used := c.cpu()
-		for i := range used {
-			if used[i] >= before[i] { // else it is another process
-				used[i] -= before[i]
-			}
-		}
-		t.add(step.name, fmt.Sprintf("%.1f", time.Since(began).Seconds()), fmt.Sprintf("%.1f", used[0]+used[1]+used[2]), strconv.Itoa(c.memory()))
+		t.add(step.name, fmt.Sprintf("%.1f", time.Since(began).Seconds()), fmt.Sprintf("%.1f", c.cpuSince(nodes, before)), strconv.Itoa(c.memory()))
 		s.note("%v", t.rows[len(t.rows)-1])
 	}
-	_, err := fmt.Fprintf(w, "\n%s", t.String())
+	_, err = fmt.Fprintf(w, "\n%s", t.String())
 	return err
 }
 
 func (c *cluster) start(ctx context.Context) error {
 	for i, a := range c.addresses {
 		name := "n" + strconv.Itoa(i+1)
-		var err error
-		c.nodes[i], err = startServer(ctx, name, a[0], c.path("logs"), command{argv: []string{
+		node, err := startServer(ctx, name, a[0], c.path("logs"), command{argv: slices.Concat(c.prefixes[i], []string{
 			c.programs["godwit"], "serve", "--name", name, "--data-dir", c.path(name), "--file-root", c.files,
-			"--state-store", "dir://" + c.path("state"), "--secrets-key-file", c.path("key"), "--egress-allow", "127.0.0.1",
+			"--state-store", c.store, "--secrets-key-file", c.path("key"), "--egress-allow", "127.0.0.1",
 			"--api-addr", a[0], "--remote-addr", a[1], "--gossip-addr", a[2], "--join", c.addresses[0][2] + "," + c.addresses[1][2],
-		}})
+		})})
 		if err != nil {
 			return err
 		}
+		c.nodes[i] = node
 	}
-	return c.await(ctx, 0)
+	return nil
 }
 
 // create creates transfers on the first node that are scheduled to start tomorrow.
@@ -174,6 +180,17 @@ func (c *cluster) cpu() (used [manyNodes]float64) {
 		used[i] = node.cpu().Seconds()
 	}
 	return used
+}
+
+// cpuSince returns the CPU time in seconds that the running nodes have used since an earlier call of cpu.
+func (c *cluster) cpuSince(nodes [manyNodes]*server, before [manyNodes]float64) (total float64) {
+	for i, used := range c.cpu() {
+		if c.nodes[i] == nodes[i] {
+			used -= before[i]
+		}
+		total += max(used, 0)
+	}
+	return total
 }
 
 // memory returns the total memory of all nodes, in MiB.

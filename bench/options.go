@@ -13,7 +13,7 @@ import (
 
 // options holds the settings of a run.
 type options struct {
-	// scenario is "speed", "kill", "read", "many" or "scale-out".
+	// scenario is "speed", "kill", "read", "many", "week" or "scale-out".
 	scenario string
 	// rows and tools select the rows and tools to run; an empty list selects all. A tool is
 	// selected by a substring of its name.
@@ -39,8 +39,10 @@ type options struct {
 	against string
 	// flush writes all dirty pages of the machine to disk.
 	flush func()
-	// transfers is the number of transfers in the "many" scenario.
+	// transfers is the number of transfers in the scenarios "many" and "week".
 	transfers int
+	// database is the URL of the state store of the scenario "week", or "" for a temporary one.
+	database string
 	// serveDiscard is set in the process that is the discarding S3 server.
 	serveDiscard bool
 	// callAPI is set in the process that calls a service: the number of transfers in each call.
@@ -53,7 +55,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	var rows, tools string
 	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
 	fs.SetOutput(stderr)
-	fs.StringVar(&o.scenario, "scenario", "speed", "`what` to compare: speed, kill, read, many or scale-out")
+	fs.StringVar(&o.scenario, "scenario", "speed", "`what` to compare: speed, kill, read, many, week or scale-out")
 	fs.StringVar(&rows, "row", "", "comma-separated `rows` of the speed scenario (default all): "+strings.Join(rowNames(), ", "))
 	fs.StringVar(&tools, "tool", "", "comma-separated `parts` of the names of tools to run (default all)")
 	fs.IntVar(&o.rounds, "rounds", 3, "how often each command is measured")
@@ -65,7 +67,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	fs.DurationVar(&o.timeout, "timeout", 10*time.Minute, fmt.Sprintf("longest time for one command; the rows on sizing get %d times as long", longRows))
 	fs.Int64Var(&o.killSize, "kill-size", 1024, "MiB of the file of the kill scenario")
 	fs.Int64Var(&o.killRate, "kill-rate", 100, "MiB a second that the origin of the kill scenario serves in all")
-	fs.IntVar(&o.transfers, "transfers", 1_000_000, "transfers of the many scenario")
+	fs.IntVar(&o.transfers, "transfers", 1_000_000, fmt.Sprintf("transfers of the many scenario, or of the week scenario, whose default is %d", weekTransfers))
+	fs.StringVar(&o.database, "database", "", "PostgreSQL `URL` for the week scenario, which adds to the transfers of earlier runs (default: a temporary server)")
 	fs.StringVar(&o.godwit, "godwit", "", "`binary` to measure (default: built from ./cmd/godwit)")
 	fs.StringVar(&o.against, "against", "", "compare with the godwit of this git `revision`, or with the binary at this absolute path, instead of other tools")
 	fs.BoolVar(&o.serveDiscard, serveDiscardFlag, false, "internal: be the S3 server that discards")
@@ -76,6 +79,11 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	if fs.NArg() > 0 {
 		return options{}, fmt.Errorf("there are no arguments, only flags: %q", fs.Arg(0))
 	}
+	hasTransfers := false
+	fs.Visit(func(f *flag.Flag) { hasTransfers = hasTransfers || f.Name == "transfers" })
+	if o.scenario == "week" && !hasTransfers {
+		o.transfers = weekTransfers
+	}
 	o.rows = fields(rows)
 	o.tools = fields(tools)
 	return o, o.validate()
@@ -83,8 +91,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 
 func (o *options) validate() error {
 	switch {
-	case !slices.Contains([]string{"speed", "kill", "read", "many", "scale-out"}, o.scenario):
-		return errors.New("-scenario: speed, kill, read, many or scale-out")
+	case !slices.Contains([]string{"speed", "kill", "read", "many", "week", "scale-out"}, o.scenario):
+		return errors.New("-scenario: speed, kill, read, many, week or scale-out")
 	case o.against != "" && (o.scenario != "speed" || len(o.tools) > 0):
 		return errors.New("-against: only in the speed scenario, and not with -tool")
 	case o.transfers < 1:

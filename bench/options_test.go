@@ -9,6 +9,18 @@ import (
 	"testing"
 )
 
+func TestDefaultTransfers(t *testing.T) {
+	for args, want := range map[string]int{
+		"-scenario many":                    1_000_000,
+		"-scenario week":                    weekTransfers,
+		"-scenario week -transfers 1000000": 1_000_000,
+	} {
+		if o, err := parseOptions(strings.Fields(args), io.Discard); err != nil || o.transfers != want {
+			t.Errorf("%s: got %d transfers, %v; want %d", args, o.transfers, err, want)
+		}
+	}
+}
+
 func TestParseOptions(t *testing.T) {
 	o, err := parseOptions([]string{"-row", "disk, rtt", "-tool", "curl", "-rounds", "5", "-kill-size", "64"}, io.Discard)
 	if err != nil {

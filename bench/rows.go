@@ -26,7 +26,7 @@ type row struct {
 
 // rows returns the rows of the speed scenario, in the order of the report.
 func rows() []row {
-	return slices.Concat(fileRows(), pipeRows(), batchRows(), treeRows(), listRows(), cloudRows(), pageRows(), sizingRows())
+	return slices.Concat(fileRows(), pipeRows(), batchRows(), treeRows(), listRows(), cloudRows(), pageRows(), sizingRows(), databaseRows())
 }
 
 func rowNames() []string {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -97,17 +96,19 @@ func (s *server) stop() {
 }
 
 // cpu returns the CPU time that the process has used, or 0 if it has exited.
-func (s *server) cpu() time.Duration {
-	fields := strings.Fields(s.proc("stat"))
-	if len(fields) <= 14 {
+func (s *server) cpu() time.Duration { return cpuIn(s.proc("stat")) }
+
+// cpuIn returns the CPU time of a process and its exited children, from the content of /proc/PID/stat.
+func cpuIn(stat string) (used time.Duration) {
+	fields := strings.Fields(stat)
+	if len(fields) < 17 {
 		return 0
 	}
-	user, err := strconv.Atoi(fields[13])
-	system, err2 := strconv.Atoi(fields[14])
-	if errors.Join(err, err2) != nil {
-		return 0
+	for _, field := range fields[13:17] {
+		ticks, _ := strconv.Atoi(field)
+		used += time.Duration(ticks) * tick
 	}
-	return time.Duration(user+system) * tick
+	return used
 }
 
 // memory returns a size in /proc/PID/status in bytes, such as VmRSS or its peak VmHWM, or 0 if the process has exited.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+
+	pb "godwit/protos/godwit/v1"
 )
 
 // The origin of the sizing rows has two files. It serves largeName for each URL below largeFolder, and fileName for all others.
@@ -78,10 +80,21 @@ func (work workload) tinyFile(i int) (url, path string) {
 	return fmt.Sprintf("%simages/2026/%08d.jpg", work.from.url, i), fmt.Sprintf("%04d/%08d.jpg", i/1000, i)
 }
 
+// tinyTransfer returns the download of the tiny file with a number into a folder.
+func (work workload) tinyTransfer(i int, folder string) *pb.Transfer {
+	url, path := work.tinyFile(i)
+	return &pb.Transfer{Source: &pb.Endpoint{Url: url}, Destination: &pb.Endpoint{Url: "file://" + filepath.Join(folder, path)}}
+}
+
 // checkTinyFiles returns an error unless a folder has the copies of the first tiny files.
 func (work workload) checkTinyFiles(folder string, count int) error {
+	return work.checkTinyRange(folder, 0, count)
+}
+
+// checkTinyRange is like checkTinyFiles, for the numbers from first and below end.
+func (work workload) checkTinyRange(folder string, first, end int) error {
 	buffer := make([]byte, 4*tinySize)
-	for i := range count {
+	for i := first; i < end; i++ {
 		_, path := work.tinyFile(i)
 		if err := sameContent(filepath.Join(work.from.folder, fileName), filepath.Join(folder, path), buffer); err != nil {
 			return fmt.Errorf("wrong result: %w", err)

@@ -32,7 +32,7 @@ func measureContainer(ctx context.Context, p programs, work workload, scale floa
 		n.close()
 		err = errors.Join(err, os.Remove(cgroup), os.RemoveAll(n.folder))
 	}()
-	n.prefix = shell(`echo $$ >"$1/cgroup.procs" && shift && exec "$@"`, cgroup)
+	n.prefix = inCgroup(cgroup)
 	if err := os.MkdirAll(n.root(), 0o755); err != nil {
 		return nil, err
 	}
@@ -80,6 +80,11 @@ func (n *busyNode) copyLarge(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// inCgroup returns the prefix of a command line that runs the command in a cgroup.
+func inCgroup(folder string) []string {
+	return shell(`echo $$ >"$1/cgroup.procs" && shift && exec "$@"`, folder)
 }
 
 // makeCgroup creates a cgroup without swap below that of this process, and returns its folder.

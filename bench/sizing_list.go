@@ -15,17 +15,23 @@ const longListLines = 1_000_000
 
 // longList writes the list, and returns the command that downloads it.
 func longList(p programs, work workload, lines int) (command, error) {
+	list, err := writeTinyList(work, lines)
+	argv := []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", work.state, "-i", list, work.to.url}
+	return command{argv: argv, env: work.defaultCollector()}, err
+}
+
+// writeTinyList writes a list of the first tiny files, and returns its path.
+func writeTinyList(work workload, lines int) (string, error) {
 	f, err := os.Create(filepath.Join(filepath.Dir(work.state), "long.list"))
 	if err != nil {
-		return command{}, err
+		return "", err
 	}
 	w := bufio.NewWriter(f)
 	for i := range lines {
 		url, path := work.tinyFile(i)
 		fmt.Fprintf(w, "%s\t%s\n", url, filepath.Join(work.to.folder, path))
 	}
-	argv := []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", work.state, "-i", f.Name(), work.to.url}
-	return command{argv: argv, env: work.defaultCollector()}, errors.Join(w.Flush(), f.Close())
+	return f.Name(), errors.Join(w.Flush(), f.Close())
 }
 
 // measureListStart runs the list until its first file appears. A second run is interrupted after a third of that time.

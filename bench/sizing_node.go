@@ -26,7 +26,10 @@ type busyNode struct {
 	folder string
 	// prefix is put before the command line.
 	prefix []string
-	api    *client.Client
+	// flags are added to the command line.
+	flags []string
+	url   string
+	api   *client.Client
 	// completed and total are the numbers of transfers when the node was last asked.
 	completed, total int
 	// peakDisk is the largest size of the data folder that was seen, in bytes.
@@ -60,13 +63,14 @@ func (n *busyNode) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if n.api, err = client.New(client.Config{Servers: []string{"http://" + addr}}); err != nil {
+	n.url = "http://" + addr
+	if n.api, err = client.New(client.Config{Servers: []string{n.url}}); err != nil {
 		return err
 	}
 	argv := slices.Concat(n.prefix, []string{
 		n.program, "serve", "--data-dir", n.data(), "--file-root", n.root(),
 		"--api-addr", addr, "--egress-allow", "127.0.0.1", "--log-level", "warn",
-	})
+	}, n.flags)
 	if n.server, err = startServer(ctx, "node", addr, n.work.state, command{argv: argv, env: n.work.defaultCollector()}); err != nil {
 		return err
 	}
@@ -134,12 +138,9 @@ func (n *busyNode) queue(ctx context.Context, count int) error {
 func (n *busyNode) create(ctx context.Context, first, end int, start *timestamppb.Timestamp) error {
 	req := &pb.CreateTransfersRequest{Brief: true}
 	for i := first; i < min(first+transfersPerCall, end); i++ {
-		url, path := n.work.tinyFile(i)
-		req.Transfers = append(req.Transfers, &pb.Transfer{
-			Source:      &pb.Endpoint{Url: url},
-			Destination: &pb.Endpoint{Url: "file://" + filepath.Join(n.root(), path)},
-			StartTime:   start,
-		})
+		t := n.work.tinyTransfer(i, n.root())
+		t.StartTime = start
+		req.Transfers = append(req.Transfers, t)
 	}
 	return createMany(ctx, n.api, req)
 }
