@@ -50,7 +50,11 @@ func TestEachFileExample(t *testing.T) {
 	}
 	check(os.WriteFile(drop+"bad.txt", []byte("bad\n"), 0o600))
 	for i := range goodFiles {
-		check(os.WriteFile(fmt.Sprintf("%sfile %d.txt", drop, i), fmt.Appendf(nil, "<%d>\n", i), 0o600))
+		name := fmt.Sprintf("file %d.txt", i)
+		if i == 1 {
+			name = "caf\xe9.txt" // not UTF-8
+		}
+		check(os.WriteFile(drop+name, fmt.Appendf(nil, "<%d>\n", i), 0o600))
 	}
 	read := func(name string) string {
 		text, _ := os.ReadFile(work + name)

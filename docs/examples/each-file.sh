@@ -19,7 +19,10 @@ godwit=${GODWIT:-godwit}
 export GODWIT_SERVER=$SERVER GODWIT_API_TOKEN_FILE=${TOKEN_FILE:-}
 
 n=0
-jq -j '.data.files[].path + "\u0000"' | while IFS= read -r -d '' path; do
+# Paths pass through Base64, because a name can contain newlines or bytes that are not UTF-8.
+jq -r '.data.files[] | .rawPath // (.path | @base64)' | while read -r encoded; do
+	path=$(base64 -d <<<"$encoded" && echo .) # the dot protects a final newline
+	path=${path%.}
 	id=$GODWIT_TASK_ID-$((++n))
 	# The file is taken only once, because a later file may have the same name.
 	if [[ ! -d $WORK/$id ]]; then
