@@ -97,6 +97,9 @@ func (m *machine) onPublished(ev Published) {
 	m.CRC64 = ev.CRC64
 	m.HasCRC64 = !ev.NoCRC64
 	m.Gen.Stored = ev.ETag
+	if m.Gen.Warning == nil && !m.Spec.ReplaceOtherURL && !m.Spec.RemoveSource { // their later warnings matter more
+		m.Gen.Warning = ev.Warning
+	}
 	if m.Gen.Upload == (UploadRef{}) {
 		m.Begins++ // the token is used
 		m.MaybeBegun = false

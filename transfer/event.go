@@ -227,6 +227,8 @@ type (
 		NoCRC64 bool
 		// Verified: the store has confirmed a checksum of the content that it has received.
 		Verified bool
+		// Warning is set if an earlier download left a partial file.
+		Warning *errcode.Error
 	}
 	// CopyFailed reports that a server has not copied the content, or a part of it.
 	CopyFailed struct{ StoreFailed }

@@ -113,12 +113,14 @@ func (t *transferActor) runWork(ctx actor.Context, work func(context.Context) tr
 	workContext := t.workContext()
 	search := t.resultSearch()
 	kept := t.keptCheck()
+	leftovers := t.leftoverSearch()
 	run.Begin()
 	t.Go(ctx, func(context.Context) any {
 		defer run.Done()
 		ev := work(workContext)
 		ev = search.review(workContext, ev)
 		ev = kept.review(workContext, ev)
+		ev = leftovers.review(workContext, ev)
 		if run.Context().Err() != nil || ev == nil {
 			return nil
 		}
@@ -388,6 +390,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 	gen := state.Gen
 	req := RequestFor(state, state.Server().URL(), 0, content.UnknownSize)
 	gen.Ledger = state.Gen.Ledger.Clone()
+	leftovers := t.leftoverSearch()
 	cfg := fetch.Config{
 		Gen: gen,
 		Request: func(offset, length int64) backend.Request {
@@ -403,7 +406,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 		Hash:        state.HashesOnTheFly(),
 		Digests:     state.Digests(),
 		Report:      func(ev transfer.Event) { report(&eventReported{run: run, event: ev}) },
-		StoreFailed: func(err error) transfer.Event { return storeFailed(err) },
+		StoreFailed: func(err error) transfer.Event { return leftovers.review(run.Context(), storeFailed(err)) },
 		Received:    t.counter(t.cfg.Meter.Received),
 		Refetched:   t.cfg.Meter.Refetched,
 		Window:      t.followReader(ctx),

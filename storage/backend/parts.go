@@ -218,6 +218,13 @@ type Discarder interface {
 	DiscardStart(ctx context.Context, up Upload, size int64) error
 }
 
+// LeftoverFinder is a [PartWriter] that can find the partial files of other uploads.
+type LeftoverFinder interface {
+	// Leftovers returns the partial files for a location that were last written before a time, and that no process is
+	// known to have open for writing. It examines about maxNames entries of the folder, and omits what it cannot read.
+	Leftovers(ctx context.Context, at Location, before time.Time, maxNames int64) []Pending
+}
+
 // Skip moves to an offset of a stream, by seeking if possible.
 func Skip(r io.Reader, n int64) error {
 	if s, ok := r.(io.Seeker); ok {

@@ -86,6 +86,14 @@ func hasHoles(info fs.FileInfo) bool {
 	return ok && stat.Blocks*512+holeSize <= info.Size()
 }
 
+// sizeWithReserve returns the size of a file including the space that is reserved after its end.
+func sizeWithReserve(info fs.FileInfo) int64 {
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return max(stat.Blocks*512, info.Size())
+	}
+	return info.Size()
+}
+
 // punchHole frees a range of a file, which then reads as zeros.
 func punchHole(f *os.File, offset, size int64) error {
 	return unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, offset, size)

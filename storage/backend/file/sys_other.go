@@ -29,6 +29,8 @@ func isReserved(*os.File, int64) bool { return false }
 
 func hasHoles(fs.FileInfo) bool { return false }
 
+func sizeWithReserve(info fs.FileInfo) int64 { return info.Size() }
+
 func punchHole(*os.File, int64, int64) error { return errors.ErrUnsupported }
 
 // renameNew is unsupported, because without a special system call a rename may replace a file.

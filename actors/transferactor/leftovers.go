@@ -1,0 +1,90 @@
+package transferactor
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"strings"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/syncid"
+)
+
+// A download whose record was lost leaves a partial file that nothing removes. The next download of that destination
+// names the file when it completes, or when the disk is full.
+const (
+	// The search reads the folder, so its cost is limited by the size of the download: there is none below
+	// minSearchSize, and it examines one name for each bytesPerName.
+	minSearchSize = 1 << 20
+	bytesPerName  = 1 << 10
+	// assumedSize replaces an unknown size.
+	assumedSize = 1 << 30
+	// leftoverAge is how long a partial file must be unchanged if it was written after the transfer was submitted.
+	leftoverAge = time.Minute
+)
+
+// leftoverSearch looks for the partial files of earlier downloads.
+type leftoverSearch struct {
+	store   backend.LeftoverFinder
+	at      backend.Location
+	size    int64
+	created time.Time
+	// nonce and upload identify the transfer's own partial files.
+	nonce, upload string
+}
+
+// leftoverSearch returns nil unless the transfer downloads a large file to a disk. Syncs remove their own leftovers.
+func (t *transferActor) leftoverSearch() *leftoverSearch {
+	s := &t.state
+	size := s.Gen.Plan.Size
+	if size < 0 {
+		size = assumedSize
+	}
+	if _, ofSync := syncid.SyncOf(t.ID); ofSync || t.uploads() || size < minSearchSize {
+		return nil
+	}
+	store, ok := t.store().(backend.LeftoverFinder)
+	if !ok {
+		return nil
+	}
+	return &leftoverSearch{store, backend.At(s.Spec.Destination.URL()), size, s.Created, s.Nonce, s.Gen.Upload.ID}
+}
+
+// review adds the leftovers to an event that reports the result or a full disk. s may be nil.
+func (s *leftoverSearch) review(ctx context.Context, ev transfer.Event) transfer.Event {
+	if s == nil {
+		return ev
+	}
+	switch ev := ev.(type) {
+	case transfer.Published:
+		if files := s.find(ctx); files != "" {
+			ev.Warning = errcode.Errorf(errcode.PartialLeft, "an earlier download left partial data in %s; delete it to free the space", files)
+		}
+		return ev
+	case transfer.StoreFailed:
+		if ev.Err.Code != errcode.StoreFull {
+			return ev
+		}
+		if files := s.find(ctx); files != "" {
+			ev.Err = new(*ev.Err)
+			ev.Err.Message += ": an earlier download left partial data in " + files
+		}
+		return ev
+	}
+	return ev
+}
+
+// find returns the paths and sizes of the leftovers as text, or "" if there are none.
+func (s *leftoverSearch) find(ctx context.Context) string {
+	before := time.Now().Add(-min(time.Since(s.created), leftoverAge))
+	var files []string
+	for _, left := range s.store.Leftovers(ctx, s.at, before, s.size/bytesPerName) {
+		if name := left.Upload.ID; name != s.upload && !strings.Contains(name, s.nonce) {
+			files = append(files, fmt.Sprintf("%s (%.1f MiB)", path.Join(path.Dir(s.at.Name()), name), float64(left.Size)/(1<<20)))
+		}
+	}
+	return strings.Join(files, ", ")
+}
