@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -94,7 +93,7 @@ func (n *Node) openAPI() error {
 		return nil
 	}
 	n.server.Protocols.SetHTTP2(true)
-	n.server.TLSConfig = &tls.Config{GetConfigForClient: n.cert.ForCallers}
+	n.server.TLSConfig = n.cert.ForCallers()
 	n.server.Handler = n.cert.CloseUntrusted(n.server.Handler)
 	return nil
 }

@@ -94,7 +94,9 @@ func rootOf(chain []*x509.Certificate) *x509.Certificate { return chain[len(chai
 // any certificate that a client presents must come from a CA in tls-ca. The handshake also succeeds without a
 // certificate, because health probes have none; the API rejects calls that lack one. Otherwise clients are not asked
 // for a certificate, so that browsers do not prompt for one.
-func (c *Certificate) ForCallers(*tls.ClientHelloInfo) (*tls.Config, error) {
+func (c *Certificate) ForCallers() *tls.Config { return &tls.Config{GetConfigForClient: c.forCaller} }
+
+func (c *Certificate) forCaller(*tls.ClientHelloInfo) (*tls.Config, error) {
 	now := c.loaded.Load()
 	out := &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{*now.pair}, NextProtos: []string{"h2", "http/1.1"}}
 	if c.cfg.RequiresClientCerts() {

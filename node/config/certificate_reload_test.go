@@ -136,7 +136,7 @@ func TestRemovedCALosesOpenConnections(t *testing.T) {
 	client := loadFiles(t, host, old.withCA(bundle))
 
 	api := httptest.NewUnstartedServer(server.CloseUntrusted(http.NotFoundHandler()))
-	api.TLS = &tls.Config{GetConfigForClient: server.ForCallers}
+	api.TLS = server.ForCallers()
 	api.EnableHTTP2 = true
 	api.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug)
 	api.StartTLS()
