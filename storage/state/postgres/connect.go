@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -23,8 +24,8 @@ const keepAlive = `SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 2
 // connecting marks the context of a new connection.
 type connecting struct{}
 
-// connect opens a connection to the first host that accepts writes. It reads the password file and the certificates
-// each time, so they can be replaced while a node runs.
+// connect opens a connection to the first host that accepts writes and is not a former primary. It reads the password
+// file and the certificates each time, so they can be replaced while a node runs.
 func (c *Config) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	cfg, err := c.resolve()
 	if err != nil {
@@ -33,13 +34,22 @@ func (c *Config) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	cfg.ConnectTimeout = cmp.Or(cfg.ConnectTimeout, connectTimeout)
 	cfg.RuntimeParams["application_name"] = cmp.Or(cfg.RuntimeParams["application_name"], "godwit")
 	cfg.DialFunc = dial
+	blocker := ""
 	cfg.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-		if err := pgconn.ValidateConnectTargetSessionAttrsReadWrite(ctx, conn); err != nil {
+		if err := c.timelines.check(ctx, conn); err != nil {
 			return err
 		}
+		blocker = findBlocker(ctx, conn)
 		return conn.Exec(ctx, keepAlive).Close()
 	}
-	return pgconn.ConnectConfig(context.WithValue(ctx, connecting{}, true), cfg)
+	ctx = context.WithValue(ctx, connecting{}, true)
+	if strings.Contains(c.address, ",") && !c.timelines.current.Load() {
+		c.timelines.survey(ctx, cfg)
+	}
+	conn, err := pgconn.ConnectConfig(ctx, cfg)
+	c.timelines.current.Store(err == nil)
+	c.blocker.Store(blocker)
+	return conn, err
 }
 
 // dial refuses the connection with which pgx cancels a request that has timed out. Canceling a commit that waits for

@@ -84,6 +84,9 @@ func connectFailure(err error) *failure {
 	// There is a line for each attempt, with and without TLS.
 	attempts := slices.Compact(strings.Split(errors.Unwrap(err).Error(), "\n"))
 	text := strings.Join(attempts, "; ")
+	if errors.Is(err, errFormerPrimary) { // the cause comes first, because long messages are cut
+		return &failure{storage.ErrUnavailable, fmt.Errorf("refusing a former primary, and no other host is usable (%s)", text)}
+	}
 	if errors.Is(err, pgconn.ErrReadOnlyConnection) {
 		return &failure{storage.ErrUnavailable, fmt.Errorf("%w (%s)", errReadOnly, text)}
 	}
@@ -115,7 +118,7 @@ func requestFailure(err error) *failure {
 	case codeNoUniqueKey:
 		return &failure{storage.ErrUnavailable, fmt.Errorf("godwit_records has no primary key; wait for pg_restore to finish, or restore again: %w", err)}
 	case codeLockTimeout, codeQueryCanceled:
-		return &failure{storage.ErrUnavailable, err}
+		return &failure{storage.ErrUnavailable, fmt.Errorf("%w; check the database for locks", err)}
 	}
 	return &failure{storage.ErrUnknown, err}
 }

@@ -23,11 +23,13 @@ const (
 // pool holds the connections of a store.
 type pool struct {
 	leases, others *lane[*pgconn.PgConn]
+	cfg            *Config
 	// database is the URL for messages, which has no password.
 	database string
 }
 
 func newPool(cfg *Config) (p pool, err error) {
+	p.cfg = cfg
 	p.database = cfg.String()
 	server := connector[*pgconn.PgConn]{connect: cfg.connect, disconnect: disconnect, crowded: crowded}
 	if p.leases, err = newLane(server, leaseConnections); err != nil {
@@ -74,6 +76,7 @@ func (p pool) discard(ctx context.Context, conn borrowed[*pgconn.PgConn], cause 
 	broken := conn.Value().IsClosed() && ctx.Err() == nil
 	conn.Destroy()
 	if broken || errors.Is(cause, pgconn.ErrReadOnlyConnection) {
+		p.cfg.timelines.current.Store(false)
 		p.leases.conns.Reset()
 		p.others.conns.Reset()
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -35,6 +36,10 @@ type Config struct {
 	user, address string
 	parameters    url.Values
 	ignored       map[string]bool
+
+	// timelines and blocker are what the connections found on the servers.
+	timelines timelines
+	blocker   atomic.Value
 }
 
 // ParseURL parses a connection URI of libpq, with the additional parameters schema, pool_max_conns and spool.
@@ -43,6 +48,7 @@ type Config struct {
 func ParseURL(raw string) (*Config, error) {
 	_, rest, isURL := strings.Cut(raw, "://")
 	c := &Config{schema: defaultSchema, connections: defaultConnections, parameters: url.Values{}, ignored: map[string]bool{}}
+	c.timelines.newest = map[string]string{}
 	end := strings.LastIndexByte(rest, '@') + 1
 	c.user = rest[:end]
 	address, query, _ := strings.Cut(rest[end:], "?")
