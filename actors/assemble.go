@@ -106,7 +106,7 @@ func newSystem(cfg Config) *System {
 		}
 		return s.router.RequireFormat(func() uint32 { return format })
 	}
-	s.Requests = groups.NewRequests(s.allNodes(), cfg.Sealer, checkTask, cfg.RouteTimeout)
+	s.Requests = groups.NewRequests(s.allNodes(), cfg.Sealer, cfg.Rollbacks, checkTask, cfg.RouteTimeout)
 	s.inspector = &inspect.Inspector{Stores: stores, Access: rules}
 	s.explainer = &explain.Explainer{
 		Node:      cfg.Node,

@@ -48,6 +48,8 @@ type Config struct {
 	Records storage.RecordStore
 	// Formats keeps the record format of the cluster; it may be nil.
 	Formats *record.Formats
+	// Rollbacks has the rollbacks of the state store; it may be nil.
+	Rollbacks *record.Rollbacks
 	// Pages holds the pages of syncs; Records by default.
 	Pages pages.Objects
 	// StoreOverNetwork indicates that each request to the state store takes time and costs money. The
@@ -122,7 +124,7 @@ type Config struct {
 	// RolledBack means that the state store has lost writes of the previous process of this node.
 	RolledBack bool
 	// OnRenewed is called after each write of the lease. OnRollback is called with the key of a record that shows that
-	// the state store has gone back in time. Both may be nil, and must not block.
+	// the state store has gone back in time. Both may be nil. OnRenewed must not block.
 	OnRenewed  func(LeasePosition)
 	OnRollback func(key string)
 	// CheckpointFiles is used only with StoreOverNetwork. It may be nil.
@@ -284,7 +286,7 @@ func (c *Config) setTimes() {
 
 // recordStore returns the typed view of the state store.
 func (c *Config) recordStore() *record.Store {
-	return &record.Store{Records: c.Records, Sealer: c.Sealer, Meter: c.Meter, Random: c.Random, Logger: c.Logger, Formats: c.Formats, Role: c.role()}
+	return &record.Store{Records: c.Records, Sealer: c.Sealer, Meter: c.Meter, Random: c.Random, Logger: c.Logger, Formats: c.Formats, Rollbacks: c.Rollbacks, Role: c.role()}
 }
 
 func (c *Config) role() recordpb.Owner_Role {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"godwit/actors"
 	"godwit/actors/record"
@@ -22,7 +23,9 @@ const (
 type storeFacts struct {
 	Cluster, Node string
 	Lease         actors.LeasePosition
-	Revoked       []record.Fingerprint
+	// Renewed is when Lease was written. It is zero in files of 0.9.0.
+	Renewed time.Time
+	Revoked []record.Fingerprint
 	// Troubles has the faults of members by name, for Doctor. The next process ignores them.
 	Troubles map[string]string `json:",omitempty"`
 }
@@ -66,7 +69,12 @@ func (l *lastSeen) get() storeFacts {
 	return l.facts
 }
 
-func (l *lastSeen) setLease(lease actors.LeasePosition) { l.update(func() { l.facts.Lease = lease }) }
+func (l *lastSeen) setLease(lease actors.LeasePosition) {
+	l.update(func() {
+		l.facts.Lease = lease
+		l.facts.Renewed = time.Now()
+	})
+}
 
 func (l *lastSeen) setRevoked(revoked []record.Fingerprint) {
 	l.update(func() { l.facts.Revoked = revoked })

@@ -215,8 +215,11 @@ func (m *member) meta() cluster.Meta {
 	defer m.mu.Unlock()
 	cfg := &m.node.cfg
 	cause := m.self.Cause
-	if m.self.Impairment == placement.CutOff {
+	switch m.self.Impairment {
+	case placement.CutOff:
 		cause = m.paths.Failure()
+	case placement.NoStore:
+		cause = m.node.storeError()
 	}
 	return cluster.Meta{
 		Incarnation:   m.self.Incarnation,

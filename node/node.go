@@ -112,6 +112,10 @@ type Node struct {
 	sharesStore atomic.Bool
 	// records is nil until the actor system starts.
 	records storage.RecordStore
+	// storeClient holds records if the state store is remote.
+	storeClient atomic.Pointer[statestore.Client]
+	// rollbacks is nil in CLI commands.
+	rollbacks *record.Rollbacks
 	// formats tracks the cluster's record format version. It is initialized together with records.
 	formats *record.Formats
 	// announce triggers a broadcast of this node's metadata if it is part of a cluster.
@@ -438,6 +442,11 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	}
 	records = statestore.WithClient(records)
 	n.records = records
+	client, _ := records.(*statestore.Client)
+	n.storeClient.Store(client)
+	if n.rollbacks != nil {
+		n.rollbacks.Records = records
+	}
 	n.roots.Records = records
 	n.formats = record.NewFormats(records, n.tell)
 	n.remotes.Records = &record.Store{
@@ -483,6 +492,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		ResultKeys:       n.sealer.ResultKeys,
 		SealingKey:       n.sealer.SealingKey,
 		OnUnreadable:     n.metrics.Unreadable,
+		Rollbacks:        n.rollbacks,
 		OnRollback:       n.onRollback,
 		TaskActions:      n.taskActions.forTasks(clusterID, n.apiURL()),
 		SpoolURL:         n.state.Spool(),
@@ -522,7 +532,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	cfg.RemoteAddr = n.member.remoteAddr
 	cfg.Gossip = n.member
 	cfg.Constrained = n.shortages.Any
-	if client, remote := records.(*statestore.Client); remote {
+	if client != nil {
 		cfg.Congested = client.Congested
 	}
 	return n.startMember(ctx, cfg, clusterID)
@@ -554,6 +564,7 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 			n.warnOfFormerCluster()
 			n.lastSeen.load(clusterID, n.cfg.Name)
 			n.teams.Remember(n.lastSeen.get().Revoked)
+			_ = n.rollbacks.Refresh(ctx) // the next status reads it again
 			err = n.teams.Open(ctx, n.remotes.Records)
 		}
 		return err

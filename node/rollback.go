@@ -2,12 +2,18 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
+	"time"
 
 	"godwit/actors"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
 	"godwit/storage/backend"
 )
+
+// recordRollbackTimeout is how long storing a rollback may delay the recovery.
+const recordRollbackTimeout = 4 * time.Second
 
 // onRollback reports that the record with a key has gone back in time, and restores lost revocations.
 func (n *Node) onRollback(key string) {
@@ -15,6 +21,34 @@ func (n *Node) onRollback(key string) {
 		"resume from older records, and recent requests may need to be resubmitted", slog.String("record", key))
 	n.metrics.RolledBack()
 	wake(n.rolledBack)
+	if n.rollbacks != nil {
+		n.recordRollback(key)
+	}
+}
+
+// recordRollback stores a rollback before the node loads its shards again, so that no group fires without a warning.
+func (n *Node) recordRollback(key string) {
+	// A lost lease dates the rollback, even if the node was idle or stopped. The loss of another record is noticed
+	// before the next write to it.
+	lost := n.lastSeen.get().Renewed
+	if key != "nodes/"+n.cfg.Name || lost.IsZero() {
+		lost = time.Now()
+	}
+	ctx, cancel := context.WithTimeout(storage.WithPriority(n.killed, storage.PriorityLease), recordRollbackTimeout)
+	defer cancel()
+	if err := n.rollbacks.Add(ctx, lost); err != nil {
+		n.cfg.Logger.Warn("failed to record rollback", slog.Any("error", err))
+	}
+	n.warnOfRollback()
+}
+
+// warnOfRollback warns for a day after a rollback.
+func (n *Node) warnOfRollback() {
+	var err error
+	if at, recent := n.rollbacks.Recent(); recent {
+		err = fmt.Errorf("state store rollback detected at %s: repeat the requests made shortly before the failover or restore", at.Format(time.RFC3339))
+	}
+	n.warn(warnRollback, err)
 }
 
 // restoreRevocations reconciles the revocations of all nodes after each rollback, until ctx ends. It also does so

@@ -27,6 +27,7 @@ func (n *Node) openAPI() error {
 	cfg := api.Config{
 		Engine:        n.engine,
 		Cluster:       &deadNodes{storeCheck: &storeCheck{engine: n.engine, node: n}},
+		StoreError:    n.storeError,
 		Sets:          n.engine,
 		Syncs:         &n.engine.syncs,
 		Places:        n.backendsOf,

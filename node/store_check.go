@@ -2,13 +2,13 @@ package node
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"connectrpc.com/connect"
 	"golang.org/x/sync/singleflight"
 
 	"godwit/actors"
-	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/storage"
 )
@@ -36,10 +36,12 @@ func (c *storeCheck) Nodes(ctx context.Context) ([]actors.NodeStatus, error) {
 		return members, err
 	}
 	for i := range members {
-		if m := &members[i]; m.Name == c.node.cfg.Name && m.Impairment != placement.NoStore {
+		if m := &members[i]; m.Name == c.node.cfg.Name {
+			if m.Impairment != placement.NoStore {
+				m.Since = time.Now()
+			}
 			m.Impairment = placement.NoStore
-			m.Cause = ""
-			m.Since = time.Now()
+			m.Cause = c.node.storeError()
 		}
 	}
 	return members, err
@@ -51,14 +53,15 @@ func wantsStoreCheck(ctx context.Context) bool {
 	return ok && call.RequestHeader().Get("Godwit-Check-Store") != ""
 }
 
-// start begins a check, and returns a function that waits for its result. Concurrent checks share one read.
+// start begins a check, and returns a function that waits for its result. Concurrent checks share one read, from
+// which the node also learns of rollbacks that other nodes detected.
 func (c *storeCheck) start() (readable func() bool) {
 	// A read from a hung mount ignores its context.
 	timeout := time.After(storeCheckTimeout)
 	read := c.reads.DoChan("", func() (any, error) {
 		ctx, cancel := context.WithTimeout(storage.WithPriority(c.node.killed, storage.PriorityLease), storeCheckTimeout)
 		defer cancel()
-		return c.node.records.Get(ctx, record.ClusterKey)
+		return nil, c.node.rollbacks.Refresh(ctx)
 	})
 	return func() bool {
 		if len(read) > 0 { // the caller may have waited for something else until after the timeout
@@ -71,4 +74,22 @@ func (c *storeCheck) start() (readable func() bool) {
 			return false
 		}
 	}
+}
+
+// storeError returns why a recent request to the state store failed, or "".
+func (n *Node) storeError() string {
+	_, cause := n.storeClient.Load().LastFailure()
+	return cause
+}
+
+// warnOfStore warns while the state store is full. That does not impair the node, because its lease needs no new space.
+func (n *Node) warnOfStore() {
+	var err error
+	switch kind, cause := n.storeClient.Load().LastFailure(); {
+	case kind == storage.ErrFull:
+		err = errors.New("state store is full: " + cause)
+	case cause != "":
+		n.tell() // the cause of an impairment may have changed
+	}
+	n.warn(warnStoreFull, err)
 }

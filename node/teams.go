@@ -30,6 +30,7 @@ func (n *Node) openTeams() (err error) {
 		return err
 	}
 	n.lastSeen = newLastSeen(n.cfg.DataDir)
+	n.rollbacks = &record.Rollbacks{}
 	n.rolledBack = make(chan struct{}, 1)
 	cfg := teamsConfig(n.cfg, n.issuers)
 	cfg.Revoked = n.lastSeen.setRevoked

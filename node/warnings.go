@@ -29,12 +29,14 @@ const (
 	warnRoots       = "roots-differ"
 	warnDataDir     = "data-dir-full"
 	warnHistory     = "history-large"
+	warnRollback    = "store-rolled-back"
+	warnStoreFull   = "store-full"
 )
 
 func allWarnings() []string {
 	return []string{
 		warnCertificate, warnReload, warnRestart, warnHosts, warnTokens, warnEgress, warnCommands,
-		warnDrained, warnNewCluster, warnRoots, warnDataDir, warnHistory,
+		warnDrained, warnNewCluster, warnRoots, warnDataDir, warnHistory, warnRollback, warnStoreFull,
 	}
 }
 
@@ -96,6 +98,8 @@ func (n *Node) watchWarnings(ctx context.Context) error {
 	for {
 		n.warnOfCertificate()
 		n.warn(warnDataDir, checkDataSpace(n.cfg))
+		n.warnOfRollback()
+		n.warnOfStore()
 		if n.readiness.started() == nil {
 			n.warnOfFormerCluster()
 			n.warn(warnRoots, n.roots.Lacking())

@@ -42,6 +42,8 @@ type Store struct {
 	Logger  *slog.Logger
 	// Formats is told about the records that are read and written. It may be nil.
 	Formats *Formats
+	// Rollbacks may be nil.
+	Rollbacks *Rollbacks
 	// Role is the role of this node; see [Store.Writer].
 	Role recordpb.Owner_Role
 	// Written is called after each attempt to write a record. It may be nil.
@@ -58,7 +60,7 @@ func (w *Store) Write(ctx context.Context, key string, old storage.Version, body
 		body = w.resealed(key, body)
 		version, err = w.WriteOnce(ctx, key, old, body)
 		if first && storage.KindOf(err) == storage.ErrFull {
-			w.Logger.ErrorContext(ctx, "no space left for records: free up space in the data folder to resume transfers", slog.Any("error", err))
+			w.Logger.ErrorContext(ctx, "no space left for records: free up space in the state store to resume transfers", slog.Any("error", err))
 		}
 		first = false
 		if storage.IsLost(err) {

@@ -41,7 +41,7 @@ type report struct {
 	// trace is the trace that all counted members belong to, "" if there are several.
 	trace   string
 	counted int
-	// attention is the code of the first member that needs attention, or "".
+	// attention is the code of a rollback warning, or else of the first member that needs attention, or "".
 	attention errcode.Code
 }
 
@@ -89,7 +89,14 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 	if err != nil {
 		return nil, err
 	}
+	if err := d.Records.Rollbacks.Refresh(ctx); err != nil {
+		return nil, backend.AsError(err)
+	}
+	c.CheckRollbacks(d.Records.Rollbacks)
 	r := newReport(c, t.ID)
+	if c.RollbackWarning != nil {
+		r.attention = c.RollbackWarning.Code
+	}
 	err = d.eachMember(ctx, c, func(member *record.View) *errcode.Error {
 		if err := d.checkEnded(ctx, c, &member.State); err != nil {
 			return err
@@ -173,10 +180,15 @@ func (d *Deliverer) askGroup(ctx context.Context, id string) (groups.Completion,
 	return groups.ReadCompletion(ctx, d.Cluster, id)
 }
 
-// memberWarnings describes the first member of a group that has completed with a doubt, or returns "". Errors are
+// memberWarnings describes a rollback, or the first member that completed with a warning, or returns "". Errors are
 // ignored, because a notification is still sent after its group has been removed.
 func (d *Deliverer) memberWarnings(ctx context.Context, group string) (text string) {
 	c, _ := d.askGroup(ctx, group)
+	_ = d.Records.Rollbacks.Refresh(ctx)
+	c.CheckRollbacks(d.Records.Rollbacks)
+	if c.RollbackWarning != nil {
+		return c.RollbackWarning.Text()
+	}
 	_ = d.eachMember(ctx, &c, func(member *record.View) *errcode.Error {
 		doubt := member.State.AttentionWarning()
 		if doubt != nil {

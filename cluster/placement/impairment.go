@@ -38,7 +38,7 @@ func (i Impairment) Shown() Impairment {
 func (i Impairment) Describe() string {
 	switch i {
 	case NoStore:
-		return "cannot renew lease in the state store; check the node's network and credentials"
+		return "state store is not responding"
 	case CutOff:
 		return "cannot reach most other nodes; check the node's network"
 	case Shortage:

@@ -83,6 +83,8 @@ type Config struct {
 	// Called, if not nil, is called after every API call with the method, the error code ("" on
 	// success) and the duration.
 	Called func(method, code string, took time.Duration)
+	// StoreError, if not nil, returns why a recent request to the state store failed, or "".
+	StoreError func() string
 	// Traces makes the record of a transfer include the trace in which the transfer was created.
 	Traces bool
 	// RetryFor is the patience of transfers and syncs that specify neither their own nor their retries.
@@ -109,6 +111,9 @@ func New(cfg Config) http.Handler {
 	}
 	if cfg.Called == nil {
 		cfg.Called = func(string, string, time.Duration) {}
+	}
+	if cfg.StoreError == nil {
+		cfg.StoreError = func() string { return "" }
 	}
 	svc := &service{
 		engine:  cfg.Engine,
@@ -166,7 +171,7 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 		connect.WithCodec(translate.JSONCodec("json; charset=utf-8")),
 		connect.WithReadMaxBytes(apigate.MaxRequest),
 		connect.WithCompressMinBytes(minCompressed),
-		connect.WithInterceptors(interceptor{svc, cfg.Called}, apigate.Interceptor{}),
+		connect.WithInterceptors(interceptor{svc, cfg.Called, cfg.StoreError}, apigate.Interceptor{}),
 		connect.WithRecover(svc.recovered),
 	)
 	withLists := connect.WithHandlerOptions(options, connect.WithReadMaxBytes(apigate.MaxListRequest))

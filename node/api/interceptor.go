@@ -24,7 +24,8 @@ import (
 type interceptor struct {
 	*service
 	// called receives the name of the method and its error code, which is "" on success.
-	called func(method, code string, took time.Duration)
+	called     func(method, code string, took time.Duration)
+	storeError func() string
 }
 
 // WrapUnary implements [connect.Interceptor].
@@ -55,7 +56,7 @@ func (i interceptor) ended(ctx context.Context, spec connect.Spec, began time.Ti
 	method := path.Base(spec.Procedure)
 	code := ""
 	if err != nil {
-		failure := i.failure(ctx, method, err)
+		failure := i.failure(ctx, method, i.explainOutage(spec, err))
 		code = failure.Code().String()
 		err = failure
 	}

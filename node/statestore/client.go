@@ -3,6 +3,7 @@ package statestore
 import (
 	"context"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"godwit/internal/retry"
@@ -28,6 +29,8 @@ type Client struct {
 	store    storage.RecordStore
 	slots    limiter
 	suspects suspects
+
+	lastFailure atomic.Pointer[failure]
 }
 
 var (
@@ -85,6 +88,7 @@ func send[R any](ctx context.Context, c *Client, op, key string, request func() 
 			return result, &storage.Error{Op: op, Name: key, Kind: storage.ErrUnavailable, Err: withheld}
 		}
 		result, err = request()
+		c.noteFailure(ctx, err)
 		kind := storage.KindOf(err)
 		if priority != storage.PriorityLease && ctx.Err() == nil {
 			round = c.slots.observe(round, kind == storage.ErrUnavailable || kind == storage.ErrUnknown)

@@ -2092,7 +2092,7 @@ paths:
           name: orderBy
           schema:
             type: string
-        - description: Only the groups that need attention and have no task yet. ListTasks has the tasks that need attention.
+        - description: Only the groups that need attention and have no task yet, or were open during a rollback in the last day. ListTasks has the tasks that need attention.
           in: query
           name: needsAttention
           schema:
@@ -3599,7 +3599,7 @@ components:
       properties:
         attention:
           $ref: '#/components/schemas/Error'
-          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members".'
+          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members". The code members.invalid takes precedence: the state store was rolled back while the group was open.'
           readOnly: true
         autoEnableAfter:
           description: Enables the group automatically this long after its creation, unless it is already enabled. A duration in seconds, such as 3600s.
@@ -4665,7 +4665,7 @@ components:
       properties:
         attention:
           $ref: '#/components/schemas/Error'
-          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members".'
+          description: 'Output only: why a person should look at the group. Its policy cannot be met and it has not been retried, its task needs attention, or its members have ended and nothing will enable it. Otherwise, GetCompletionGroup returns the first warning of a completed member here once the group has ended, with field set to "members". The code members.invalid takes precedence: the state store was rolled back while the group was open.'
           readOnly: true
         autoEnableAfter:
           description: Enables the group automatically this long after its creation, unless it is already enabled. A duration in seconds, such as 3600s.
@@ -5027,7 +5027,7 @@ components:
             - OPEN
       properties:
         needsAttention:
-          description: Only the groups that need attention and have no task yet. ListTasks has the tasks that need attention.
+          description: Only the groups that need attention and have no task yet, or were open during a rollback in the last day. ListTasks has the tasks that need attention.
           type: boolean
         orderBy:
           description: id (the default), create_time or finish_time. Append " desc" to reverse the order. A missing finish time sorts as the smallest value.
@@ -5726,7 +5726,7 @@ components:
           description: The cause and the remedy of each warning in a sentence for people, by its name. Absent for a node that does not respond or runs an earlier version.
           type: object
         warnings:
-          description: 'What an operator should fix although the node keeps its work: "certificate", "reload-failed", "restart-needed", "hosts-differ", "tokens-differ", "egress-differs", "commands-differ", "roots-differ", "all-drained", "new-cluster", "data-dir-full" or "history-large".'
+          description: 'What an operator should fix although the node keeps its work: "certificate", "reload-failed", "restart-needed", "hosts-differ", "tokens-differ", "egress-differs", "commands-differ", "roots-differ", "all-drained", "new-cluster", "data-dir-full", "history-large", "store-full" or "store-rolled-back".'
           items:
             type: string
           type: array

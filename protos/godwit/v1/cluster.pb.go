@@ -110,7 +110,7 @@ type Node struct {
 	Cause *string `protobuf:"bytes,13,opt,name=cause,proto3,oneof" json:"cause,omitempty"`
 	// What an operator should fix although the node keeps its work: "certificate", "reload-failed",
 	// "restart-needed", "hosts-differ", "tokens-differ", "egress-differs", "commands-differ", "roots-differ",
-	// "all-drained", "new-cluster", "data-dir-full" or "history-large".
+	// "all-drained", "new-cluster", "data-dir-full", "history-large", "store-full" or "store-rolled-back".
 	Warnings []string `protobuf:"bytes,20,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The cause and the remedy of each warning in a sentence for people, by its name. Absent for a node that
 	// does not respond or runs an earlier version.

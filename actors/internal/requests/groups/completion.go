@@ -125,7 +125,16 @@ func (s *Requests) askCompletion(ctx context.Context, id, op string) (Completion
 
 // Completions lists completion groups by id.
 func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]Completion, bool, error) {
-	return entity.Page(ctx, s.cluster, record.KindCompletion, after, limit, errcode.CompletionNotFound, s.Completion, func(id string, why *errcode.Error) Completion {
+	read := s.Completion
+	if _, recent := s.rollbacks.Recent(); recent {
+		ctx = entity.WithHealthy(ctx) // the actors of groups do not know of rollbacks
+		read = func(ctx context.Context, id string) (Completion, error) {
+			c, err := s.Completion(ctx, id)
+			c.CheckRollbacks(s.rollbacks)
+			return c, err
+		}
+	}
+	return entity.Page(ctx, s.cluster, record.KindCompletion, after, limit, errcode.CompletionNotFound, read, func(id string, why *errcode.Error) Completion {
 		return Completion{State: completion.State{Spec: completion.Spec{ID: id}, Phase: completion.PhaseFailed, Err: why}}
 	})
 }

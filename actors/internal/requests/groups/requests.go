@@ -17,8 +17,9 @@ import (
 // Requests has the requests for all groups and tasks of a cluster. It is safe for concurrent use; its
 // errors are *errcode.Error.
 type Requests struct {
-	cluster Router
-	sealer  record.Sealer
+	cluster   Router
+	sealer    record.Sealer
+	rollbacks *record.Rollbacks
 	// checkTask refuses a new or changed task that the access rules forbid, or whose record format some
 	// node does not know.
 	checkTask func(ns string, spec *task.Spec, format uint32) *errcode.Error
@@ -28,8 +29,8 @@ type Requests struct {
 
 // NewRequests returns the requests for a cluster. CheckTask is applied to every new or changed task; timeout
 // is how long a request waits for an entity that is moving.
-func NewRequests(cluster Router, sealer record.Sealer, checkTask func(ns string, spec *task.Spec, format uint32) *errcode.Error, timeout time.Duration) *Requests {
-	return &Requests{cluster: cluster, sealer: sealer, checkTask: checkTask, timeout: timeout}
+func NewRequests(cluster Router, sealer record.Sealer, rollbacks *record.Rollbacks, checkTask func(ns string, spec *task.Spec, format uint32) *errcode.Error, timeout time.Duration) *Requests {
+	return &Requests{cluster: cluster, sealer: sealer, rollbacks: rollbacks, checkTask: checkTask, timeout: timeout}
 }
 
 // Router sends requests to transfers, groups and tasks on all nodes.

@@ -15,8 +15,13 @@ import (
 )
 
 // CompletionResult is like [Requests.Completion], but sets MemberError and MemberWarning if the group has ended.
+// It also sets RollbackWarning.
 func (s *Requests) CompletionResult(ctx context.Context, id string) (Completion, error) {
 	c, err := s.Completion(ctx, id)
+	if err == nil && c.State.Phase.Ended() { // only then, because clients poll unfinished groups
+		err = s.rollbacks.Refresh(ctx)
+	}
+	c.CheckRollbacks(s.rollbacks)
 	if err != nil || !c.State.Phase.Ended() {
 		return c, err
 	}

@@ -22,6 +22,15 @@ type Completion struct {
 	Task *Task
 	// MemberError and MemberWarning describe the first member with each; see [Requests.CompletionResult].
 	MemberError, MemberWarning *errcode.Error
+	// RollbackWarning is set by [Completion.CheckRollbacks].
+	RollbackWarning *errcode.Error
+}
+
+// CheckRollbacks sets RollbackWarning if the group was open when the state store lost writes.
+func (c *Completion) CheckRollbacks(rollbacks *record.Rollbacks) {
+	if s := &c.State; !s.Created.IsZero() && !s.WasCanceled() && rollbacks.LostWriteBetween(s.Created, s.Enabled) {
+		c.RollbackWarning = errcode.FieldErrorf(errcode.Members, "members", "members may be missing: state store was rolled back while the group was open")
+	}
 }
 
 // Attention returns why a person should look at the group or its task, or nil.

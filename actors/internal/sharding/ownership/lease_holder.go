@@ -442,7 +442,7 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 		h.endRenewals(ctx)
 	case storage.KindOf(msg.err) == storage.ErrFull && !h.full:
 		h.full = true
-		h.cfg.Logger.Error("no space left to renew the node's lease: free up space in the data folder to resume transfers", slog.Any("error", msg.err))
+		h.cfg.Logger.Error("no space left to renew the node's lease: free up space in the state store to resume transfers", slog.Any("error", msg.err))
 	default:
 		h.cfg.Logger.Warn("failed to renew lease", slog.Any("error", msg.err))
 		if msg.lease.GetIdle() {

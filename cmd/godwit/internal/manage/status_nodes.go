@@ -71,9 +71,15 @@ func (c clusterStatus) withoutStore() string {
 
 // outageError is the error of a status that cannot list jobs during an outage of the state store.
 func (c clusterStatus) outageError() error {
+	cause := ""
+	for _, n := range c {
+		if n.GetImpairment() == noStore && len(n.GetCause()) > len(cause) { // some nodes may know only of a timeout
+			cause = n.GetCause()
+		}
+	}
 	return &cli.Error{
 		Code:    string(errcode.StoreUnavailable),
-		Message: "cannot list jobs: state store is unreachable from " + c.withoutStore(),
+		Message: "cannot list jobs: state store is unreachable from " + c.withoutStore() + ": " + cause,
 		Advice:  "Check the state store and the node logs. Jobs will resume when the store is reachable again.",
 	}
 }

@@ -1,0 +1,32 @@
+package api
+
+import (
+	"errors"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"godwit/internal/lazyregexp"
+	"godwit/transfer/errcode"
+)
+
+// unknownOutcome matches the part of a message that applies only to writes. The node that owns a record may run
+// another version, and only its message arrives here.
+var unknownOutcome = lazyregexp.New(` and may or may not have taken effect|; check \w+ current state to see whether the request took effect`)
+
+// explainOutage adds the last error of the state store to the error of a call that got no response.
+func (i interceptor) explainOutage(spec connect.Spec, err error) error {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if !ok || (e.Code != errcode.StoreUnavailable && e.Code != errcode.ShuttingDown) {
+		return err
+	}
+	explained := *e
+	explained.Err = err
+	if spec.IdempotencyLevel == connect.IdempotencyNoSideEffects || spec.StreamType == connect.StreamTypeServer {
+		explained.Message = unknownOutcome().ReplaceAllString(e.Message, "")
+	}
+	if cause := i.storeError(); cause != "" && !strings.Contains(e.Message, cause) {
+		explained.Message += "; last state store error: " + cause
+	}
+	return &explained
+}

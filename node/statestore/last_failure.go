@@ -1,0 +1,47 @@
+package statestore
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"godwit/storage"
+)
+
+// failureLifetime is how long a failed request explains other errors.
+const failureLifetime = 30 * time.Second
+
+// failure is the cause of a failed request, without its key.
+type failure struct {
+	kind storage.Kind
+	text string
+	at   time.Time
+}
+
+// noteFailure remembers an error that concerns the store, and not one record or the caller.
+func (c *Client) noteFailure(ctx context.Context, err error) {
+	e, ok := errors.AsType[*storage.Error](err)
+	if !ok || e.Err == nil || ctx.Err() != nil {
+		return
+	}
+	switch e.Kind {
+	case storage.ErrUnavailable, storage.ErrUnknown, storage.ErrFull, storage.ErrDenied:
+		c.lastFailure.Store(&failure{e.Kind, strings.ToValidUTF8(e.Err.Error(), ""), time.Now()})
+	}
+}
+
+// LastFailure returns the kind and the cause of the last failed request, or "" if none failed recently. c may be nil.
+func (c *Client) LastFailure() (storage.Kind, string) {
+	if c == nil {
+		return "", ""
+	}
+	last := c.lastFailure.Load()
+	if last == nil || time.Since(last.at) > failureLifetime {
+		return "", ""
+	}
+	if database, ok := c.store.(interface{ Blocker() string }); ok && database.Blocker() != "" {
+		return last.kind, database.Blocker() + ": " + last.text
+	}
+	return last.kind, last.text
+}
