@@ -290,10 +290,12 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	// The source is in an SFTP mailbox, which removes a file once it has been read, and the destination has
 	// an older file of the same name and size. Comparing the two would consume the source. If they then
 	// differ, the move may not replace the destination, and the source's content is lost. A file that is
-	// older than the source is unlikely to be its copy, so the move fails without opening the mailbox's file,
-	// unless there are checksums to verify. TestMailboxKeepsAFileWhoseNameIsTaken_Long in cmd/godwit/systemtest shows this,
+	// older than the source is unlikely to be its copy, so the mailbox's file is not opened, unless a move
+	// has checksums to verify. TestMailboxKeepsAFileWhoseNameIsTaken_Long in cmd/godwit/systemtest shows this,
 	// in the case "mv FILE DST".
-	src.keepUnopened = len(sums) == 0 && from.NewerThan(to)
+	src.keepUnopened = (len(sums) == 0 || src.Stays) && from.NewerThan(to)
+	// A destination in a mailbox would be gone before its recipient collects it, and a copy would still succeed.
+	dst.keepUnopened = src.Stays
 	c, err := checkEqual(ctx, src, from, dst, to, sums...)
 	if err != nil {
 		return nil, err
@@ -322,7 +324,7 @@ func checkEqual(ctx context.Context, src File, from *content.Version, dst File, 
 	verdict, err := c.Run(ctx)
 	switch {
 	case errors.Is(err, backend.ErrDeclined):
-		return c, errcode.Errorf(errcode.DestExists, "%s exists and is older than the source", dst.redacted())
+		return c, errcode.Errorf(errcode.DestExists, "%s exists and was not compared: the server may delete files on read (see --sftp-mode)", dst.redacted())
 	case c.Copy.Failed:
 		return c, dst.explainUnread(ctx, err)
 	case err != nil:

@@ -4,6 +4,7 @@ package systemtest
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -138,6 +139,34 @@ func TestMailboxKeepsAFileWhoseNameIsTaken_Long(t *testing.T) {
 			code, out := m.run(strings.Fields(places.Replace(command + " --if-exists fail"))...)
 			if opens := mailbox.Opens("box/f1000"); code == 0 || opens > 0 {
 				t.Errorf("exit code %d after %d opens:\n%s", code, opens, out)
+			}
+		})
+	}
+}
+
+// A comparison would consume a file that its recipient has not collected, or a new file that the destination lacks.
+func TestCopyComparesNoFileOfAMailbox(t *testing.T) {
+	for _, c := range []struct {
+		command string
+		same    bool
+	}{
+		{"put LOCAL BOX", true},
+		{"put LOCAL BOX", false},
+		{"cp BOX LOCAL", false},
+		{"cp BOX LOCAL --checksum SUM", false},
+	} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			m := newMailboxTest(t, &sftptest.DeleteOnRead{Empties: true}, 1000)
+			local := m.files["f1000"]
+			sum := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(local)))
+			if !c.same {
+				local = strings.Repeat("x", 1000)
+			}
+			writeDated(t, m.got+"f1000", local, time.Now().Add(-24*time.Hour))
+			places := strings.NewReplacer("LOCAL", m.got+"f1000", "BOX", m.box+"f1000", "SUM", sum)
+			code, out := m.run(strings.Fields(places.Replace(c.command))...)
+			if left, err := os.ReadFile(filepath.Join(m.root, "box", "f1000")); code != 5 || string(left) != m.files["f1000"] {
+				t.Errorf("exit code %d, want 5; the mailbox has %d of 1000 bytes: %v\n%s", code, len(left), err, out)
 			}
 		})
 	}

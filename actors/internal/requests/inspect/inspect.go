@@ -41,7 +41,8 @@ func (in *Inspector) Inspect(ctx context.Context, spec request.Spec, known conte
 		head := spec
 		head.Method = http.MethodHead
 		found, err := in.inspect(hostgate.BeforeGET(ctx), head, known, 0)
-		if err == nil && (found.Unchanged || found.Name != "" || (!known.Empty() && !found.Validator.Empty())) {
+		// Opening a file on an SFTP server reveals nothing more, and a mailbox would delete the file.
+		if err == nil && (spec.Source.Scheme().SSH || found.Unchanged || found.Name != "" || (!known.Empty() && !found.Validator.Empty())) {
 			return found, nil
 		}
 	}
