@@ -41,17 +41,16 @@ func TestIdenticalDestination(t *testing.T) {
 			p.modified = time.Now().Add(-time.Hour)
 			p.later.Store(true)
 			p.put(p.old(), p.modified)
-			written := p.modified
-			if r.backend == "sftp" { // a newer source is not opened, because its server may delete it after a read
-				written = time.Now()
-			}
-			writeDated(t, p.to+"/"+routeFile, "", written)
+			writeDated(t, p.to+"/"+routeFile, "", p.modified)
 			p.replaceCopy()
 			expect := func(step string, want errcode.Code, options ...string) {
 				t.Helper()
 				args := slices.Concat([]string{r.command, p.source + routeFile, p.target}, options)
 				if r.backend == "folder" {
 					args[1] = p.path()
+				}
+				if r.backend == "sftp" || r.destination == "sftp" { // the test server could be a mailbox
+					args = append(args, "--sftp-mode=files")
 				}
 				exit, output := p.work(args...)
 				if code := codeOfCommand(exit, output); code != want || p.result() != "new" {
@@ -80,6 +79,10 @@ func TestIdenticalDestinationInOtherSituations(t *testing.T) {
 		{name: "longer file", before: "a=1 b=11", commands: "cp a b", code: 5},
 		{name: "link to the source", before: "a=1 b->a", commands: "cp a b", code: 5},
 		{name: "get", before: "s3://one/a=1 a=1", commands: "get s3://one/a a", code: 5},
+		{name: "repeated with an ID", before: "a=1 b=1", commands: "cp a b --id x; cp a b --id x"},
+		{name: "repeated with an ID to a bucket", before: "a=1 s3://one/a=1", commands: "put a s3://one/a --id x; put a s3://one/a --id x"},
+		{name: "new source with an ID", before: "a=1 b=1", commands: "cp a b --id x; + a=2; cp a b --id x", after: "a=2 b=1", code: 5},
+		{name: "new destination with an ID", before: "a=1 b=1", commands: "cp a b --id x; + b=2; cp a b --id x", after: "a=1 b=2", code: 5},
 		{name: "own copy with fail", before: "a=1", commands: "cp a b; cp a b --if-exists fail", after: "a=1 b=1"},
 	})
 }

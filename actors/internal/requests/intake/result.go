@@ -156,7 +156,23 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 		return in.findRepeated(ctx, &spec)
 	}
 	found, err := in.findDownload(ctx, spec, adopt)
+	if found == nil && err == nil && spec.ComparesExisting() && !spec.HasDerivedID() {
+		found = in.findIdentical(ctx, &spec)
+	}
 	return Result{Current: found}, err
+}
+
+// findIdentical returns the transfer with the id of spec if it kept an existing file that still equals the source. Such
+// a transfer records no versions, so the files are compared again.
+func (in *Intake) findIdentical(ctx context.Context, spec *request.Spec) *record.View {
+	last, err := in.Router.Get(ctx, spec.ID)
+	if err != nil || !last.State.Skipped || last.State.Spec.Destination.Place != spec.Destination.Place {
+		return nil
+	}
+	if proof, _ := in.Stores.For(ctx).FindCopy(ctx, spec); proof == nil {
+		return nil
+	}
+	return last
 }
 
 // FindIntact finds the completed download with the id and the destination of spec, if that destination still has
