@@ -224,6 +224,7 @@ func (m *machine) startPlan() {
 		Index:   m.activity.index,
 		Apart:   m.Apart,
 		Emptied: m.mayHaveMoved(),
+		First:   m.LastSuccess.IsZero(),
 	})
 }
 

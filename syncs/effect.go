@@ -32,6 +32,8 @@ type (
 		Index plan.Table
 		// Apart is [State.Apart]. Emptied means that earlier runs may have moved all files of the source.
 		Apart, Emptied bool
+		// First means that no run has succeeded yet, not counting dry runs.
+		First bool
 	}
 	// DeleteBatches deletes batches in the background. Answered by BatchesDeleted.
 	DeleteBatches struct{ IDs []string }

@@ -26,8 +26,8 @@ type planner struct {
 
 type yieldPage = func(*plan.Page, error) bool
 
-// all yields the pages of a run that lists the source.
-func (p *planner) all(ctx context.Context) iter.Seq2[*plan.Page, error] {
+// all yields the pages of a run that lists the source. See [syncs.StartPlan] for first.
+func (p *planner) all(ctx context.Context, first bool) iter.Seq2[*plan.Page, error] {
 	return func(yield yieldPage) {
 		var hides atomic.Bool
 		watched := backend.WatchDotFiles(ctx, func() { hides.Store(p.rules.Filter.WantsDotFiles()) })
@@ -35,7 +35,7 @@ func (p *planner) all(ctx context.Context) iter.Seq2[*plan.Page, error] {
 			if err == nil && hides.Load() {
 				page.Next.Findings.SourceMayHide = true
 			}
-			if err == nil && p.rules.Run == 1 && page.Next.Listed.Source == 0 {
+			if err == nil && first && len(p.index) == 0 && page.Next.Listed.Source == 0 {
 				page.Next.Findings.EmptySource = p.lister.IsEmptyLocalSource(ctx)
 			}
 			return yield(page, err)

@@ -37,6 +37,7 @@ func TestFirstRunFromAnEmptyFolder(t *testing.T) {
 		{"a/", "sync a s3://one/monday", true},
 		{"a/", "sync a b --exclude *.tmp", true},
 		{"a/", "sync a b --dry-run", true},
+		{"a/", "sync a b --dry-run; sync a b", true},
 		{"a/disk/", "sync a b", true},
 		{"a/", "cp -r a b", true},
 
