@@ -8,4 +8,4 @@ import (
 )
 
 // PunchHole fails on this system.
-func PunchHole(*os.File, int64) error { return errors.ErrUnsupported }
+func PunchHole(*os.File, int64, int64) error { return errors.ErrUnsupported }

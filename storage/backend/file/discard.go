@@ -27,5 +27,5 @@ func (o *Backend) DiscardStart(ctx context.Context, up backend.Upload, size int6
 		return err
 	}
 	defer f.Close()
-	return disk.PunchHole(f, size)
+	return disk.PunchHole(f, 0, size)
 }

@@ -3,6 +3,8 @@ package file
 import (
 	"bytes"
 	"os"
+
+	"godwit/storage/disk"
 )
 
 // The copy of a sparse file starts as one hole of its final size, and only blocks with data are written. The partial
@@ -15,7 +17,7 @@ var zeroBlock [holeSize]byte
 
 // makeSparse extends an empty file to size bytes. It reports false if the file system does not support holes.
 func makeSparse(f *os.File, size int64) bool {
-	return punchHole(f, 0, size) == nil && f.Truncate(size) == nil
+	return disk.PunchHole(f, 0, size) == nil && f.Truncate(size) == nil
 }
 
 // writeAt writes data to a file. If sparse is set, the range must lie within the file's size, and blocks of zeros become
@@ -27,7 +29,7 @@ func writeAt(f *os.File, data []byte, offset int64, sparse bool) error {
 		for end < len(data) && isZero(end) == zero {
 			end = min(end+holeSize, len(data))
 		}
-		if zero && punchHole(f, offset+int64(start), int64(end-start)) == nil {
+		if zero && disk.PunchHole(f, offset+int64(start), int64(end-start)) == nil {
 			continue
 		}
 		if _, err := f.WriteAt(data[start:end], offset+int64(start)); err != nil {

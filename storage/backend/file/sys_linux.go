@@ -94,11 +94,6 @@ func sizeWithReserve(info fs.FileInfo) int64 {
 	return info.Size()
 }
 
-// punchHole frees a range of a file, which then reads as zeros.
-func punchHole(f *os.File, offset, size int64) error {
-	return unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, offset, size)
-}
-
 // startWriteback asks the system to begin writing a range, so that less is left to write when the
 // object is synced. Errors are ignored, because nothing depends on it.
 func startWriteback(f *os.File, offset, size int64) {
