@@ -3,7 +3,12 @@ package fetch
 import (
 	"sync/atomic"
 	"time"
+
+	"godwit/internal/retry"
 )
+
+// windowPollInterval is how often a waiting worker checks the window. The reader has a full window to read meanwhile.
+const windowPollInterval = 5 * time.Millisecond
 
 // Window keeps the connections of a download within a range of bytes, which its owner moves forward. Parts are
 // assigned in order and in short runs, and none begins beyond the window. A worker that reaches the end of the window
@@ -12,12 +17,11 @@ import (
 type Window struct {
 	size  int64
 	start atomic.Int64
-	moved chan struct{}
 }
 
 // NewWindow returns a window of size bytes that begins at start.
 func NewWindow(start, size int64) *Window {
-	w := &Window{size: size, moved: make(chan struct{}, 1)}
+	w := &Window{size: size}
 	w.start.Store(start)
 	return w
 }
@@ -29,10 +33,6 @@ func (w *Window) Start() int64 { return w.start.Load() }
 func (w *Window) MoveTo(start int64) {
 	for old := w.start.Load(); old < start && !w.start.CompareAndSwap(old, start); {
 		old = w.start.Load()
-	}
-	select {
-	case w.moved <- struct{}{}:
-	default:
 	}
 }
 
@@ -80,13 +80,8 @@ func (f *fetcher) mustYield(part int) bool {
 // awaitWindow waits until the worker's part is in the window. It returns false if the run ends first.
 func (w *worker) awaitWindow() bool {
 	for w.isBeyondWindow(w.part) {
-		if w.run.ctx.Err() != nil || w.run.finishing.Load() {
+		if w.run.finishing.Load() || retry.Sleep(w.run.ctx, windowPollInterval) != nil {
 			return false
-		}
-		select {
-		case <-w.Window.moved:
-		case <-w.run.ctx.Done():
-		case <-time.After(sampleInterval):
 		}
 	}
 	return true

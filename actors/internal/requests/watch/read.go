@@ -141,9 +141,7 @@ func (h *Hub) stream(ctx context.Context, id string, r ReadOptions) *stream {
 // Close stops reading.
 func (r *stream) Close() error {
 	r.cancelReadAhead()
-	if r.claimed {
-		r.hub.cfg.Readers.Unclaim(r.id, &r.position)
-	}
+	r.hub.cfg.Readers.Unclaim(r.id, &r.position)
 	r.cancel()
 	r.watch.Close()
 	return r.closeBody()
@@ -213,7 +211,8 @@ func (r *stream) openNext() error {
 	if s.Spec.Direction == request.Upload {
 		return r.openAnswer(s)
 	}
-	if s.Window() > 0 && !r.claimed {
+	// A service that takes over the data folder uses no window, but the start of the file is still gone.
+	if (s.Window() > 0 || s.Gen.Discarded > 0) && !r.claimed {
 		if err := r.claim(); err != nil {
 			return err
 		}
