@@ -221,6 +221,12 @@ func TestStreamedPut(t *testing.T) {
 				w.Errorf("the object has only %d bytes", got)
 			}
 		},
+		"part exceeds the memory budget": func(w *streamWorld) {
+			if got := w.shell(1, `"$0" put - s3://bucket/dump --part-size 512M <"$1"`); !strings.Contains(got.stderr, "too large") {
+				w.Errorf("got %q, want the cause", got.stderr)
+			}
+			w.wantObject(nil)
+		},
 		"node's command finishes first": func(w *streamWorld) {
 			host := w.startPut("s3://bucket/other")
 			p := w.startPut(dumpURL)

@@ -101,9 +101,9 @@ func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 	if n < 0 || int64(n) > p.largest {
 		return nil, &storage.Error{
 			Op:   "get buffer",
-			Name: fmt.Sprint(n),
+			Name: fmt.Sprintf("part of %d bytes", n),
 			Kind: storage.ErrInvalid,
-			Err:  fmt.Errorf("memory budget is %d bytes", p.largest),
+			Err:  fmt.Errorf("memory budget is %d bytes; the file is too large to upload with this part size", p.largest),
 		}
 	}
 	if n == 0 {

@@ -134,7 +134,8 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	case c.sync.GetDryRun():
 		return c.Preview(ctx, requests(all))
 	case c.stdout.chosen:
-		tuneCollectorForStream()
+		// Each byte passes through a new buffer, and frequent collections would cost a quarter of the CPU time.
+		setGCPercent(maxGCPercent)
 		// The reader may be a streamed upload, for whose end this command waits before it exits.
 		if file, ok := c.App.Stdout.(*os.File); ok {
 			defer func() { _ = file.Close() }()

@@ -33,11 +33,10 @@ func tuneCollector(lines int) {
 	}
 }
 
-// tuneCollectorForStream makes collections rarer. Each byte for standard output passes through a new buffer, which would
-// otherwise cost a quarter of the CPU time. GOGC takes precedence.
-func tuneCollectorForStream() {
+// setGCPercent is like [debug.SetGCPercent], but GOGC takes precedence.
+func setGCPercent(percent int) {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(maxGCPercent)
+		debug.SetGCPercent(percent)
 	}
 }
 

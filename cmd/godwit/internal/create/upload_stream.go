@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
-	"runtime/debug"
 
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
@@ -55,9 +53,7 @@ func (u *uploader) stream(ctx context.Context, s *session.Session, t *pb.Transfe
 	if !u.Quiet.Quiet && u.App.Format != cli.JSON {
 		fmt.Fprintln(u.App.Stderr, "Streaming the rest of the input to save disk space. This upload cannot be resumed.")
 	}
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(streamGCPercent)
-	}
+	setGCPercent(streamGCPercent)
 	pipeCtx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
 	if t.Source.Url, err = s.Pipe(pipeCtx, t.GetSource().GetUrl(), rest); err != nil {

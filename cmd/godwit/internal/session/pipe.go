@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -44,7 +43,7 @@ func (s *Session) Pipe(ctx context.Context, start string, rest io.Reader) (strin
 }
 
 // awaitPipes keeps the node in this process running for the streamed uploads of other commands, which cannot resume.
-func (s *Session) awaitPipes(ctx context.Context, notes io.Writer) {
+func (s *Session) awaitPipes(ctx context.Context) {
 	if !s.Embedded() || !s.stopBy.IsZero() || !s.node.hasGuests() {
 		return
 	}
@@ -53,7 +52,7 @@ func (s *Session) awaitPipes(ctx context.Context, notes io.Writer) {
 		if !t.GetUpload().GetSpooled() || !strings.HasSuffix(t.GetSource().GetUrl(), request.PipeSuffix) {
 			continue
 		}
-		fmt.Fprintln(notes, "Waiting for the streamed upload of another command, which runs in this process.")
+		s.background.note("Waiting for the streamed upload of another command, which runs in this process.")
 		active, stop := context.WithCancel(ctx)
 		idle := time.AfterFunc(pipeIdle, stop)
 		for next := range s.Watch(active, t.GetId()) {

@@ -200,7 +200,7 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	t.opened = nil
 	err = cmp.Or(s.commit(ctx, err), err)
 	s.Settle(ctx)
-	s.awaitPipes(ctx, a.Stderr)
+	s.awaitPipes(ctx)
 	return cmp.Or(err, s.leave())
 }
 
