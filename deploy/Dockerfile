@@ -14,7 +14,7 @@ RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache
     CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH \
     go build -trimpath -ldflags "-s -w -X main.version=$VERSION" -o /root-fs/usr/local/bin/godwit ./cmd/godwit
 RUN mkdir -p /root-fs/etc/ssl/certs /root-fs/tmp /owned/data /owned/shared/state /owned/shared/files /owned/keys \
- && chmod 1777 /root-fs/tmp \
+ && chmod 1777 /root-fs/tmp /owned/data \
  && cp /etc/ssl/certs/ca-certificates.crt /root-fs/etc/ssl/certs/ \
  && printf 'root:x:0:0:root:/:/sbin/nologin\ngodwit:x:65532:65532:godwit:/data:/sbin/nologin\n' >/root-fs/etc/passwd \
  && printf 'root:x:0:\ngodwit:x:65532:\n' >/root-fs/etc/group

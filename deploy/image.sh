@@ -68,7 +68,8 @@ godwit_files() {
 	CGO_ENABLED=0 GOOS=linux go build -trimpath -tags "${GODWIT_TAGS:-}" -ldflags "-s -w -X main.version=$version" \
 		-o "$context/root/usr/local/bin/godwit" ./cmd/godwit
 	accounts
-	folders data shared/state shared/files keys
+	folders owned/{data,shared/state,shared/files,keys}
+	chmod 1777 "$context/owned/data" # the container may run as any user
 }
 
 godwit() {

@@ -39,7 +39,7 @@ func TestDockerfilesAgree(t *testing.T) {
 func TestDockerfileBuildsAsTheScriptDoes(t *testing.T) {
 	dockerfile := string(read(t, "Dockerfile"))
 	script := string(read(t, "image.sh"))
-	for _, part := range []string{"CGO_ENABLED=0", "-trimpath", `-ldflags "-s -w -X main.version=$`, "./cmd/godwit", "etc/passwd", "ca-certificates.crt"} {
+	for _, part := range []string{"CGO_ENABLED=0", "-trimpath", `-ldflags "-s -w -X main.version=$`, "./cmd/godwit", "etc/passwd", "owned/data", "ca-certificates.crt"} {
 		if !strings.Contains(dockerfile, part) || !strings.Contains(script, part) {
 			t.Errorf("one of Dockerfile and image.sh lacks %s", part)
 		}

@@ -2,9 +2,8 @@
 # last stage of Dockerfile to the same settings.
 FROM scratch
 COPY root /
-COPY --chown=65532:65532 data /data
-COPY --chown=65532:65532 shared /shared
-COPY --chown=65532:65532 keys /keys
+# COPY keeps the modes of the folders in its source, but not that of the source itself.
+COPY --chown=65532:65532 owned /
 
 LABEL org.opencontainers.image.title="godwit" \
       org.opencontainers.image.description="Moves big files and survives whatever happens meanwhile" \

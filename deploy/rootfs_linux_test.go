@@ -62,11 +62,9 @@ func (fs rootFS) copyFrom(buildContext string, args []string) error {
 		owner = given
 		args = args[1:]
 	}
-	destination := filepath.Join(fs.root, args[1])
-	if err := exec.Command("cp", "-aT", filepath.Join(buildContext, args[0]), destination).Run(); err != nil {
-		return err
-	}
-	return exec.Command("chown", "-R", owner, destination).Run()
+	// Like COPY, this copies the content of the folder, but not its mode.
+	const script = `mkdir -p -m 755 "$2" && cd "$1" && cp -a -- * "$2" && for name in *; do chown -R "$3" "$2/$name"; done`
+	return exec.Command("sh", "-ec", script, "copy", filepath.Join(buildContext, args[0]), filepath.Join(fs.root, args[1]), owner).Run()
 }
 
 func (fs rootFS) command(t *testing.T, program []string, args ...string) *exec.Cmd {
@@ -87,6 +85,15 @@ func TestRootFileSystem(t *testing.T) {
 	t.Run("certificates", fs.checkCertificates)
 	t.Run("downloads", fs.checkDownloads)
 	t.Run("service", fs.checkService)
+	// OpenShift chooses a user in group 0, and docker run --user often names both.
+	for _, user := range []syscall.Credential{{Uid: 1000680000}, {Uid: 1000, Gid: 1000}} {
+		t.Run(fmt.Sprintf("user %d:%d", user.Uid, user.Gid), func(t *testing.T) {
+			fs := buildRootFS(t, buildContext)
+			fs.user = user
+			fs.checkCertificates(t)
+			fs.checkService(t)
+		})
+	}
 }
 
 func (fs rootFS) checkCertificates(t *testing.T) {
