@@ -69,6 +69,7 @@ servers() {
 	report_missing_rights
 	install_object_stores
 	install_sign_in_proxy
+	install_from_debian /usr/bin/node:nodejs # a task's command under the systemd unit
 	list=$(git grep --untracked -l '^func Test.*_Long(' -- '*.go' ':!chaos' ':!storage/backend/gcs' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
 	mapfile -t packages <<<"$list"
 	long_tier go_test -tags integration -p 4 -count 1 -run '_Long$|^TestSuite$/rclone' -skip '^Test(ManyHistories|ManyTransfers|Cluster)_Long$' \
