@@ -281,7 +281,10 @@ func TestRefusedValues(t *testing.T) {
 		"enabled=false":                      "condition",
 		"minReadySeconds=-1":                 "minReadySeconds",
 		"replica=3":                          "replica",
-		"replicas=0":                         "replicas",
+		"replicas=-1":                        "replicas",
+		"tls.clientCerts=no":                 "clientCerts",
+		"config.client-certs=optional":       "config.client-certs",
+		"image.digest=latest":                "digest",
 		"config.join=elsewhere":              "config.join",
 		"config.insecure=true":               "config.insecure",
 		"terminationGracePeriodSeconds=10":   "terminationGracePeriodSeconds",
@@ -335,7 +338,9 @@ func TestAlerts(t *testing.T) {
 func TestValuesOfTheFirstChartSuffice(t *testing.T) {
 	const values = "godwit/ci/minimal-values.yaml"
 	const added = "caBundle=null,knownHosts=null,extraVolumes=null,extraVolumeMounts=null,extraInitContainers=null," +
-		"enabled=null,minReadySeconds=null,podSecurityContext=null,securityContext=null"
+		"enabled=null,minReadySeconds=null,podSecurityContext=null,securityContext=null," +
+		"global=null,commonLabels=null,annotations=null,image.digest=null,tls.clientCerts=null,service.extraSpec=null," +
+		"extraEnvFrom=null,extraObjects=null"
 	got := fmt.Sprint(render(t, "--values", values, "--set", added))
 	if want := fmt.Sprint(render(t, "--values", values)); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

@@ -29,9 +29,10 @@ const (
 	namespace = "transfers"
 	nodeName  = "godwit-0.godwit-nodes." + namespace + ".svc.cluster.local"
 	// hosts is the name service of the pods.
-	hosts = "127.0.0.1 " + apiServerName + " " + nodeName + " godwit-nodes." + namespace + ".svc.cluster.local\n" +
+	hosts = "127.0.0.1 " + apiServerName + " " + nodeName + " godwit godwit-nodes." + namespace + ".svc.cluster.local\n" +
 		"127.0.0.2 s3.example\n" +
-		"127.0.0.3 public.example\n"
+		"127.0.0.3 public.example\n" +
+		"127.0.0.4 example.com\n"
 	upgrade = "helm upgrade godwit deploy/helm/godwit --reset-then-reuse-values "
 	// isolatedVariable is set in the process that has a private network.
 	isolatedVariable = "GODWIT_TEST_ISOLATED"
@@ -54,15 +55,18 @@ func TestCluster_Long(t *testing.T) {
 	r.write("scan.sh", `echo "first scan"`)
 	r.write("commands.yaml", r.example("Known hosts, private CAs and commands", 1))
 	r.sh("cp private/ca.pem ca.crt\n" + r.example("Known hosts, private CAs and commands", 0))
-	r.sh(upgrade + "--set serviceAccountTokens.enabled=true,config.egress-allow=127.0.0.0/8")
+	r.sh(upgrade + "--set serviceAccountTokens.enabled=true,config.egress-allow=127.0.0.0/8,files.existingClaim=files")
 	r.startNode().awaitOutput("node is ready")
 	r.checkHelmTest()
 	r.checkMounts()
 	r.checkServiceAccountTokens()
+	r.checkLargeFolder()
+	r.checkExamples()
+	r.checkRestore()
 	r.checkChangeOfKey()
 }
 
-// rerunIsolated runs the test in a process with its own mounts and its own network, which has only
+// rerunIsolated runs the test in a process with its own mounts, host name and network, which has only
 // loopback. Servers can then have their usual ports, and nothing leaves the machine.
 func rerunIsolated(t *testing.T) {
 	speedtest.Long(t)
@@ -71,7 +75,7 @@ func rerunIsolated(t *testing.T) {
 			t.Skipf("%s is not on the PATH", program)
 		}
 	}
-	for _, program := range []string{"helm", "ip", "busybox"} {
+	for _, program := range []string{"helm", "ip", "busybox", "jq"} {
 		speedtest.Program(t, program)
 	}
 	if !isStatic(find("busybox")) {
@@ -85,7 +89,7 @@ func rerunIsolated(t *testing.T) {
 	}
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), isolatedVariable+"=1", "PATH="+bin+":"+os.Getenv("PATH"))
-	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWUTS, Pdeathsig: syscall.SIGKILL}
 	out, err := cmd.CombinedOutput()
 	if errors.Is(err, os.ErrPermission) {
 		t.Skipf("only root makes namespaces: %v", err)
@@ -148,19 +152,22 @@ func install(c *cluster) *release {
 	deploy, err := filepath.Abs("..")
 	c.must(err)
 	c.must(os.Symlink(deploy, filepath.Join(c.home, "deploy")))
+	c.must(os.Symlink(filepath.Join(deploy, "../docs/examples"), filepath.Join(c.home, "examples")))
+	r.images["registry.example.com/godwit"] = r.images["registry.example/godwit"]
 	// The pod of helm test needs a kubelet, so checkHelmTest runs it.
 	script, _, _ := strings.Cut(r.example("Install", 0), "helm test")
 	c.sh(strings.ReplaceAll(script, "…", "example"))
 	c.sh("kubectl label namespace $NS pod-security.kubernetes.io/{enforce,warn}=restricted")
-	// In a whole cluster, a controller does this.
+	// In a whole cluster, controllers do this.
 	c.sh("kubectl create configmap kube-root-ca.crt --from-file=ca.crt=kubernetes/ca.pem")
+	c.sh("kubectl create serviceaccount default")
 	return r
 }
 
-// serveTLS starts a server with a certificate from a new CA, whose files are in the folder authority.
+// serveTLS starts a server with a certificate from the CA in the folder authority, which it creates if necessary.
 func (r *release) serveTLS(authority, name, address string, handler http.Handler) {
-	r.sh("godwit certs init " + authority + "; godwit certs node " + authority + " server=" + name)
-	folder := filepath.Join(r.home, authority, "server")
+	r.sh("test -d " + authority + " || godwit certs init " + authority + "; godwit certs node " + authority + " " + name + "=" + name)
+	folder := filepath.Join(r.home, authority, name)
 	certificate, err := tls.LoadX509KeyPair(filepath.Join(folder, "node.pem"), filepath.Join(folder, "node.key"))
 	r.must(err)
 	listener, err := net.Listen("tcp", address)

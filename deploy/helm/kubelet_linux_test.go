@@ -19,8 +19,11 @@ import (
 
 // podSpec has the fields of a pod that decide what its processes see.
 type podSpec struct {
-	ServiceAccountName         string
-	SecurityContext            struct{ RunAsUser, RunAsGroup, FSGroup uint32 }
+	ServiceAccountName string
+	SecurityContext    struct {
+		RunAsUser, RunAsGroup, FSGroup uint32
+		FSGroupChangePolicy            string
+	}
 	InitContainers, Containers []containerSpec
 	Volumes                    []volume
 }
@@ -32,8 +35,9 @@ type containerSpec struct {
 		Name, Value string
 		ValueFrom   struct{ FieldRef struct{ FieldPath string } }
 	}
-	EnvFrom      []struct{ SecretRef struct{ Name string } }
-	VolumeMounts []struct {
+	SecurityContext struct{ ReadOnlyRootFilesystem bool }
+	EnvFrom         []struct{ SecretRef struct{ Name string } }
+	VolumeMounts    []struct {
 		Name, MountPath string
 		ReadOnly        bool
 	}
@@ -45,6 +49,7 @@ type volume struct {
 	ConfigMap, Secret, Projected *source
 	ServiceAccountToken          *struct{ Path string }
 	EmptyDir                     *struct{}
+	PersistentVolumeClaim        *struct{ ClaimName string }
 }
 
 type source struct {
@@ -67,6 +72,7 @@ type image struct {
 type pod struct {
 	*cluster
 	name    string
+	labels  map[string]string
 	spec    podSpec
 	images  map[string]image
 	volumes string
@@ -79,11 +85,15 @@ func (c *cluster) createPod(manifest string, images map[string]image) *pod {
 	c.Helper()
 	c.write("pod.yaml", manifest)
 	var admitted struct {
-		Metadata struct{ Name string }
-		Spec     podSpec
+		Metadata struct {
+			Name   string
+			Labels map[string]string
+		}
+		Spec podSpec
 	}
 	c.decode("kubectl create --dry-run=server --validate=strict --filename pod.yaml --output json", &admitted)
-	p := &pod{cluster: c, name: admitted.Metadata.Name, spec: admitted.Spec, images: images, volumes: c.TempDir()}
+	p := &pod{cluster: c, name: admitted.Metadata.Name, labels: admitted.Metadata.Labels, spec: admitted.Spec, images: images, volumes: c.TempDir()}
+	c.must(syscall.Sethostname([]byte(p.name)))
 	p.syncVolumes()
 	for _, spec := range p.spec.InitContainers {
 		if out, err := p.newContainer(spec).command().CombinedOutput(); err != nil {
@@ -98,6 +108,10 @@ func (c *cluster) createPod(manifest string, images map[string]image) *pod {
 func (p *pod) syncVolumes() {
 	for _, v := range p.spec.Volumes {
 		folder := filepath.Join(p.volumes, v.Name)
+		if v.PersistentVolumeClaim != nil {
+			p.attach(p.claim(v.PersistentVolumeClaim.ClaimName), folder)
+			continue
+		}
 		p.must(os.MkdirAll(folder, 0o700))
 		p.own(folder, 0o777|fs.ModeSetgid)
 		if v.EmptyDir != nil {
@@ -120,6 +134,25 @@ func (p *pod) syncVolumes() {
 		p.must(os.Symlink(filepath.Base(version), data+"_tmp"))
 		p.must(os.Rename(data+"_tmp", data))
 		p.must(os.RemoveAll(previous))
+	}
+}
+
+// claim returns the folder of a persistent volume.
+func (c *cluster) claim(name string) string {
+	folder := filepath.Join(c.home, "claims", name)
+	c.must(os.MkdirAll(folder, 0o755))
+	return folder
+}
+
+// attach links a persistent volume into the pod, and gives its files to the fsGroup.
+func (p *pod) attach(claim, link string) {
+	if err := os.Symlink(claim, link); os.IsExist(err) {
+		return
+	}
+	info, err := os.Stat(link)
+	p.must(err)
+	if user := p.spec.SecurityContext; user.FSGroupChangePolicy != "OnRootMismatch" || info.Sys().(*syscall.Stat_t).Gid != user.FSGroup {
+		p.sh(fmt.Sprintf("cd %s; chgrp -R %d .; chmod -R ug+rwX .; find . -type d -exec chmod g+s {} +", claim, user.FSGroup))
 	}
 }
 
@@ -178,9 +211,10 @@ func (p *pod) selected(data map[string][]byte, s *source) map[string][]byte {
 
 // container is the root folder, the command line and the environment of a process.
 type container struct {
-	pod       *pod
-	root      string
-	argv, env []string
+	pod *pod
+	// root is the folder in which the test writes files. The process sees it through the mount view.
+	root, view string
+	argv, env  []string
 }
 
 func (p *pod) newContainer(spec containerSpec) *container {
@@ -189,8 +223,13 @@ func (p *pod) newContainer(spec containerSpec) *container {
 	if !known {
 		p.Fatalf("the image %s is unknown", spec.Image)
 	}
-	c := &container{pod: p, root: p.TempDir(), env: slices.Clone(from.env)}
+	c := &container{pod: p, root: p.TempDir(), view: p.TempDir(), env: slices.Clone(from.env)}
 	p.must(os.Chmod(c.root, 0o755))
+	p.must(os.Mkdir(filepath.Join(c.root, "tmp"), 0o700))
+	p.must(os.Chmod(filepath.Join(c.root, "tmp"), 0o777|fs.ModeSticky))
+	c.mount(c.root, "/", spec.SecurityContext.ReadOnlyRootFilesystem)
+	p.must(os.Mkdir(filepath.Join(c.root, "proc"), 0o755))
+	p.must(syscall.Mount("proc", filepath.Join(c.view, "proc"), "proc", syscall.MS_RDONLY, ""))
 	for path, file := range from.files {
 		c.write(path, "")
 		c.mount(file, path, true)
@@ -210,8 +249,10 @@ func (p *pod) newContainer(spec containerSpec) *container {
 	var references []string
 	for _, e := range spec.Env {
 		e.Value = strings.NewReplacer(references...).Replace(e.Value)
-		if e.ValueFrom.FieldRef.FieldPath == "metadata.name" {
+		if field := e.ValueFrom.FieldRef.FieldPath; field == "metadata.name" {
 			e.Value = p.name
+		} else if label, ok := strings.CutPrefix(field, "metadata.labels"); ok {
+			e.Value = p.labels[strings.Trim(label, "[']")]
 		}
 		c.env = append(c.env, e.Name+"="+e.Value)
 		references = append(references, "$("+e.Name+")", e.Value)
@@ -233,7 +274,7 @@ func (c *container) write(path, content string) {
 }
 
 func (c *container) mount(source, path string, readOnly bool) {
-	target := filepath.Join(c.root, path)
+	target := filepath.Join(c.view, path)
 	c.pod.must(syscall.Mount(source, target, "", syscall.MS_BIND, ""))
 	c.pod.Cleanup(func() { syscall.Unmount(target, syscall.MNT_DETACH) })
 	if readOnly {
@@ -255,7 +296,7 @@ func (c *container) command(argv ...string) *exec.Cmd {
 	cmd.Dir = "/"
 	cmd.Env = cloudtest.Environ(nil, c.env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{
-		Chroot:     c.root,
+		Chroot:     c.view,
 		Credential: &syscall.Credential{Uid: user.RunAsUser, Gid: user.RunAsGroup, Groups: []uint32{user.FSGroup}},
 		Pdeathsig:  syscall.SIGKILL,
 	}

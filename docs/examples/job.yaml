@@ -12,8 +12,13 @@ spec:
   template:
     spec:
       restartPolicy: Never
+      automountServiceAccountToken: false
       enableServiceLinks: false # their GODWIT_ variables would be read as flags
-      securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: godwit
           image: registry.example.com/godwit:TAG
@@ -32,8 +37,16 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['batch.kubernetes.io/controller-uid']
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: tmp, mountPath: /tmp}
             - {name: client, mountPath: /etc/godwit/client, readOnly: true}
       volumes:
+        - {name: data, emptyDir: {sizeLimit: 2Gi}}
+        - {name: tmp, emptyDir: {sizeLimit: 2Gi}}
         - name: client
           secret: {secretName: godwit-client, defaultMode: 0440}

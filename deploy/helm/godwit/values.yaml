@@ -7,6 +7,15 @@ enabled: true
 nameOverride: ""
 fullnameOverride: ""
 
+global:
+  image:
+    # A mirror, which replaces the registry of image.repository.
+    registry: ""
+
+# Labels of all objects and pods, and annotations of the StatefulSet.
+commonLabels: {}
+annotations: {}
+
 # Nodes. Each has its own name, the pod's.
 replicas: 3
 
@@ -14,6 +23,8 @@ image:
   repository: godwit
   # The chart's appVersion when empty.
   tag: ""
+  # sha256:…, which is used instead of the tag.
+  digest: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
@@ -51,6 +62,8 @@ tls:
   cert: tls.crt
   key: tls.key
   ca: ca.crt
+  # With "optional", clients of the API need only a token. Nodes always need certificates.
+  clientCerts: required
   certManager:
     enabled: false
     issuerRef:
@@ -103,13 +116,15 @@ persistence:
   enabled: false
   size: 1Gi
   storageClassName: ""
-  # Of an emptyDir.
-  emptyDirSizeLimit: 1Gi
+  # A pod that exceeds this is evicted. Waiting API requests alone can take 1 GiB.
+  emptyDirSizeLimit: 2Gi
 
 service:
   type: ClusterIP
   port: 7480
   annotations: {}
+  # Merged into the spec of the Service, such as ipFamilyPolicy or loadBalancerSourceRanges.
+  extraSpec: {}
 
 clusterDomain: cluster.local
 
@@ -193,13 +208,18 @@ affinity: {}
 topologySpreadConstraints: []
 priorityClassName: ""
 extraEnv: []
+extraEnvFrom: []
 
 # Further files, such as the programs of config.commands; README.md has an example.
 # A Secret needs defaultMode: 0440, because nodes refuse keys that all may read.
+# A mount on /tmp replaces the chart's emptyDir of 2Gi.
 extraVolumes: []
 extraVolumeMounts: []
 # One without a securityContext gets that of the node.
 extraInitContainers: []
+
+# Further objects, such as an Ingress. Each is an object or a string, and is rendered as a template.
+extraObjects: []
 
 # The pod that `helm test` runs asks any node for its members.
 test:

@@ -29,11 +29,20 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/component: node
 {{- end -}}
 
+{{/* Selectors are immutable, so commonLabels cannot replace the labels that the chart sets. */}}
+{{- define "godwit.commonLabels" -}}
+{{- omit (.Values.commonLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component"
+  "app.kubernetes.io/version" "app.kubernetes.io/managed-by" "helm.sh/chart" | toYaml -}}
+{{- end -}}
+
 {{- define "godwit.labels" -}}
 {{ include "godwit.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- with include "godwit.commonLabels" . | fromYaml }}
+{{ toYaml . }}
+{{- end }}
 {{- end -}}
 
 {{- define "godwit.serviceAccount" -}}
@@ -45,7 +54,19 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 
 {{- define "godwit.image" -}}
-{{ .Values.image.repository }}:{{ default .Chart.AppVersion .Values.image.tag }}
+{{- $repository := .Values.image.repository -}}
+{{- /* A parent chart may use global.image for something else, such as a string. */ -}}
+{{- $global := (.Values.global).image -}}
+{{- if and (kindIs "map" $global) $global.registry -}}
+{{- $path := regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $repository "" -}}
+{{- $prefix := printf "%s/" (trimSuffix "/" $global.registry) -}}
+{{- $repository = ternary $repository (print $prefix $path) (hasPrefix $prefix $repository) -}}
+{{- end -}}
+{{- if .Values.image.digest -}}
+{{ $repository }}@{{ .Values.image.digest }}
+{{- else -}}
+{{ $repository }}:{{ default .Chart.AppVersion .Values.image.tag }}
+{{- end -}}
 {{- end -}}
 
 {{- define "godwit.tlsSecret" -}}
@@ -84,6 +105,15 @@ are missing too, and a pod without its group could not read its keys. The value 
 {{- include "godwit.context" (dict "values" .Values "name" "securityContext" "former" $former) -}}
 {{- end -}}
 
+{{/* Prints "true" if the root file system is read-only and no volume of the user is mounted on /tmp. */}}
+{{- define "godwit.needsTmp" -}}
+{{- $mounted := and .Values.files.existingClaim (eq (clean .Values.files.mountPath) "/tmp") -}}
+{{- range .Values.extraVolumeMounts -}}
+{{- $mounted = or $mounted (eq (clean .mountPath) "/tmp") -}}
+{{- end -}}
+{{- if and (include "godwit.securityContext" . | fromYaml).readOnlyRootFilesystem (not $mounted) }}true{{ end -}}
+{{- end -}}
+
 {{/* The configuration file: what the chart knows, and what it was told besides. */}}
 {{- define "godwit.config" -}}
 {{- $own := dict
@@ -98,6 +128,8 @@ are missing too, and a pod without its group could not read its keys. The value 
 {{- $_ := set $own "tls-cert" (printf "/etc/godwit/tls/%s" .Values.tls.cert) -}}
 {{- $_ := set $own "tls-key" (printf "/etc/godwit/tls/%s" .Values.tls.key) -}}
 {{- $_ := set $own "tls-ca" (printf "/etc/godwit/tls/%s" .Values.tls.ca) -}}
+{{- /* The default is omitted, because an image of 0.9.0 rejects the key. */ -}}
+{{- if eq (toString .Values.tls.clientCerts) "optional" }}{{ $_ := set $own "client-certs" "optional" }}{{ end -}}
 {{- else -}}
 {{- $_ := set $own "insecure" true -}}
 {{- end -}}
@@ -109,7 +141,7 @@ are missing too, and a pod without its group could not read its keys. The value 
 {{- end -}}
 {{- /* One name for all of them: scaling changes no configuration. */ -}}
 {{- $_ := set $own "join" (list (printf "%s:7482" (include "godwit.domain" .))) -}}
-{{- range $key := concat (keys $own) (list "name" "advertise" "data-dir" "insecure" "tls-cert" "tls-key" "tls-ca" "file-root") -}}
+{{- range $key := concat (keys $own) (list "name" "advertise" "data-dir" "insecure" "tls-cert" "tls-key" "tls-ca" "client-certs" "file-root") -}}
 {{- if hasKey $.Values.config $key }}{{ fail (printf "config.%s: the chart sets it; look for a value of its own" $key) }}{{ end -}}
 {{- end -}}
 {{- with .Values.serviceAccountTokens -}}

@@ -3,6 +3,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ include "godwit.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "godwit.labels" . | nindent 4 }}
 spec:
   secretName: {{ include "godwit.tlsSecret" . }}

@@ -3,6 +3,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "godwit.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "godwit.labels" . | nindent 4 }}
 data:
   godwit.yaml: |

@@ -3,11 +3,8 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "godwit.fullname" . }}
-  labels:
-    {{- include "godwit.labels" . | nindent 4 }}
-    {{- with .Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- mergeOverwrite (include "godwit.labels" . | fromYaml) (.Values.serviceMonitor.labels | default dict) | toYaml | nindent 4 }}
 spec:
   selector:
     matchLabels:
@@ -61,11 +58,8 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "godwit.fullname" . }}
-  labels:
-    {{- include "godwit.labels" . | nindent 4 }}
-    {{- with .Values.prometheusRule.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- mergeOverwrite (include "godwit.labels" . | fromYaml) (.Values.prometheusRule.labels | default dict) | toYaml | nindent 4 }}
 spec:
   {{- /* The job is the name of the Service. */}}
   {{- .Files.Get "files/alerts.yaml" | replace "job=\"godwit\"" (printf "job=\"%s\"" (include "godwit.fullname" .)) | nindent 2 }}

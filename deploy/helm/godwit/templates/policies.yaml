@@ -3,6 +3,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "godwit.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "godwit.labels" . | nindent 4 }}
 spec:
   maxUnavailable: {{ .Values.podDisruptionBudget.maxUnavailable }}
@@ -17,6 +18,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "godwit.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "godwit.labels" . | nindent 4 }}
 spec:
   podSelector:

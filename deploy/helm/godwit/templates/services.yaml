@@ -4,6 +4,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "godwit.headless" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "godwit.labels" . | nindent 4 }}
 spec:
   clusterIP: None
@@ -20,18 +21,22 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "godwit.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "godwit.labels" . | nindent 4 }}
     app.kubernetes.io/component: api
   {{- with .Values.service.annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
-spec:
-  type: {{ .Values.service.type }}
-  selector: {{- include "godwit.nodes" . | nindent 4 }}
-  ports:
-    - name: api
-      port: {{ .Values.service.port }}
-      targetPort: api
-      protocol: TCP
-      appProtocol: {{ include "godwit.scheme" . }}
+spec: {{- mergeOverwrite (include "godwit.serviceSpec" . | fromYaml) (.Values.service.extraSpec | default dict) | toYaml | nindent 2 }}
+
+{{- define "godwit.serviceSpec" }}
+type: {{ .Values.service.type }}
+selector: {{- include "godwit.nodes" . | nindent 2 }}
+ports:
+  - name: api
+    port: {{ .Values.service.port }}
+    targetPort: api
+    protocol: TCP
+    appProtocol: {{ include "godwit.scheme" . }}
+{{- end }}

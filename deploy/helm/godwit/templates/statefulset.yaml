@@ -3,7 +3,11 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "godwit.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "godwit.labels" . | nindent 4 }}
+  {{- with .Values.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ include "godwit.headless" . }}
@@ -18,7 +22,7 @@ spec:
     metadata:
       labels:
         {{- include "godwit.nodes" . | nindent 8 }}
-        {{- with .Values.podLabels }}
+        {{- with mergeOverwrite (include "godwit.commonLabels" . | fromYaml) (.Values.podLabels | default dict) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
@@ -116,10 +120,15 @@ spec:
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-          {{- with .Values.s3.existingSecret }}
+          {{- if or .Values.s3.existingSecret .Values.extraEnvFrom }}
           envFrom:
+            {{- with .Values.s3.existingSecret }}
             - secretRef:
                 name: {{ . }}
+            {{- end }}
+            {{- with .Values.extraEnvFrom }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           {{- end }}
           ports:
             - {name: api, containerPort: 7480, protocol: TCP}
@@ -164,6 +173,9 @@ spec:
             - {name: ca, mountPath: /etc/godwit/ca, readOnly: true}
             {{- end }}
             - {name: data, mountPath: /data}
+            {{- if include "godwit.needsTmp" . }}
+            - {name: godwit-tmp, mountPath: /tmp}
+            {{- end }}
             {{- if .Values.files.existingClaim }}
             - {name: files, mountPath: {{ .Values.files.mountPath | quote }}}
             {{- end }}
@@ -214,6 +226,12 @@ spec:
             secretName: {{ $privateCA | quote }}
           {{- end }}
             items: [{key: {{ .Values.caBundle.key | default "ca.crt" | quote }}, path: ca.crt}]
+        {{- end }}
+        {{- if include "godwit.needsTmp" . }}
+        # For listings of large folders, imports and the commands of tasks. extraVolumes may have a volume named tmp.
+        - name: godwit-tmp
+          emptyDir:
+            sizeLimit: 2Gi
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

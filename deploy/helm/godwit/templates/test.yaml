@@ -4,6 +4,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "godwit.fullname" . }}-test
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "godwit.labels" . | nindent 4 }}
     app.kubernetes.io/component: test
