@@ -44,7 +44,8 @@ type valueSchema struct {
 }
 
 type describedBody struct {
-	Content map[string]struct{ Schema valueSchema }
+	Content      map[string]struct{ Schema valueSchema }
+	WatchContent map[string]struct{ Schema valueSchema } `yaml:"x-watch-content"`
 }
 
 // description is the OpenAPI document.
@@ -229,7 +230,11 @@ func TestOpenAPIDescribesEventsAndLines(t *testing.T) {
 			"/v1/entries":              "/v1/entries?url=file://" + b.root + "/",
 		}
 		for route, item := range d.Paths {
-			lines, streams := item.Get.Responses["200"].Content["application/x-ndjson"]
+			response := item.Get.Responses["200"]
+			lines, streams := response.Content["application/x-ndjson"]
+			if !streams {
+				lines, streams = response.WatchContent["application/x-ndjson"]
+			}
 			if !streams {
 				continue
 			}

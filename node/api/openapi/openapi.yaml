@@ -65,6 +65,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Cordon node
       tags:
         - ClusterService
   /godwit.v1.ClusterService/DeleteNode:
@@ -86,6 +87,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Delete node
       tags:
         - ClusterService
   /godwit.v1.ClusterService/DrainNode:
@@ -107,6 +109,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Drain node
       tags:
         - ClusterService
   /godwit.v1.ClusterService/GetNode:
@@ -127,6 +130,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get node
       tags:
         - ClusterService
   /godwit.v1.ClusterService/ListHosts:
@@ -148,6 +152,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List hosts
       tags:
         - ClusterService
   /godwit.v1.ClusterService/ListLinks:
@@ -169,6 +174,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List links
       tags:
         - ClusterService
   /godwit.v1.ClusterService/ListNodes:
@@ -190,6 +196,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List nodes
       tags:
         - ClusterService
   /godwit.v1.ClusterService/OpenLink:
@@ -211,6 +218,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Open link
       tags:
         - ClusterService
   /godwit.v1.ClusterService/UncordonNode:
@@ -232,6 +240,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Uncordon node
       tags:
         - ClusterService
   /godwit.v1.CompletionService/AddTransfers:
@@ -253,6 +262,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Add transfers
       tags:
         - CompletionService
   /godwit.v1.CompletionService/CancelCompletionGroup:
@@ -274,6 +284,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Cancel completion group
       tags:
         - CompletionService
   /godwit.v1.CompletionService/CreateCompletionGroup:
@@ -295,6 +306,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Create completion group
       tags:
         - CompletionService
   /godwit.v1.CompletionService/DeleteCompletionGroup:
@@ -316,6 +328,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Delete completion group
       tags:
         - CompletionService
   /godwit.v1.CompletionService/EnableCompletionGroup:
@@ -337,6 +350,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Enable completion group
       tags:
         - CompletionService
   /godwit.v1.CompletionService/GetCompletionGroup:
@@ -357,6 +371,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get completion group
       tags:
         - CompletionService
   /godwit.v1.CompletionService/ListCompletionGroups:
@@ -377,6 +392,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List completion groups
       tags:
         - CompletionService
   /godwit.v1.CompletionService/RetryCompletionGroup:
@@ -398,6 +414,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Retry completion group
       tags:
         - CompletionService
   /godwit.v1.GroupService/CreateGroup:
@@ -419,6 +436,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Create group
       tags:
         - GroupService
   /godwit.v1.GroupService/DeleteGroup:
@@ -440,6 +458,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Delete group
       tags:
         - GroupService
   /godwit.v1.GroupService/GetGroup:
@@ -460,6 +479,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get group
       tags:
         - GroupService
   /godwit.v1.GroupService/ListGroups:
@@ -480,6 +500,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List groups
       tags:
         - GroupService
   /godwit.v1.GroupService/MoveTransfer:
@@ -501,6 +522,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Move transfer
       tags:
         - GroupService
   /godwit.v1.GroupService/PauseGroup:
@@ -522,6 +544,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Pause group
       tags:
         - GroupService
   /godwit.v1.GroupService/ResumeGroup:
@@ -542,6 +565,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Resume group
       tags:
         - GroupService
   /godwit.v1.GroupService/UpdateGroup:
@@ -563,6 +587,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Update group
       tags:
         - GroupService
   /godwit.v1.PlaceService/CompareNames:
@@ -584,6 +609,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Compare names
       tags:
         - PlaceService
   /godwit.v1.PlaceService/ComparePlaces:
@@ -605,6 +631,7 @@ paths:
           description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Compare places
       tags:
         - PlaceService
   /godwit.v1.PlaceService/ListEntries:
@@ -626,6 +653,7 @@ paths:
           description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List entries
       tags:
         - PlaceService
   /godwit.v1.PlaceService/PlanRemoval:
@@ -647,6 +675,7 @@ paths:
           description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Plan removal
       tags:
         - PlaceService
   /godwit.v1.PlaceService/RemoveEntries:
@@ -668,6 +697,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Remove entries
       tags:
         - PlaceService
   /godwit.v1.RemoteService/CreateRemote:
@@ -689,6 +719,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Create remote
       tags:
         - RemoteService
   /godwit.v1.RemoteService/DeleteRemote:
@@ -710,6 +741,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Delete remote
       tags:
         - RemoteService
   /godwit.v1.RemoteService/GetRemote:
@@ -730,6 +762,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get remote
       tags:
         - RemoteService
   /godwit.v1.RemoteService/ListRemotes:
@@ -750,6 +783,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List remotes
       tags:
         - RemoteService
   /godwit.v1.RemoteService/UpdateRemote:
@@ -771,6 +805,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Update remote
       tags:
         - RemoteService
   /godwit.v1.SyncService/AcknowledgeSync:
@@ -792,6 +827,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Acknowledge sync
       tags:
         - SyncService
   /godwit.v1.SyncService/ApproveSync:
@@ -813,6 +849,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Approve sync
       tags:
         - SyncService
   /godwit.v1.SyncService/CancelSync:
@@ -834,6 +871,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Cancel sync
       tags:
         - SyncService
   /godwit.v1.SyncService/CreateSync:
@@ -855,6 +893,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Create sync
       tags:
         - SyncService
   /godwit.v1.SyncService/DeleteSync:
@@ -876,6 +915,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Delete sync
       tags:
         - SyncService
   /godwit.v1.SyncService/ExplainSync:
@@ -897,6 +937,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Explain sync
       tags:
         - SyncService
   /godwit.v1.SyncService/GetSync:
@@ -917,6 +958,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get sync
       tags:
         - SyncService
   /godwit.v1.SyncService/ListSyncEntries:
@@ -938,6 +980,7 @@ paths:
           description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List sync entries
       tags:
         - SyncService
   /godwit.v1.SyncService/ListSyncs:
@@ -958,6 +1001,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List syncs
       tags:
         - SyncService
   /godwit.v1.SyncService/NameSync:
@@ -979,6 +1023,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Name sync
       tags:
         - SyncService
   /godwit.v1.SyncService/PauseSync:
@@ -999,6 +1044,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Pause sync
       tags:
         - SyncService
   /godwit.v1.SyncService/ResumeSync:
@@ -1020,6 +1066,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Resume sync
       tags:
         - SyncService
   /godwit.v1.SyncService/RunSync:
@@ -1041,6 +1088,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Run sync
       tags:
         - SyncService
   /godwit.v1.SyncService/UpdateSync:
@@ -1062,6 +1110,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Update sync
       tags:
         - SyncService
   /godwit.v1.SyncService/VerifySync:
@@ -1083,6 +1132,7 @@ paths:
           description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Verify sync
       tags:
         - SyncService
   /godwit.v1.SyncService/WatchSync:
@@ -1104,6 +1154,7 @@ paths:
           description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Watch sync
       tags:
         - SyncService
   /godwit.v1.TaskService/CancelTask:
@@ -1125,6 +1176,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Cancel task
       tags:
         - TaskService
   /godwit.v1.TaskService/DeleteTask:
@@ -1146,6 +1198,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Delete task
       tags:
         - TaskService
   /godwit.v1.TaskService/GetTask:
@@ -1166,6 +1219,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get task
       tags:
         - TaskService
   /godwit.v1.TaskService/ListTasks:
@@ -1186,6 +1240,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List tasks
       tags:
         - TaskService
   /godwit.v1.TaskService/RedeliverTask:
@@ -1207,6 +1262,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Redeliver task
       tags:
         - TaskService
   /godwit.v1.TaskService/UpdateTask:
@@ -1228,6 +1284,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Update task
       tags:
         - TaskService
   /godwit.v1.TeamService/CreateBinding:
@@ -1249,6 +1306,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Create binding
       tags:
         - TeamService
   /godwit.v1.TeamService/CreateNamespace:
@@ -1270,6 +1328,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Create namespace
       tags:
         - TeamService
   /godwit.v1.TeamService/CreateToken:
@@ -1291,6 +1350,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Create token
       tags:
         - TeamService
   /godwit.v1.TeamService/DeleteBinding:
@@ -1311,6 +1371,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Delete binding
       tags:
         - TeamService
   /godwit.v1.TeamService/DeleteNamespace:
@@ -1332,6 +1393,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Delete namespace
       tags:
         - TeamService
   /godwit.v1.TeamService/GetCaller:
@@ -1353,6 +1415,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get caller
       tags:
         - TeamService
   /godwit.v1.TeamService/GetNamespace:
@@ -1373,6 +1436,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get namespace
       tags:
         - TeamService
   /godwit.v1.TeamService/ListBindings:
@@ -1394,6 +1458,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List bindings
       tags:
         - TeamService
   /godwit.v1.TeamService/ListNamespaces:
@@ -1415,6 +1480,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List namespaces
       tags:
         - TeamService
   /godwit.v1.TeamService/ListTokens:
@@ -1436,6 +1502,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List tokens
       tags:
         - TeamService
   /godwit.v1.TeamService/RevokeToken:
@@ -1457,6 +1524,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Revoke token
       tags:
         - TeamService
   /godwit.v1.TeamService/UpdateNamespace:
@@ -1477,6 +1545,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Update namespace
       tags:
         - TeamService
   /godwit.v1.TransferService/AcknowledgeTransfer:
@@ -1498,6 +1567,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Acknowledge transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/BulkTransfers:
@@ -1519,6 +1589,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Bulk transfers
       tags:
         - TransferService
   /godwit.v1.TransferService/CancelTransfer:
@@ -1539,6 +1610,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Cancel transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/CreateTransfer:
@@ -1560,6 +1632,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Create transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/CreateTransfers:
@@ -1581,6 +1654,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Create transfers
       tags:
         - TransferService
   /godwit.v1.TransferService/DeleteTransfer:
@@ -1602,6 +1676,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Delete transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/ExplainTransfer:
@@ -1623,6 +1698,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Explain transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/FindResult:
@@ -1644,6 +1720,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Find result
       tags:
         - TransferService
   /godwit.v1.TransferService/GetSummary:
@@ -1665,6 +1742,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get summary
       tags:
         - TransferService
   /godwit.v1.TransferService/GetTransfer:
@@ -1685,6 +1763,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/InspectSource:
@@ -1706,6 +1785,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Inspect source
       tags:
         - TransferService
   /godwit.v1.TransferService/LinkContent:
@@ -1727,6 +1807,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Link content
       tags:
         - TransferService
   /godwit.v1.TransferService/ListTransfers:
@@ -1747,6 +1828,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List transfers
       tags:
         - TransferService
   /godwit.v1.TransferService/PauseTransfer:
@@ -1767,6 +1849,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Pause transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/ReadTransfer:
@@ -1788,6 +1871,7 @@ paths:
           description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Read transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/ResumeTransfer:
@@ -1808,6 +1892,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Resume transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/RetryTransfer:
@@ -1829,6 +1914,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Retry transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/SpoolSource:
@@ -1850,6 +1936,7 @@ paths:
           description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Spool source
       tags:
         - TransferService
   /godwit.v1.TransferService/StartTransfer:
@@ -1870,6 +1957,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Start transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/UpdateTransfer:
@@ -1891,6 +1979,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Update transfer
       tags:
         - TransferService
   /godwit.v1.TransferService/WatchTransfers:
@@ -1912,6 +2001,7 @@ paths:
           description: A stream of messages, each in its own envelope.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Watch transfers
       tags:
         - TransferService
   /godwit.v1.WarmService/CreateWarmSet:
@@ -1933,6 +2023,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Create warm set
       tags:
         - WarmService
   /godwit.v1.WarmService/DeleteWarmSet:
@@ -1954,6 +2045,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Delete warm set
       tags:
         - WarmService
   /godwit.v1.WarmService/GetWarmSet:
@@ -1974,6 +2066,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get warm set
       tags:
         - WarmService
   /godwit.v1.WarmService/ListWarmSets:
@@ -1994,6 +2087,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List warm sets
       tags:
         - WarmService
   /godwit.v1.WarmService/RunWarmSet:
@@ -2015,6 +2109,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Run warm set
       tags:
         - WarmService
   /livez:
@@ -2028,6 +2123,7 @@ paths:
                 type: string
           description: The process responds.
       security: []
+      summary: Check liveness
   /metrics:
     get:
       operationId: getMetrics
@@ -2038,6 +2134,7 @@ paths:
               schema:
                 type: string
           description: Metrics for Prometheus.
+      summary: Get metrics
   /openapi.yaml:
     get:
       operationId: getOpenapi
@@ -2048,6 +2145,7 @@ paths:
               schema:
                 type: string
           description: This document.
+      summary: Get this document
   /readyz:
     get:
       operationId: getReadyz
@@ -2061,6 +2159,7 @@ paths:
         "503":
           description: The node is not ready; the body says why.
       security: []
+      summary: Check readiness
   /v1/completions:
     get:
       description: Calls ListCompletionGroups.
@@ -2106,6 +2205,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List completion groups
       tags:
         - Reading
   /v1/completions/{id}:
@@ -2126,6 +2226,8 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CompletionGroup'
+          description: The response.
+          x-watch-content:
             application/x-ndjson:
               schema:
                 anyOf:
@@ -2135,9 +2237,9 @@ paths:
             text/event-stream:
               schema:
                 type: string
-          description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get completion group
       tags:
         - Reading
   /v1/entries:
@@ -2208,6 +2310,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List entries
       tags:
         - Reading
   /v1/groups:
@@ -2244,6 +2347,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List groups
       tags:
         - Reading
   /v1/groups/{name}:
@@ -2266,6 +2370,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get group
       tags:
         - Reading
   /v1/hosts:
@@ -2281,6 +2386,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List hosts
       tags:
         - Reading
   /v1/namespaces:
@@ -2296,6 +2402,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List namespaces
       tags:
         - Reading
   /v1/namespaces/{name}:
@@ -2318,6 +2425,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get namespace
       tags:
         - Reading
   /v1/nodes:
@@ -2333,6 +2441,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List nodes
       tags:
         - Reading
   /v1/nodes/{name}:
@@ -2355,6 +2464,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get node
       tags:
         - Reading
   /v1/remotes:
@@ -2381,6 +2491,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List remotes
       tags:
         - Reading
   /v1/remotes/{name}:
@@ -2403,6 +2514,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get remote
       tags:
         - Reading
   /v1/summary:
@@ -2417,6 +2529,8 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/Summary'
+          description: The response.
+          x-watch-content:
             application/x-ndjson:
               schema:
                 anyOf:
@@ -2426,9 +2540,9 @@ paths:
             text/event-stream:
               schema:
                 type: string
-          description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get summary
       tags:
         - Reading
   /v1/syncs:
@@ -2477,6 +2591,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List syncs
       tags:
         - Reading
   /v1/syncs/{name}:
@@ -2497,6 +2612,8 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/Sync'
+          description: The response.
+          x-watch-content:
             application/x-ndjson:
               schema:
                 anyOf:
@@ -2506,9 +2623,9 @@ paths:
             text/event-stream:
               schema:
                 type: string
-          description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get sync
       tags:
         - Reading
   /v1/syncs/{name}/entries:
@@ -2558,6 +2675,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List sync entries
       tags:
         - Reading
   /v1/syncs/{name}/explain:
@@ -2580,6 +2698,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Explain sync
       tags:
         - Reading
   /v1/tasks:
@@ -2617,6 +2736,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List tasks
       tags:
         - Reading
   /v1/tasks/{id}:
@@ -2639,6 +2759,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get task
       tags:
         - Reading
   /v1/transfers:
@@ -2751,6 +2872,8 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListTransfersResponse'
+          description: The response.
+          x-watch-content:
             application/x-ndjson:
               schema:
                 anyOf:
@@ -2760,9 +2883,9 @@ paths:
             text/event-stream:
               schema:
                 type: string
-          description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List transfers
       tags:
         - Reading
   /v1/transfers/{id}:
@@ -2783,6 +2906,8 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/Transfer'
+          description: The response.
+          x-watch-content:
             application/x-ndjson:
               schema:
                 anyOf:
@@ -2792,9 +2917,9 @@ paths:
             text/event-stream:
               schema:
                 type: string
-          description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get transfer
       tags:
         - Reading
   /v1/transfers/{id}/content:
@@ -2828,6 +2953,7 @@ paths:
           description: The content ends before the range.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get content
     put:
       description: |
         Sends the whole content of a transfer that was created with upload.stream, and starts that transfer.
@@ -2858,6 +2984,7 @@ paths:
           description: The transfer does not wait for content (state.conflict).
         default:
           $ref: '#/components/responses/Failure'
+      summary: Upload content
   /v1/transfers/{id}/explain:
     get:
       description: Calls ExplainTransfer.
@@ -2878,6 +3005,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Explain transfer
       tags:
         - Reading
   /v1/warm:
@@ -2904,6 +3032,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: List warm sets
       tags:
         - Reading
   /v1/warm/{name}:
@@ -2931,6 +3060,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get warm set
       tags:
         - Reading
   /v1/whoami:
@@ -2946,6 +3076,7 @@ paths:
           description: The response.
         default:
           $ref: '#/components/responses/Failure'
+      summary: Get caller
       tags:
         - Reading
 webhooks:
@@ -2971,6 +3102,7 @@ webhooks:
         default:
           description: The event is sent again later, with the same id.
       security: []
+      summary: Group failed
   godwit.completion_group.finished:
     post:
       description: A completion group satisfied its policy.
@@ -2993,6 +3125,7 @@ webhooks:
         default:
           description: The event is sent again later, with the same id.
       security: []
+      summary: Group finished
   godwit.notification:
     post:
       description: A human-readable notification, sent to a configured channel.
@@ -3015,6 +3148,7 @@ webhooks:
         default:
           description: The event is sent again later, with the same id.
       security: []
+      summary: Notification
   godwit.sync.finished:
     post:
       description: A sync run finished, or an inbox or outbox delivered files.
@@ -3037,6 +3171,7 @@ webhooks:
         default:
           description: The event is sent again later, with the same id.
       security: []
+      summary: Sync finished
   godwit.sync.silent:
     post:
       description: A sync received no file within its expectEvery interval.
@@ -3059,6 +3194,7 @@ webhooks:
         default:
           description: The event is sent again later, with the same id.
       security: []
+      summary: Sync silent
   godwit.transfer.attention:
     post:
       description: A transfer was paused by a recoverable status and is calling its resolver.
@@ -3083,6 +3219,7 @@ webhooks:
         default:
           description: The resolver is called again later.
       security: []
+      summary: Transfer attention
   godwit.transfer.finished:
     post:
       description: A transfer finished, with any outcome.
@@ -3105,6 +3242,7 @@ webhooks:
         default:
           description: The event is sent again later, with the same id.
       security: []
+      summary: Transfer finished
 components:
   parameters:
     watch:
@@ -3112,9 +3250,13 @@ components:
         Streams changes as JSON lines, or as server-sent events with the same objects as data if the Accept
         header is text/event-stream. If the stream fails, its last object has "error". An event stream
         ends with the event "end". While nothing changes, spaces are sent before the next line.
+        The schema of the lines is in x-watch-content of the response.
       in: query
       name: watch
       schema:
+        $defs:
+          overviewLine:
+            $ref: '#/components/schemas/OverviewLine'
         type: boolean
     webhookId:
       description: The id of the event.

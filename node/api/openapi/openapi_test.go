@@ -2,6 +2,7 @@ package openapi
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -110,6 +111,26 @@ func checkMethod(t *testing.T, doc document, service protoreflect.ServiceDescrip
 	}
 	if post.OperationID != string(method.Name()) {
 		t.Errorf("%s has the id %q", path, post.OperationID)
+	}
+}
+
+func TestOperationsHaveSummaries(t *testing.T) {
+	var doc struct {
+		Paths, Webhooks map[string]map[string]struct{ Summary string }
+	}
+	if err := yaml.Unmarshal(Document, &doc); err != nil {
+		t.Fatal(err)
+	}
+	maps.Copy(doc.Paths, doc.Webhooks)
+	for path, methods := range doc.Paths {
+		for method, operation := range methods {
+			if operation.Summary == "" {
+				t.Errorf("%s %s has no summary", method, path)
+			}
+		}
+	}
+	if got, want := doc.Paths["/v1/completions/{id}"]["get"].Summary, "Get completion group"; got != want {
+		t.Errorf("got the summary %q, want %q", got, want)
 	}
 }
 

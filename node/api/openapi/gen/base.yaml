@@ -27,16 +27,17 @@ security: [{token: []}]
 tags: [{name: Reading, description: "The same calls by GET, for curl and browsers."}]
 paths:
   /livez:
-    get: {operationId: getLivez, security: [], responses: {"200": {description: The process responds., content: &text {text/plain: {schema: {type: string}}}}}}
+    get: {operationId: getLivez, summary: Check liveness, security: [], responses: {"200": {description: The process responds., content: &text {text/plain: {schema: {type: string}}}}}}
   /readyz:
-    get: {operationId: getReadyz, security: [], responses: {"200": {description: The node is ready., content: *text}, "503": {description: The node is not ready; the body says why.}}}
+    get: {operationId: getReadyz, summary: Check readiness, security: [], responses: {"200": {description: The node is ready., content: *text}, "503": {description: The node is not ready; the body says why.}}}
   /metrics:
-    get: {operationId: getMetrics, responses: {"200": {description: Metrics for Prometheus., content: *text}}}
+    get: {operationId: getMetrics, summary: Get metrics, responses: {"200": {description: Metrics for Prometheus., content: *text}}}
   /openapi.yaml:
-    get: {operationId: getOpenapi, responses: {"200": {description: This document., content: {application/yaml: {schema: {type: string}}}}}}
+    get: {operationId: getOpenapi, summary: Get this document, responses: {"200": {description: This document., content: {application/yaml: {schema: {type: string}}}}}}
   /v1/transfers/{id}/content:
     get:
       operationId: getContent
+      summary: Get content
       description: |
         The content of a download, with ranges, also while the download runs. HEAD works too. The response
         waits for bytes that are not stored yet. Send the entity tag as If-Range or If-Match to resume with
@@ -53,6 +54,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: putContent
+      summary: Upload content
       description: |
         Sends the whole content of a transfer that was created with upload.stream, and starts that transfer.
         The headers Content-MD5 and Content-Digest (sha-256, sha-512) are verified. A request that is interrupted or
@@ -69,11 +71,13 @@ components:
     watch:
       name: watch
       in: query
-      schema: {type: boolean}
+      # oapi-codegen omits a schema that only an extension refers to, and existing clients use this one.
+      schema: {type: boolean, $defs: {overviewLine: {$ref: "#/components/schemas/OverviewLine"}}}
       description: |
         Streams changes as JSON lines, or as server-sent events with the same objects as data if the Accept
         header is text/event-stream. If the stream fails, its last object has "error". An event stream
         ends with the event "end". While nothing changes, spaces are sent before the next line.
+        The schema of the lines is in x-watch-content of the response.
     webhookId: {name: webhook-id, in: header, required: true, schema: {type: string}, description: The id of the event.}
     webhookTimestamp: {name: webhook-timestamp, in: header, required: true, schema: {type: string}, description: "The time of this attempt, in Unix seconds."}
     webhookSignature:

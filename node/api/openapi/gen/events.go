@@ -72,6 +72,7 @@ func (e event) operation() object {
 	}
 	return object{
 		"operationId": "on" + e.name,
+		"summary":     summaryOf(e.name),
 		"description": e.description,
 		"security":    []object{},
 		"parameters":  parameters,

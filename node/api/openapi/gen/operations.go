@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -12,7 +13,14 @@ import (
 var (
 	failure = object{"$ref": "#/components/responses/Failure"}
 	text    = object{"schema": object{"type": "string"}}
+
+	innerCapital = regexp.MustCompile(`\B[A-Z]`)
 )
+
+// summaryOf returns "Create transfer" for CreateTransfer.
+func summaryOf(name string) string {
+	return innerCapital.ReplaceAllStringFunc(name, func(letter string) string { return " " + strings.ToLower(letter) })
+}
 
 // postOperation describes a method in the Connect protocol.
 func postOperation(method protoreflect.MethodDescriptor) object {
@@ -24,6 +32,7 @@ func postOperation(method protoreflect.MethodDescriptor) object {
 	}
 	return described(object{
 		"operationId": method.Name(),
+		"summary":     summaryOf(string(method.Name())),
 		"tags":        []protoreflect.Name{method.Parent().Name()},
 		"requestBody": object{"required": true, "content": object{media: object{"schema": reference(method.Input())}}},
 		"responses": object{
@@ -66,18 +75,20 @@ func getOperation(route rest.Route, method protoreflect.MethodDescriptor) object
 	if method.IsStreamingServer() {
 		content = object{"application/x-ndjson": lines}
 	}
+	response := object{"description": "The response.", "content": content}
 	parameters := parametersOf(route.Path, method.Input().Fields())
 	if watch := watchDescriptions[route.Procedure]; watch != "" {
 		description += " With watch, the route sends " + watch + "."
-		content["application/x-ndjson"] = lines
-		content["text/event-stream"] = text
+		// The streams are not in content, because openapi-fetch would return the union of all media types.
+		response["x-watch-content"] = object{"application/x-ndjson": lines, "text/event-stream": text}
 		parameters = append(parameters, object{"$ref": "#/components/parameters/watch"})
 	}
 	operation := object{
 		"operationId": getOperationID(string(method.Name())),
+		"summary":     summaryOf(string(method.Name())),
 		"tags":        []string{"Reading"},
 		"description": description,
-		"responses":   object{"200": object{"description": "The response.", "content": content}, "default": failure},
+		"responses":   object{"200": response, "default": failure},
 	}
 	if len(parameters) > 0 {
 		operation["parameters"] = parameters
