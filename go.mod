@@ -5,6 +5,9 @@ go 1.26.0
 // Some gateways that inspect TLS issue certificates with negative serial numbers. They are verified like any other.
 godebug x509negativeserial=1
 
+// Some npm packages of examples/typescript contain Go files.
+ignore node_modules
+
 require (
 	cloud.google.com/go/compute/metadata v0.9.0
 	connectrpc.com/connect v1.21.1

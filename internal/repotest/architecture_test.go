@@ -40,10 +40,20 @@ type pkg struct {
 // path is the import path within the module, such as "transfer", or "." for the root.
 func (p pkg) path() string { return filepath.ToSlash(p.Dir) }
 
+// walkRepository walks the repository, except for installed npm packages.
+func walkRepository(visit fs.WalkDirFunc) error {
+	return filepath.WalkDir(".", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && entry.Name() == "node_modules" {
+			return fs.SkipDir
+		}
+		return visit(name, entry, err)
+	})
+}
+
 // load lists all packages of the module once.
 var load = sync.OnceValues(func() ([]pkg, error) {
 	var found []pkg
-	err := filepath.WalkDir(".", func(dir string, entry fs.DirEntry, err error) error {
+	err := walkRepository(func(dir string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {
 			return err
 		}
@@ -461,7 +471,7 @@ func TestFilesAreFinished(t *testing.T) {
 // goFiles returns the content of all Go files by their paths, including tests and files for other systems.
 var goFiles = sync.OnceValues(func() (map[string][]byte, error) {
 	files := map[string][]byte{}
-	err := filepath.WalkDir(".", func(name string, entry fs.DirEntry, err error) error {
+	err := walkRepository(func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil || name == ".":
 		case entry.IsDir() && (entry.Name() == "testdata" || strings.HasPrefix(entry.Name(), ".")):

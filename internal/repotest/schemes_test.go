@@ -48,7 +48,7 @@ var notPlaces = map[string]string{
 // protocol needs one row in the table.
 func TestSchemesAreComparedInOneTable(t *testing.T) {
 	used := map[string]bool{}
-	err := filepath.WalkDir(".", func(path string, entry fs.DirEntry, err error) error {
+	err := walkRepository(func(path string, entry fs.DirEntry, err error) error {
 		switch name := entry.Name(); {
 		case err != nil:
 			return err

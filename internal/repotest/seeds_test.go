@@ -14,7 +14,7 @@ import (
 func TestTestsAreSeeded(t *testing.T) {
 	const rapid, seedtest = "pgregory.net/rapid", "godwit/internal/seedtest"
 	imports := map[string][]string{} // of the tests in each folder
-	err := filepath.WalkDir(".", func(name string, _ fs.DirEntry, err error) error {
+	err := walkRepository(func(name string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(name, "_test.go") {
 			return err
 		}

@@ -84,7 +84,10 @@ func TestMessagesNameOnlyCommandsThatExist(t *testing.T) {
 	speedtest.Full(t)
 	root := newRoot(&cli.App{Lookup: noVariables})
 	checked := 0
-	err := filepath.WalkDir("../../..", func(path string, _ fs.DirEntry, err error) error {
+	err := filepath.WalkDir("../../..", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && entry.Name() == "node_modules" {
+			return fs.SkipDir
+		}
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
