@@ -76,6 +76,29 @@ wheel() {
 	test_python_client "$work/site-packages" Direct BehindNginx WithTLS
 }
 
+# typescript checks the OpenAPI document, and builds, lints and runs the TypeScript example in a copy of its folder.
+typescript() {
+	install_from_conda "${nodejs_packages[@]}"
+	[[ -x $nodejs_tools/npm ]] || return 0
+	local -x PATH=$nodejs_tools:$PATH GODWIT=$work/typescript/godwit
+	local -x REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true
+	mkdir "$work/typescript"
+	git ls-files -z --cached --others --exclude-standard examples/typescript protos node/api/openapi/openapi.yaml deploy/local.sh |
+		xargs -0 cp --parents -t "$work/typescript"
+	go build -o "$GODWIT" ./cmd/godwit
+	cd "$work/typescript/examples/typescript"
+	if grep -m 1 '"resolved":' package-lock.json; then
+		echo 'package-lock.json must not name a registry'
+		return 1
+	fi
+	npm ci --no-audit --no-fund --no-update-notifier
+	node_modules/.bin/redocly lint --extends recommended --format summary ../../node/api/openapi/openapi.yaml
+	npm run generate
+	npm run lint
+	npm test
+	rm -rf "$work/typescript"
+}
+
 # charts decodes every object of the Helm chart.
 charts() { (cd deploy/helm/check && go_test_verbose -timeout 1h ./...); }
 

@@ -19,7 +19,8 @@ var (
 // TestLinksLead checks that each relative link in the manual points to an existing file and
 // heading.
 func TestLinksLead(t *testing.T) {
-	pages := filesMatching(t, "*.md", "docs/*.md", "docs/guide/*.md", "docs/adr/*.md", "docs/dev/*.md", "deploy/*.md", "deploy/helm/godwit/*.md")
+	pages := filesMatching(t, "*.md", "docs/*.md", "docs/guide/*.md", "docs/adr/*.md", "docs/dev/*.md", "deploy/*.md", "deploy/helm/godwit/*.md",
+		"examples/*.md", "examples/*/*.md")
 	links := 0
 	for _, page := range pages {
 		for _, m := range pageLink.FindAllStringSubmatch(read(t, page), -1) {
