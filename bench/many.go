@@ -88,6 +88,7 @@ func (c *cluster) start(ctx context.Context) error {
 		node, err := startServer(ctx, name, a[0], c.path("logs"), command{argv: slices.Concat(c.prefixes[i], []string{
 			c.programs["godwit"], "serve", "--name", name, "--data-dir", c.path(name), "--file-root", c.files,
 			"--state-store", c.store, "--secrets-key-file", c.path("key"), "--egress-allow", "127.0.0.1",
+			"--log-level", "warn", // in a tmpfs, the lines for each transfer would count toward a node's memory limit
 			"--api-addr", a[0], "--remote-addr", a[1], "--gossip-addr", a[2], "--join", c.addresses[0][2] + "," + c.addresses[1][2],
 		})})
 		if err != nil {

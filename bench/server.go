@@ -44,9 +44,9 @@ func startServer(ctx context.Context, name, addr, logs string, c command) (*serv
 	return s, nil
 }
 
-// startProcess is like startServer, but does not wait.
+// startProcess is like startServer, but does not wait. A restarted process appends to its log.
 func startProcess(ctx context.Context, name, logs string, c command) (*server, error) {
-	log, err := os.Create(filepath.Join(logs, name+".log"))
+	log, err := os.OpenFile(filepath.Join(logs, name+".log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}

@@ -37,6 +37,8 @@ type week struct {
 	work      workload
 	transfers int
 	apis      [manyNodes]*client.Client
+	// created is how many transfers the cluster has accepted. It stays below transfers if fill fails.
+	created int
 	// killed is the node that was killed on purpose, or nil.
 	killed *server
 }
@@ -141,6 +143,7 @@ func (w *week) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	w.created = next
 	checked := next
 	noted := next
 	lastNote := time.Now()
@@ -152,8 +155,9 @@ func (w *week) fill(ctx context.Context) error {
 		if err := createMany(ctx, w.apis[call%manyNodes], req); err != nil {
 			return err
 		}
+		w.created = next
 		if next-checked > weekFiles {
-			if err := w.removeFiles(checked, checked+transfersPerCall); err != nil {
+			if err := w.removeFiles(ctx, checked, checked+transfersPerCall); err != nil {
 				return err
 			}
 			checked += transfersPerCall
@@ -168,15 +172,23 @@ func (w *week) fill(ctx context.Context) error {
 			lastNote = time.Now()
 		}
 	}
-	if err := w.awaitSummary(ctx, func(_, completed int) bool { return completed == next }); err != nil {
+	if err := w.awaitIdle(ctx); err != nil {
 		return err
 	}
-	return w.removeFiles(checked, next)
+	return w.removeFiles(ctx, checked, next)
+}
+
+// awaitIdle waits until all transfers have completed.
+func (w *week) awaitIdle(ctx context.Context) error {
+	return w.awaitSummary(ctx, func(total, completed int) bool { return completed == total && total >= w.created })
 }
 
 // removeFiles checks and removes the copies with numbers from first and below end.
-func (w *week) removeFiles(first, end int) error {
+func (w *week) removeFiles(ctx context.Context, first, end int) error {
 	err := w.work.checkTinyRange(w.files, first, end)
+	if err != nil { // a transfer that is retried can finish long after its neighbors
+		err = errors.Join(w.awaitIdle(ctx), w.work.checkTinyRange(w.files, first, end))
+	}
 	for i := first; i < end && err == nil; i++ {
 		_, path := w.work.tinyFile(i)
 		err = os.Remove(filepath.Join(w.files, path))
@@ -195,7 +207,7 @@ func (w *week) takeOver(ctx context.Context) error {
 	if err := w.kill(manyNodes - 1); err != nil {
 		return err
 	}
-	return w.awaitSummary(ctx, func(total, _ int) bool { return total >= w.transfers })
+	return w.awaitSummary(ctx, func(total, _ int) bool { return total >= w.created })
 }
 
 // restart stops and starts all nodes, and waits until each has its share of the shards and knows their transfers.
