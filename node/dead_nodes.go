@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,10 +15,14 @@ import (
 	"godwit/cluster/placement"
 	"godwit/node/statestore"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
 )
 
 // leaseListAge is how long a list of leases is reused for callers that poll, such as the web page.
 const leaseListAge = time.Minute
+
+// maxLeases is far more than the number of node names that a cluster uses in its lifetime.
+const maxLeases = 1_000_000
 
 // deadNodes adds dead nodes to the list of members. Gossip drops them after ten minutes, or when all other nodes
 // restart, but their leases stay in the state store. A node that stopped gracefully released its lease.
@@ -26,6 +31,8 @@ type deadNodes struct {
 	// leases has the last list of the leases of nodes that did not serve. listedAt is in Unix seconds.
 	leases   atomic.Pointer[[]*recordpb.Lease]
 	listedAt atomic.Int64
+	// versions has the versions of those leases. Only the function that updates leases uses it.
+	versions []storage.Listed
 	// firstSeen has a timestamp for each listed incarnation. It is the time of death if the lease has none,
 	// because version 0.9.0 revoked it or the node died without shards.
 	firstSeen sync.Map
@@ -59,14 +66,22 @@ func (d *deadNodes) listLeases(members []actors.NodeStatus) {
 	}
 	d.listedAt.Store(time.Now().Unix())
 	// The leases of serving members are dropped, because such a node may stop gracefully before the next list.
-	serving := func(lease *recordpb.Lease) bool {
-		return slices.ContainsFunc(members, func(m actors.NodeStatus) bool { return m.Name == lease.GetNode() && m.Serves() })
+	members = slices.Clone(members) // the caller changes them, and may not wait for the list
+	serves := func(name string) bool {
+		return slices.ContainsFunc(members, func(m actors.NodeStatus) bool { return m.Name == name && m.Serves() })
 	}
 	listed := d.reads.DoChan(actors.LeasePrefix, func() (any, error) {
 		ctx, cancel := context.WithTimeout(d.node.killed, leaseListAge)
 		defer cancel()
+		// Each name that a node ever had keeps its lease, so they are read only after a change.
+		versions, err := d.node.records.ListVersions(ctx, actors.LeasePrefix, "", maxLeases)
+		versions = slices.DeleteFunc(versions, func(l storage.Listed) bool { return serves(strings.TrimPrefix(l.Key, actors.LeasePrefix)) })
+		if err != nil || slices.EqualFunc(versions, d.versions, func(a, b storage.Listed) bool { return a == b && a.Version != "" }) {
+			return nil, nil
+		}
 		if leases, err := statestore.AllMemberLeases(ctx, d.node.records); err == nil {
-			d.leases.Store(new(slices.DeleteFunc(leases, serving)))
+			d.leases.Store(new(slices.DeleteFunc(leases, func(lease *recordpb.Lease) bool { return serves(lease.GetNode()) })))
+			d.versions = versions
 		}
 		return nil, nil
 	})

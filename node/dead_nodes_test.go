@@ -8,10 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/actors"
 	"godwit/client"
 	"godwit/node/config"
 	"godwit/node/nodetest"
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"
 )
 
@@ -92,6 +95,26 @@ func TestStoppedNodeIsNotDead(t *testing.T) {
 		time.Sleep(time.Second)
 		s.wantSecond("")
 		s.Check(s.api.DeleteNode(s.Context(), nodetest.IP2))
+	})
+}
+
+func TestUnchangedLeasesAreReadOnce(t *testing.T) {
+	withTwoNodes(t, func(s twoNodes) {
+		const stopped = 50
+		for i := range stopped {
+			name := fmt.Sprint("stopped", i)
+			body, err := proto.Marshal(&recordpb.Lease{Node: name, Incarnation: name, RemoteAddr: name + ":7481", Released: true})
+			s.Check(err)
+			_, err = s.Nodes[nodetest.IP1].records.Create(s.Context(), actors.LeasePrefix+name, body)
+			s.Check(err)
+		}
+		for _, wantAll := range []bool{true, false} {
+			before := s.Store.Calls("GetObject")
+			s.wantSecond("member ALIVE 1")
+			if reads := s.Store.Calls("GetObject") - before; (reads >= stopped) != wantAll {
+				s.Errorf("the list took %d reads; want a read of each lease: %t", reads, wantAll)
+			}
+		}
 	})
 }
 
