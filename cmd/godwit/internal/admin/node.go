@@ -8,11 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/errcode"
 )
 
 // NewNode makes the commands for the nodes of a cluster.
@@ -23,7 +21,7 @@ func NewNode(a *cli.App) *cobra.Command {
   godwit node drain n1 --server http://10.0.0.1:7480,http://10.0.0.2:7480
   godwit node uncordon n1`,
 		newNodeLs(a), newNodeHosts(a), newNodeDrain(a),
-		newNodeCommand(a, "show", "Show a node's state, and when and why it changed", nodeFinder(a), func(a *cli.App, n *pb.Node) error {
+		newNodeCommand(a, "show", "Show a node's state, and when and why it changed", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
 			return a.Print(n, func(w io.Writer) { nodeDetails(w, n, time.Now()) })
 		}),
 		newNodeCommand(a, "cordon", "Mark a node as unschedulable and move its jobs without waiting", (*session.Session).Cordon, printNode),
@@ -46,33 +44,12 @@ func newNodeLs(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return a.Print(found, func(w io.Writer) { nodeTable(a, w, append(found.GetNodes(), deadOnTerminal(a, found)...)) })
-	})
-}
-
-// deadOnTerminal returns the dead nodes that are not members anymore. It returns none to scripts, which may wait
-// until all listed nodes are alive, or until a node is not found.
-func deadOnTerminal(a *cli.App, list *pb.ListNodesResponse) []*pb.Node {
-	if !cli.IsTerminal(a.Stdout) {
-		return nil
-	}
-	return list.GetDeadNodes()
-}
-
-// nodeFinder returns a function that finds a node which node ls shows.
-func nodeFinder(a *cli.App) func(*session.Session, context.Context, string) (*pb.Node, error) {
-	return func(s *session.Session, ctx context.Context, name string) (*pb.Node, error) {
-		n, err := s.Node(ctx, name)
-		if client.CodeOf(err) == string(errcode.NodeNotFound) {
-			list, _ := s.AllNodes(ctx) // the first error is reported
-			for _, dead := range deadOnTerminal(a, list) {
-				if dead.GetName() == name {
-					return dead, nil
-				}
-			}
+		rows := found.GetNodes()
+		if cli.IsTerminal(a.Stdout) { // scripts may wait until all listed nodes are alive
+			rows = append(rows, found.GetDeadNodes()...)
 		}
-		return n, err
-	}
+		return a.Print(found, func(w io.Writer) { nodeTable(a, w, rows) })
+	})
 }
 
 func newNodeCommand(a *cli.App, name, short string,
