@@ -131,13 +131,16 @@ func signer(key []byte, signature string, grant auth.Grant, expires int64) strin
 	return fmt.Sprintf("%d.%s", expires, base64.RawURLEncoding.EncodeToString(m.Sum(nil)[:16]))
 }
 
+// hasSignature reports whether a request uses a link. Such a request reaches content only if the link is valid.
+func hasSignature(r *http.Request) bool { return r.URL.Query().Has("signature") }
+
 // signed passes requests with a valid link to the handler content, and requests without a signature to
 // the guard.
 func (s *service) signed(guard apigate.Guard, content http.Handler) http.Handler {
 	withToken := guard.Authenticate(guard.Authorize(apigate.Content, content))
 	withLink := s.onlySigned(guard, content)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !r.URL.Query().Has("signature") {
+		if !hasSignature(r) {
 			withToken.ServeHTTP(w, r)
 			return
 		}

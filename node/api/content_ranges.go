@@ -24,10 +24,7 @@ func serveRanges(w http.ResponseWriter, r *http.Request, content actors.Content,
 	header.Set("Content-Type", mediaType(content.Type))
 	header.Set("Content-Disposition", mime.FormatMediaType("inline", map[string]string{"filename": content.Name}))
 	header.Set("Cache-Control", "private, no-store")
-	// The content is untrusted, so a browser must not treat it as a page of any origin.
-	header.Set("Content-Security-Policy", "sandbox")
-	header.Set("X-Content-Type-Options", "nosniff")
-	header.Set("Cross-Origin-Resource-Policy", "same-origin")
+	setBrowserPolicy(header, hasSignature(r))
 	source := &contentBody{size: content.Size, open: open}
 	defer source.close()
 	out := &contentWriter{ResponseWriter: w, body: source, head: r.Method == http.MethodHead, refuse: refuse}
@@ -39,6 +36,29 @@ func serveRanges(w http.ResponseWriter, r *http.Request, content actors.Content,
 	if source.err != nil && out.begun {
 		panic(http.ErrAbortHandler) // what was sent is not the whole of what was promised
 	}
+}
+
+// setBrowserPolicy keeps a browser from running scripts in untrusted content. Other origins may embed the content only
+// through a signed link.
+func setBrowserPolicy(header http.Header, signed bool) {
+	sandbox, embedders := "sandbox", "same-origin"
+	if signed {
+		embedders = "cross-origin"
+	}
+	// The player in a browser's tab requests the file again, which fails if the tab has no origin.
+	if signed && isPlayable(header.Get("Content-Type")) {
+		sandbox += " allow-same-origin"
+	}
+	header.Set("Content-Security-Policy", sandbox)
+	header.Set("X-Content-Type-Options", "nosniff")
+	header.Set("Cross-Origin-Resource-Policy", embedders)
+}
+
+// isPlayable reports whether a media type is audio or video. Browsers render any type that ends in +xml as a document.
+func isPlayable(contentType string) bool {
+	name, _, _ := strings.Cut(contentType, ";")
+	kind, _, _ := strings.Cut(name, "/")
+	return (kind == "audio" || kind == "video" || name == "application/ogg") && !strings.HasSuffix(name, "+xml")
 }
 
 // mediaType returns a media type that is valid in a header, or the generic type for bytes if there
