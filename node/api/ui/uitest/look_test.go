@@ -26,7 +26,7 @@ const previewScreen = "files/sync?from=lab:results/&to=archive:2026/"
 // screens has the address of each screen, with a text that shows that it has loaded.
 var screens = map[string]string{
 	"activity": "Needs your approval", "activity?kind=transfers": "film.mp4", "activity?search=nothing": "Nothing matches",
-	"transfers/failed": "History", "transfers/running": "What happens next", "add": "Destination",
+	"activity?search=team=web": "ubuntu", "transfers/failed": "History", "transfers/running": "What happens next", "add": "Destination",
 	"sets/nightly": "Completion group", "groups/images": "Transfer group",
 	"syncs/photos": "2025/beach.jpg", "syncs/datasets?outcome=FAILED": "403-b.csv",
 	"warm/models": "weights.bin", "cluster": "GiB used", "remotes": "read-only",
@@ -45,6 +45,7 @@ func newFullServer(t *testing.T) *server {
 	check(t, err)
 	running := s.transfer("running", origin.URL("/ubuntu.iso"), "ubuntu-26.04-server.iso")
 	running.Group = "images"
+	running.Labels = map[string]string{"customer": "c42", "team": "web"}
 	running.CompletionGroup = "nightly"
 	_, err = s.Create(t.Context(), running, true)
 	check(t, err)

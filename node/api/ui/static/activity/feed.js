@@ -13,6 +13,7 @@ import { listsOf } from './query.js';
 const tick = 200; // ms between two looks at whether a list is due
 const absence = 10_000; // ms after which a user's input counts as coming back
 const idlePoll = 10_000; // ms between two reads of syncs and groups that are at rest
+const maxPause = 4000; // ms after a slow read, which may only have waited for one silent node
 const maxWork = 1000; // of each kind, which is the largest page of the API
 const maxMembers = 100;
 const maxMeasured = 5; // completion groups whose bars count bytes
@@ -85,7 +86,8 @@ async function keepCurrent(page, source, done) {
     const start = Date.now();
     await source.load(page, outdated, signal);
     done(source);
-    const earliest = start + Math.max(source.interval(page), 4 * (Date.now() - start));
+    const took = Date.now() - start;
+    const earliest = start + Math.max(source.interval(page), took + Math.min(3 * took, maxPause));
     const due = source.due(page);
     do {
       await new Promise((resolve) => { setTimeout(resolve, tick); });

@@ -6,6 +6,7 @@
 // select them, and further texts for the search. A group has members, which are rows too, and a toggle that shows them.
 // The state of a row that wraps is never cut.
 
+import { labelTexts } from '../lib/format.js';
 import { completionRow, queueRow } from './groups.js';
 import { pageSize, sections } from './query.js';
 import { syncRow, warmRow } from './syncs.js';
@@ -36,6 +37,8 @@ const usualOrders = {
   ended: descending(byTime),
 };
 
+const withLabels = (row, { labels }) => ({ ...row, texts: [...row.texts, ...labelTexts(labels)] });
+
 // workRows returns the rows of everything but transfers, whatever the address selects.
 export function workRows(page) {
   const { syncs, completionGroups, groups, warmSets, tasks } = page.work;
@@ -43,8 +46,8 @@ export function workRows(page) {
   return [
     ...syncs.map((sync) => syncRow(page, sync)),
     ...warmSets.map((set) => warmRow(page, set)),
-    ...completionGroups.map((group) => completionRow(page, group)),
-    ...groups.map((group) => queueRow(page, group)),
+    ...completionGroups.map((group) => withLabels(completionRow(page, group), group)),
+    ...groups.map((group) => withLabels(queueRow(page, group), group)),
     ...tasks.filter(({ id }) => !ofGroups.has(id)).map((task) => taskRow(page, task)),
   ];
 }
@@ -58,9 +61,9 @@ function selects({ kind, search }, row) {
 function ownTransfers({ query, lists }) {
   const latest = (t) => lists.active?.transfers.find(({ id }) => id === t.id) ?? t;
   if (query.paged || query.kind) return [lists.page, lists.doubts].flatMap((list) => list?.transfers.map(latest) ?? []);
-  const { active, running, queued, errors, ended, held, waiting = held } = lists;
+  const { active, running, queued, errors, ended, labeled, held, waiting = held } = lists;
   const topLevel = active.transfers.filter((t) => query.flat || !(t.sync || t.completionGroup));
-  const all = [...topLevel, ...[running, queued, errors, ended, waiting].flatMap((list) => list.transfers)];
+  const all = [...topLevel, ...[running, queued, errors, ended, waiting, labeled].flatMap((list) => list?.transfers ?? [])];
   return all.filter((t, i) => all.findIndex(({ id }) => id === t.id) === i);
 }
 

@@ -1,7 +1,7 @@
 // One completion group: its members, and the deliveries of its task.
 
 import { call } from '../lib/api.js';
-import { card, dateText, figures, head, labelsText, panel, split, steps } from '../lib/detail.js';
+import { card, dateText, figures, head, labelLinks, panel, split, steps } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { count, duration, moment, secondsBetween } from '../lib/format.js';
 import { address, badge, bar, facts, link, table } from '../lib/widgets.js';
@@ -66,6 +66,6 @@ const details = (g) => card('Details', facts([
   ['Enabled', g.enableTime && dateText(g.enableTime)],
   ['Deadline', g.deadline && dateText(g.deadline)],
   ['Retry of', g.parent && link(address('sets', g.parent), g.parent)],
-  ['Labels', labelsText(g.labels)],
+  ['Labels', labelLinks(g.labels, (search) => ({ kind: 'groups', search }))],
   ['Task', g.task && h('code', {}, g.task.id)],
 ]));

@@ -5,6 +5,13 @@ import { explain } from './advice.js';
 const base = new URL('../', document.baseURI);
 const tokenKey = 'godwit-token';
 
+// A node sends a byte every 15 s, even in a quiet watch.
+const maxSilence = 40_000; // ms
+// A read without a response is sent again, because a load balancer may then choose another node. The timeouts of its
+// attempts add up to maxSilence.
+const readTimeouts = [5000, 5000, 5000, 25_000]; // ms
+const readMethod = /\/(Get|List|Explain)/;
+
 // The namespace is part of the page's URL, so that bookmarks and shared links keep it.
 let namespace = new URLSearchParams(location.search).get('namespace');
 export const useNamespace = (name) => { namespace = name; };
@@ -43,6 +50,7 @@ export class Failure extends Error {
   }
 }
 
+const notResponding = () => new Failure(0, { message: 'The server is not responding.' });
 export const connectionLost = () => new Failure(0, { message: 'The connection was lost.' });
 
 // apiURL resolves a path of the API, which a proxy may serve below a prefix.
@@ -52,8 +60,24 @@ export const apiURL = (path) => new URL(path.replace(/^\//, ''), base);
 let signIn = () => Promise.reject(new Error('no sign-in'));
 export const onSignIn = (ask) => { signIn = ask; };
 
+// fetchRead is fetch for a request that is safe to repeat, and to which a node responds at once.
+async function fetchRead(url, init) {
+  for (const timeout of readTimeouts) {
+    const attempt = new AbortController();
+    const timer = setTimeout(() => attempt.abort(), timeout);
+    try {
+      return await fetch(url, { ...init, signal: AbortSignal.any([attempt.signal, init.signal].filter(Boolean)) });
+    } catch (error) {
+      if (!attempt.signal.aborted) throw error;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+  throw notResponding();
+}
+
 // send returns a successful response or throws a Failure.
-export async function send(path, { type = 'application/json', inNamespace = namespace, ...init }) {
+export async function send(path, { type = 'application/json', inNamespace = namespace, isRead = false, ...init }) {
   for (;;) {
     const used = token.get();
     const headers = { 'Content-Type': type };
@@ -61,9 +85,9 @@ export async function send(path, { type = 'application/json', inNamespace = name
     if (inNamespace) headers['Godwit-Namespace'] = encodeURIComponent(inNamespace);
     let response;
     try {
-      response = await fetch(apiURL(path), { ...init, headers, cache: 'no-store' });
+      response = await (isRead ? fetchRead : fetch)(apiURL(path), { ...init, headers, cache: 'no-store' });
     } catch (error) {
-      throw init.signal?.aborted ? error : new Failure(0, { message: 'The server is not responding.' });
+      throw init.signal?.aborted ? error : notResponding();
     }
     if (response.ok) return response;
     const failure = await failureOf(response);
@@ -86,16 +110,25 @@ async function failureOf(response) {
 
 // call sends one request: call('TransferService/GetTransfer', { id }).
 export async function call(method, request = {}, signal, inNamespace) {
-  return bodyOf(await send(`godwit.v1.${method}`, { method: 'POST', body: JSON.stringify(request), signal, inNamespace }), signal);
+  const options = { method: 'POST', body: JSON.stringify(request), signal, inNamespace, isRead: readMethod.test(method) };
+  return bodyOf(await send(`godwit.v1.${method}`, options), signal);
 }
 
 // read requests a GET route, without its empty parameters.
 export async function read(path, params, signal) {
   const query = new URLSearchParams(Object.entries(params).filter(([, value]) => value));
-  return bodyOf(await send(`v1/${path}?${query}`, { signal }), signal);
+  return bodyOf(await send(`v1/${path}?${query}`, { signal, isRead: true }), signal);
 }
 
-const bodyOf = (response, signal) => response.json().catch((error) => { throw signal?.aborted ? error : connectionLost(); });
+async function bodyOf(response, signal) {
+  let body = '';
+  for await (const text of texts(response, signal)) body += text;
+  try {
+    return JSON.parse(body);
+  } catch {
+    throw connectionLost();
+  }
+}
 
 // listAll returns the items in one field of all pages of a list.
 export async function listAll(method, field, signal) {
@@ -115,9 +148,27 @@ export async function* chunks(body, signal) {
   try {
     for (let read = await reader.read(); !read.done; read = await reader.read()) yield read.value;
   } catch (error) {
-    throw signal.aborted ? error : connectionLost();
+    throw signal?.aborted ? error : connectionLost();
   } finally {
     reader.cancel().catch(() => {}); // fails if the connection is already broken
+  }
+}
+
+// texts is like chunks for the text of a response, and fails if the server stays silent.
+async function* texts(response, signal) {
+  const silence = new AbortController();
+  const start = () => setTimeout(() => silence.abort(), maxSilence);
+  let timer = start();
+  try {
+    for await (const text of chunks(response.body.pipeThrough(new TextDecoderStream(), { signal: silence.signal }), signal)) {
+      clearTimeout(timer);
+      yield text;
+      timer = start();
+    }
+  } catch (error) {
+    throw silence.signal.aborted ? notResponding() : error;
+  } finally {
+    clearTimeout(timer);
   }
 }
 
@@ -125,9 +176,9 @@ export async function* chunks(body, signal) {
 export async function* watch(path, params, signal) {
   const query = new URLSearchParams(params);
   query.set('watch', '');
-  const response = await send(`v1/${path}?${query}`, { signal });
+  const response = await send(`v1/${path}?${query}`, { signal, isRead: true });
   let rest = '';
-  for await (const text of chunks(response.body.pipeThrough(new TextDecoderStream()), signal)) {
+  for await (const text of texts(response, signal)) {
     const lines = (rest + text).split('\n');
     rest = lines.pop();
     for (const message of lines.map((line) => JSON.parse(line))) {

@@ -1,9 +1,9 @@
 // The parts of a screen that shows one piece of work, or the cluster.
 
 import { h } from './dom.js';
-import { clockText, dayText, isToday } from './format.js';
+import { clockText, dayText, isToday, labelTexts } from './format.js';
 import { icon } from './icons.js';
-import { bar, pathView, withUnit } from './widgets.js';
+import { address, bar, link, pathView, withUnit } from './widgets.js';
 
 const maxSegments = 48; // in a meter
 
@@ -54,4 +54,8 @@ export const dateText = (time) => `${isToday(time) ? 'today' : dayText(time)} at
 // timeText leaves out the day if that is today.
 export const timeText = (time) => (isToday(time) ? clockText(time) : `${dayText(time)}, ${clockText(time)}`);
 
-export const labelsText = (labels) => Object.entries(labels).map(([key, value]) => `${key}=${value}`).join(', ');
+// labelLinks shows labels as links to Activity. paramsOf returns the parameters that select a label.
+export function labelLinks(labels, paramsOf) {
+  const links = labelTexts(labels).map((text, i) => [i > 0 && ', ', link(address('activity', null, paramsOf(text)), text)]);
+  return links.length > 0 && links;
+}

@@ -8,8 +8,10 @@ const shownAttributes = new Set(['title', 'placeholder', 'aria-label', 'data-lab
 const shortEscapes = { '\x07': '\\a', '\b': '\\b', '\t': '\\t', '\n': '\\n', '\v': '\\v', '\f': '\\f', '\r': '\\r' };
 
 // printable escapes control and direction characters as the command does. Otherwise "photo", U+202E,
-// "gpj.exe" would read as "photoexe.jpg".
-const printable = (text) => String(text).replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => {
+// "gpj.exe" would read as "photoexe.jpg". The joiners of Persian words and emoji, and the tags of a flag, are kept.
+const special = /(\u200c|\u200d|\u{1f3f4}[\u{e0020}-\u{e007f}]+)|[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+const printable = (text) => String(text).replace(special, (c, kept) => {
+  if (kept) return c;
   const code = c.codePointAt(0);
   const [prefix, digits] = code < 0x80 ? ['\\x', 2] : code <= 0xffff ? ['\\u', 4] : ['\\U', 8];
   return shortEscapes[c] ?? prefix + code.toString(16).padStart(digits, '0');

@@ -84,3 +84,5 @@ const lastName = (path) => path.replace(/\/+$/, '').split('/').pop();
 
 // The key of an object is literal, and the URL of a local file has no query or fragment.
 export const fileName = (url) => (isBucketURL(url) ? lastName(url) : decoded(lastName(url.startsWith('file:') ? url : url.split(/[?#]/)[0])));
+
+export const labelTexts = (labels) => Object.entries(labels).map(([key, value]) => `${key}=${value}`);

@@ -9,6 +9,7 @@ import { may } from './session.js';
 const method = 'ClusterService/ListNodes';
 
 export let nodes = []; // empty for a caller who may not list them
+let outdated = false; // the last attempt to list them failed
 
 // A node of version 0.9.0 responds without deadNodes.
 export const allNodes = (response) => [...response.nodes, ...response.deadNodes ?? []];
@@ -16,17 +17,20 @@ export const allNodes = (response) => [...response.nodes, ...response.deadNodes 
 export async function loadNodes() {
   try {
     if (may(method)) nodes = allNodes(await call(method));
+    outdated = false;
   } catch (error) {
     if (!(error instanceof Failure)) throw error; // the screen reports a lost server
+    outdated = true;
   }
 }
 
 // A single node has a badge only while it cannot work.
 export function healthBadge() {
   const healthy = nodes.filter((node) => node.state === 'ALIVE' && !node.impairment).length;
-  const well = healthy === nodes.length;
+  const well = healthy === nodes.length && !outdated;
   if (well && nodes.length <= 1) return null;
   const all = count(nodes.length, 'node');
   const trouble = nodes.length === 1 ? 'Not ready' : `${healthy} of ${all}`;
-  return h('a', { key: 'health', class: well ? 'tag ok' : 'tag warn', href: '#/cluster' }, icon(well ? 'ok' : 'warn', 's'), well ? all : trouble);
+  const text = outdated ? 'No status' : well ? all : trouble;
+  return h('a', { key: 'health', class: well ? 'tag ok' : 'tag warn', href: '#/cluster' }, icon(well ? 'ok' : 'warn', 's'), text);
 }

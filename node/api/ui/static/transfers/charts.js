@@ -20,7 +20,7 @@ function toneOf(spans, span) {
 
 function storedRanges(t) {
   if (t.status === 'COMPLETED') return [[0, total(t)]];
-  if (sending(t)) return [[0, done(t)]];
+  if (sending(t) && t.direction === 'UPLOAD') return [[0, done(t)]];
   return t.progress.ranges.map(({ offset, length }) => [Number(offset), Number(offset) + Number(length)]);
 }
 

@@ -55,8 +55,8 @@ export function name(t) {
 
 export const destination = (t) => t.destinationFile ?? t.destination?.url;
 
-// A server confirms a plain PUT only at its end, so a running upload counts what it has sent.
-export const sending = (t) => t.direction === 'UPLOAD' && t.status === 'RUNNING';
+// A server confirms a plain PUT, and a bucket a part, only at its end. So a running transfer to a server counts what it has sent.
+export const sending = (t) => t.status === 'RUNNING' && (t.direction === 'UPLOAD' || !destination(t)?.startsWith('file:'));
 const sent = (t) => (sending(t) ? Number(t.progress?.bytesInFlight ?? 0) : 0);
 
 // done and total are in bytes. total is undefined while the size is unknown.

@@ -4,7 +4,7 @@ import { groupSteps, loadTask, notificationSteps, taskStep } from '../groups/ste
 import { asSentence } from '../lib/advice.js';
 import { Failure, call, watch } from '../lib/api.js';
 import { speedChart } from '../lib/chart.js';
-import { card, dateText, figures, head, labelsText, panel, remarks, split, step, steps, timeText } from '../lib/detail.js';
+import { card, dateText, figures, head, labelLinks, panel, remarks, split, step, steps, timeText } from '../lib/detail.js';
 import { h } from '../lib/dom.js';
 import { bytes, callerText, capitalized, duration, lower, secondsBetween, speed } from '../lib/format.js';
 import { icon } from '../lib/icons.js';
@@ -195,7 +195,7 @@ function details(t, withNodes) {
     ['Priority', t.priority !== 'DEFAULT' && lower(t.priority)],
     ['Rate limit', t.limitRateSchedule || (Number(t.limitRate) > 0 && speed(t.limitRate))],
     ['Shared limit', t.totalRate],
-    ['Labels', labelsText(t.labels)],
+    ['Labels', labelLinks(t.labels, (labels) => ({ labels }))],
     ['Error code', t.error?.code],
     ['Created', dateText(t.createTime) + (t.createdBy && ` by ${callerText(t.createdBy, t.createdByUser)}`)],
     ['ID', h('code', {}, t.id)],

@@ -1,0 +1,69 @@
+//go:build integration
+
+package uitest
+
+import (
+	"syscall"
+	"testing"
+)
+
+// controlTimeouts defines elapse(), which ends the page's pending timeouts of 5 s or more.
+const controlTimeouts = `{
+	const pending = new Map();
+	window.setTimeout = new Proxy(setTimeout, { apply: (real, self, [f, ms]) => {
+		const id = real(() => { pending.delete(id); f(); }, ms);
+		if (ms >= 5000) pending.set(id, f);
+		return id;
+	} });
+	window.clearTimeout = new Proxy(clearTimeout, { apply: (real, self, [id]) => { pending.delete(id); real(id); } });
+	window.elapse = () => [...pending].forEach(([id, f]) => { clearTimeout(id); f(); });
+}`
+
+func TestSilentNode(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "n1")
+	s.idle(t, "one", "one")
+	p := visit(t, s, "")
+	p.shows("tbody", "one")
+	p.do(evaluate(controlTimeouts))
+	p.goTo("#/transfers/one")
+	p.shows("main", "has not been started")
+	p.goTo("#/activity")
+	p.shows("tbody", "one")
+
+	check(t, s.process.Process.Signal(syscall.SIGSTOP))
+	p.until(`elapse(), document.querySelector('#trouble').innerText.includes('not responding')`)
+	p.until(`elapse(), document.querySelector('.top').innerText.includes('No status')`)
+	check(t, s.process.Process.Signal(syscall.SIGCONT))
+	s.idle(t, "two", "two")
+	p.shows("tbody", "two")
+	p.until(`document.querySelector('#trouble').innerText === '' && !document.querySelector('.top').innerText.includes('No status')`)
+}
+
+// A load balancer may send a request to a silent node. The page repeats a read, but never an action.
+func TestRequestsWithoutAResponse(t *testing.T) {
+	t.Parallel()
+	p := visit(t, sharedServer(t), "#/remotes")
+	p.shows("h1", "Remotes")
+	p.do(evaluate(controlTimeouts))
+	got := value[string](p, `import('./lib/api.js').then(async ({ call, watch }) => {
+		const sent = [];
+		window.fetch = new Proxy(fetch, { apply: (real, self, [url, init]) => {
+			const name = url.pathname.split('/').at(-1);
+			if (!name.endsWith('Fake')) return real(url, init);
+			if (name === 'quietFake') return Promise.resolve(new Response(new ReadableStream()));
+			const repeated = sent.includes(name);
+			sent.push(name);
+			if (repeated) return Promise.resolve(Response.json('answered'));
+			return new Promise((_, reject) => init.signal?.addEventListener('abort', reject));
+		} });
+		call('Service/DeleteFake');
+		const results = Promise.all([call('Service/ListFake'), watch('quietFake', {}).next().catch((error) => error.message)]);
+		await new Promise((resolve) => setTimeout(resolve));
+		elapse();
+		return [...await results, ...sent].join();
+	})`)
+	if want := "answered,The server is not responding.,DeleteFake,ListFake,ListFake"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
