@@ -30,6 +30,11 @@ die() {
 	exit 1
 }
 
+# say prints a message. On a terminal, it breaks long lines between words.
+say() {
+	if [[ -t 1 ]]; then fold -s -w 80 <<<"$1"; else echo "$1"; fi
+}
+
 usage() {
 	sed -n '2,15s/^# \{0,1\}//p' "$0" >&2
 	exit 2
@@ -145,7 +150,7 @@ start_copies() {
 	size=$(field progress.bytesDone)
 	checksum=$(field checksums.sha256)
 	((size >= 1048576)) || die 'SOURCE must have at least 1 MiB'
-	echo "Starting ${#copies[@]} slow copies of $(mebibytes "$size") in the completion group $group."
+	say "Starting ${#copies[@]} slow copies of $(mebibytes "$size") in the completion group $group."
 	"$godwit" completion create "$group" >/dev/null
 	for id in "${copies[@]}"; do
 		"$godwit" cp "$source" "$(file_of "$id")" --id "$id" --checksum "sha256:$checksum" --no-share \
@@ -242,6 +247,7 @@ was_resumed() { (($(field progress.restarts) == 0 && $(field attemptHistory.offs
 
 report() {
 	local id name status sum nodes problems=() layout='%-10s  %-9s  %-10s  %-9s  %-28s  %s\n'
+	[[ ! -t 1 ]] || layout=${layout/28/18} # fits 80 columns
 	# shellcheck disable=SC2059 # the layout is a constant
 	printf "\n$layout" FILE STATUS SIZE SHA-256 NODES 'FETCHED TWICE'
 	for id in "${copies[@]}"; do
@@ -266,8 +272,8 @@ report() {
 		printf 'Wrong: %s\n' "${problems[@]}"
 		return 1
 	fi
-	echo "$victim was killed while it ran ${#interrupted[@]} of the copies. Other nodes resumed them from the data already stored."
-	echo "All files are identical to their source. Start $victim again, unless it has restarted."
+	say "$victim was killed while it ran ${#interrupted[@]} of the copies. Other nodes resumed them from the data already stored."
+	say "All files are identical to their source. Start $victim again, unless it has restarted."
 }
 
 main() {

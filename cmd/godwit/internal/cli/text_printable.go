@@ -1,23 +1,36 @@
 package cli
 
 import (
+	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 
 	"godwit/transfer/chars"
 )
 
+// blackFlag begins the emoji of regional flags. Tag characters after it name the region.
+const blackFlag = '\U0001F3F4'
+
+var stdoutIsTerminal = sync.OnceValue(func() bool { return IsTerminal(os.Stdout) })
+
 // Printable makes untrusted text safe for a terminal by escaping control and direction characters, and
-// bytes that are not UTF-8.
-func Printable(s string) string {
+// bytes that are not UTF-8. If standard output is not a terminal, it also escapes the invisible parts of
+// words and emoji, because scripts rely on that output.
+func Printable(s string) string { return printable(s, stdoutIsTerminal()) }
+
+func printable(s string, terminal bool) string {
 	s = chars.MarkInvalid(s, `\x`)
 	if strings.IndexFunc(s, hidden) < 0 {
 		return s
 	}
 	var b strings.Builder
+	inFlag := false
 	for _, r := range s {
-		if hidden(r) {
+		inFlag = r == blackFlag || (inFlag && isTag(r))
+		kept := terminal && (inFlag || isJoiner(r) || isEmoji(r))
+		if hidden(r) && !kept {
 			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
 		} else {
 			b.WriteRune(r)
@@ -27,3 +40,10 @@ func Printable(s string) string {
 }
 
 func hidden(r rune) bool { return !unicode.IsPrint(r) }
+
+func isJoiner(r rune) bool { return r == '\u200C' || r == '\u200D' }
+
+func isTag(r rune) bool { return '\U000E0020' <= r && r <= '\U000E007F' }
+
+// isEmoji reports whether r is in the blocks for emoji, which include some that package unicode does not know yet.
+func isEmoji(r rune) bool { return '\U0001F000' <= r && r <= '\U0001FAFF' }

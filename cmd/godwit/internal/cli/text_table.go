@@ -77,12 +77,13 @@ func (t *TextTable) Print(w io.Writer) { t.print(w, TerminalWidth(w)) }
 // prints the titles.
 func (t *TextTable) Flush(w io.Writer) {
 	t.Print(w)
-	t.flushed = t.widths()
+	t.flushed = t.widths(measureFor(TerminalWidth(w)))
 	t.rows = slices.Delete(t.rows, 1, len(t.rows))
 }
 
 func (t *TextTable) print(w io.Writer, width int) {
-	widths := t.widths()
+	measure := measureFor(width)
+	widths := t.widths(measure)
 	columns := len(widths)
 	if t.titled && width > 0 {
 		columns = fittingColumns(widths, width)
@@ -95,7 +96,7 @@ func (t *TextTable) print(w io.Writer, width int) {
 		for i, cell := range row[:min(columns, len(row))] {
 			text := cell
 			if i < min(columns, len(row))-1 {
-				text += strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell)+2)
+				text += strings.Repeat(" ", widths[i]-measure(cell)+2)
 			}
 			if r > 0 && i == t.Column {
 				text = t.Colors.Paint(text)
@@ -123,14 +124,23 @@ func fittingColumns(widths []int, width int) int {
 	return len(widths)
 }
 
-func (t *TextTable) widths() []int {
+// measureFor returns the function that measures cells: in columns on a terminal, and in characters in a pipe, whose
+// width is 0.
+func measureFor(width int) func(string) int {
+	if width > 0 {
+		return Width
+	}
+	return utf8.RuneCountInString
+}
+
+func (t *TextTable) widths(measure func(string) int) []int {
 	widths := slices.Clone(t.flushed)
 	for _, row := range t.rows {
 		for i, cell := range row {
 			if i == len(widths) {
 				widths = append(widths, 0)
 			}
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
+			widths[i] = max(widths[i], measure(cell))
 		}
 	}
 	return widths

@@ -13,7 +13,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxShownMembers is how many members 'completion show' lists.
+// maxShownMembers is how many members 'completion show' and 'group show' list.
 const maxShownMembers = 30
 
 // memberOrder has the statuses of members, from the most to the least urgent.

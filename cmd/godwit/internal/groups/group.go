@@ -20,15 +20,7 @@ func NewGroup(a *cli.App) *cobra.Command {
   godwit get --group nightly --detach https://example.com/big.iso s3://bucket/big.iso
   godwit group move nightly ID --first`,
 		newGroupCreate(a), newGroupLs(a),
-		session.NewVerb(a, session.Verb[*pb.Group]{
-			Use:     "show NAME",
-			Short:   "Show a group and the order of its members",
-			Example: "  godwit group show nightly",
-			Do:      (*session.Session).Group,
-			Print: func(a *cli.App, g *pb.Group) error {
-				return a.Print(g, func(w io.Writer) { groupDetails(w, g) })
-			},
-		}),
+		newGroupShow(a),
 		newGroupSet(a),
 		session.NewVerb(a, session.Removal("rm NAME", "Remove a group that has no unfinished members", "  godwit group rm nightly",
 			&pb.DeleteGroupResponse{}, func(s *session.Session, ctx context.Context, name string) error { return s.DeleteGroup(ctx, name) })),

@@ -50,8 +50,8 @@ func memberText(m *pb.GroupMembers) string {
 	return fmt.Sprintf("%d running, %d queued, %d paused", m.GetRunning(), m.GetQueued(), m.GetPaused())
 }
 
-// groupDetails describes a group in full, with its members in order.
-func groupDetails(w io.Writer, g *pb.Group) {
+// groupDetails describes a group in full, followed by the numbered IDs of members.
+func groupDetails(w io.Writer, g *pb.Group, ids []string) {
 	rows := [][2]string{
 		{"name", g.GetName()},
 		{"behavior", behaviorText(g)},
@@ -62,7 +62,7 @@ func groupDetails(w io.Writer, g *pb.Group) {
 		{"updated", cli.Stamp(g.GetUpdateTime())},
 		{"etag", g.GetEtag()},
 	}
-	for i, id := range g.GetMembers().GetOrder() {
+	for i, id := range ids {
 		rows = append(rows, [2]string{fmt.Sprint(i + 1), id})
 	}
 	cli.PrintProperties(w, rows)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -63,10 +64,17 @@ func transferDetails(w io.Writer, t *pb.Transfer, now time.Time) {
 		{deadlineLabel(t), cli.Stamp(t.GetAttentionDeadline())},
 		{"etag", t.GetEtag()},
 	})
-	attemptTable(w, t.GetAttemptHistory())
+	// On a terminal, the timeline has all that the attempts would add, except for their URLs.
+	if !cli.IsTerminal(w) || usedSeveralURLs(t.GetAttemptHistory()) {
+		attemptTable(w, t.GetAttemptHistory())
+	}
 	if cli.IsTerminal(w) || hasMoved(t) {
 		printTimeline(w, t)
 	}
+}
+
+func usedSeveralURLs(history []*pb.Attempt) bool {
+	return slices.ContainsFunc(history, func(a *pb.Attempt) bool { return a.GetUrl() != history[0].GetUrl() })
 }
 
 func deadlineLabel(t *pb.Transfer) string {

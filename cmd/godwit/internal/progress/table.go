@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"godwit/cmd/godwit/internal/cli"
 	pb "godwit/protos/godwit/v1"
@@ -21,7 +22,8 @@ const (
 // StatusColors are the colors of the statuses of transfers.
 var StatusColors = cli.Palette{"failed": cli.Red, "failed:": cli.Red, "paused": cli.Yellow, "running": cli.Green, "completed": cli.Green}
 
-// PrintTransfers prints a table with one line for each transfer. On a terminal, it shortens IDs and cells to fit.
+// PrintTransfers prints a table with one line for each transfer. On a terminal, it shortens IDs and cells to fit,
+// and adds a line that tells transfers of the same name apart.
 func PrintTransfers(a *cli.App, w io.Writer, transfers []*pb.Transfer, withNamespace bool) {
 	terminal := cli.IsTerminal(w)
 	rows := [][]string{{"NAMESPACE", "ID", "NAME", "STATUS", "PROGRESS", "NODE"}}
@@ -38,16 +40,36 @@ func PrintTransfers(a *cli.App, w io.Writer, transfers []*pb.Transfer, withNames
 		}
 	}
 	width := 0
+	var notes map[int]string
 	if terminal {
+		notes = sameNameNotes(transfers, time.Now())
 		width = cmp.Or(a.Columns(w), defaultColumns)
 	}
 	status := slices.Index(rows[0], "STATUS")
-	for _, cells := range alignRows(rows, width) {
+	for r, cells := range alignRows(rows, width) {
 		if a.Colored(w) {
 			cells[status] = StatusColors.Paint(cells[status])
 		}
 		fmt.Fprintln(w, strings.TrimRight(strings.Join(cells, columnGap), " "))
+		if note, found := notes[r-1]; found {
+			fmt.Fprintln(w, columnGap+note)
+		}
 	}
+}
+
+// sameNameNotes returns the age and the destination folder of each transfer whose name is not unique, by its index.
+func sameNameNotes(transfers []*pb.Transfer, now time.Time) map[int]string {
+	counts := map[string]int{}
+	for _, t := range transfers {
+		counts[Name(t)]++
+	}
+	notes := map[int]string{}
+	for i, t := range transfers {
+		if name := Name(t); counts[name] > 1 {
+			notes[i] = cli.Age(t.GetCreateTime(), now) + " ago, to " + strings.TrimSuffix(Destination(t), name)
+		}
+	}
+	return notes
 }
 
 // alignRows pads the cells of a table. It shortens the widest columns until a row fits into width, unless that is 0.

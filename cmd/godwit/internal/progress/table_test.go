@@ -1,10 +1,15 @@
 package progress
 
 import (
+	"maps"
 	"strings"
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"godwit/cmd/godwit/internal/cli"
+	pb "godwit/protos/godwit/v1"
 )
 
 func TestRowsFitTheTerminal(t *testing.T) {
@@ -29,5 +34,16 @@ func TestLongIDStaysWhole(t *testing.T) {
 	rows := alignRows([][]string{{"ID", "NAME", "STATUS"}, {id, strings.Repeat("a", 30), strings.Repeat("b", 30)}}, 80)
 	if line := strings.Join(rows[1], columnGap); rows[1][0] != id || cli.Width(line) > 80 {
 		t.Errorf("got %q", line)
+	}
+}
+
+func TestTransfersOfOneNameAreToldApart(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	to := func(url string, age time.Duration) *pb.Transfer {
+		return &pb.Transfer{Destination: &pb.Endpoint{Url: url}, CreateTime: timestamppb.New(now.Add(-age))}
+	}
+	got := sameNameNotes([]*pb.Transfer{to("file:///a/go.tgz", 9*time.Second), to("file:///a/other", 0), to("s3://b/go.tgz", time.Second)}, now)
+	if want := map[int]string{0: "9s ago, to /a/", 2: "1s ago, to s3://b/"}; !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -49,12 +50,31 @@ The check writes small test records and objects and removes them.`,
 func printReport(a *cli.App, r node.Report) error {
 	return a.Print(r, func(w io.Writer) {
 		tb := a.NewTable(w, 0, severityColors)
+		if width := cli.TerminalWidth(w); width > 0 {
+			printByArea(w, r.Findings, tb.Colors, width)
+			return
+		}
 		tb.Add("", "AREA", "CHECK", "DETAIL")
 		for _, f := range r.Findings {
 			tb.Add(string(f.Severity), f.Area, f.Check, f.Detail)
 		}
 		tb.Print(w)
 	})
+}
+
+// printByArea prints findings below the names of their areas, wrapped to the width of a terminal.
+func printByArea(w io.Writer, findings []node.Finding, colors cli.Palette, width int) {
+	const margin = len("  warning  ")
+	for i, f := range findings {
+		if i == 0 || f.Area != findings[i-1].Area {
+			fmt.Fprintln(w, cli.Printable(f.Area))
+		}
+		label := "  " + colors.Paint(cli.Pad(string(f.Severity), margin-2))
+		for _, line := range cli.WrapMessage(cli.Printable(f.Check+": "+f.Detail), width-margin) {
+			fmt.Fprintln(w, label+line)
+			label = cli.Pad("", margin)
+		}
+	}
 }
 
 var severityColors = cli.Palette{
