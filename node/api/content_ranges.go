@@ -41,7 +41,8 @@ func serveRanges(w http.ResponseWriter, r *http.Request, content actors.Content,
 // setBrowserPolicy keeps a browser from running scripts in untrusted content. Other origins may embed the content only
 // through a signed link.
 func setBrowserPolicy(header http.Header, signed bool) {
-	sandbox, embedders := "sandbox", "same-origin"
+	sandbox := "sandbox"
+	embedders := "same-origin"
 	if signed {
 		embedders = "cross-origin"
 	}

@@ -30,7 +30,10 @@ func TestOrdinaryNamesAreShownAsWritten(t *testing.T) {
 func TestLabelsAreLinksAndCanBeSearched(t *testing.T) {
 	t.Parallel()
 	s := sharedServer(t)
-	customer, labeled, other, group := unique("c"), unique("labeled"), unique("other"), unique("group")
+	customer := unique("c")
+	labeled := unique("labeled")
+	other := unique("other")
+	group := unique("group")
 	label := "customer=" + customer
 	transfer := s.transfer(labeled, nowhere+labeled, labeled)
 	transfer.Labels = map[string]string{"customer": customer}
