@@ -83,7 +83,8 @@ type Config struct {
 	// Called, if not nil, is called after every API call with the method, the error code ("" on
 	// success) and the duration.
 	Called func(method, code string, took time.Duration)
-	// StoreError, if not nil, returns why a recent request to the state store failed, or "".
+	// StoreError returns why a recent request to the state store failed, or "". If it is nil, the errors of an
+	// outage are returned unchanged.
 	StoreError func() string
 	// Traces makes the record of a transfer include the trace in which the transfer was created.
 	Traces bool
@@ -111,9 +112,6 @@ func New(cfg Config) http.Handler {
 	}
 	if cfg.Called == nil {
 		cfg.Called = func(string, string, time.Duration) {}
-	}
-	if cfg.StoreError == nil {
-		cfg.StoreError = func() string { return "" }
 	}
 	svc := &service{
 		engine:  cfg.Engine,

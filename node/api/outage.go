@@ -17,7 +17,7 @@ var unknownOutcome = lazyregexp.New(` and may or may not have taken effect|; che
 // explainOutage adds the last error of the state store to the error of a call that got no response.
 func (i interceptor) explainOutage(spec connect.Spec, err error) error {
 	e, ok := errors.AsType[*errcode.Error](err)
-	if !ok || (e.Code != errcode.StoreUnavailable && e.Code != errcode.ShuttingDown) {
+	if !ok || i.storeError == nil || (e.Code != errcode.StoreUnavailable && e.Code != errcode.ShuttingDown) {
 		return err
 	}
 	explained := *e
