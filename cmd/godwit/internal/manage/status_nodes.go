@@ -79,7 +79,7 @@ func (c clusterStatus) outageError() error {
 	}
 	return &cli.Error{
 		Code:    string(errcode.StoreUnavailable),
-		Message: "cannot list jobs: state store is unreachable from " + c.withoutStore() + ": " + cause,
+		Message: strings.TrimSuffix("cannot list jobs: state store is unreachable from "+c.withoutStore()+": "+cause, ": "),
 		Advice:  "Check the state store and the node logs. Jobs will resume when the store is reachable again.",
 	}
 }
