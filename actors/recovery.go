@@ -19,6 +19,9 @@ import (
 // recoveryTime is how long after a rollback a node may still be loading its shards.
 const recoveryTime = time.Minute
 
+// restoreTimeout is how long restoring checkpoints and pages may delay the new incarnation.
+const restoreTimeout = 10 * time.Second
+
 // CheckpointFiles keeps the state of inboxes outside the state store.
 type CheckpointFiles = rollback.Files
 
@@ -58,6 +61,8 @@ func (r *recovery) Restore(ctx context.Context, key string) error {
 	if r.checkpoints == nil {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, restoreTimeout)
+	defer cancel()
 	return errors.Join(r.checkpoints.Restore(ctx), r.journal.Restore(ctx))
 }
 

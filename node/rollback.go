@@ -12,8 +12,9 @@ import (
 	"godwit/storage/backend"
 )
 
-// recordRollbackTimeout is how long storing a rollback may delay the recovery.
-const recordRollbackTimeout = 4 * time.Second
+// recordRollbackTimeout is how long storing a rollback may delay the recovery. It allows for several new
+// connections, each of which may first wait for a dead primary.
+const recordRollbackTimeout = 30 * time.Second
 
 // onRollback reports that the record with a key has gone back in time, and restores lost revocations.
 func (n *Node) onRollback(key string) {

@@ -3,16 +3,23 @@
 package node
 
 import (
+	"io"
 	"maps"
+	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"godwit/actors/record"
+	"godwit/node/nodetest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/s3/s3test"
+	"godwit/transfer/errcode"
 )
 
 func TestRollbackMarksOnlyOpenGroups(t *testing.T) {
-	for _, how := range []string{"running", "stopped"} {
+	for _, how := range []string{"running", "stopped", "failing writes"} {
 		t.Run(how, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
 				const ip = "10.0.0.1"
@@ -44,6 +51,9 @@ func TestRollbackMarksOnlyOpenGroups(t *testing.T) {
 				if how == "stopped" {
 					s.Kills[ip]()
 				}
+				if how == "failing writes" {
+					s.refuseClusterWrites(20 * time.Second)
+				}
 				earlier.Restore()
 				time.Sleep(time.Minute)
 				if how == "stopped" {
@@ -66,4 +76,51 @@ func TestRollbackMarksOnlyOpenGroups(t *testing.T) {
 			})
 		})
 	}
+}
+
+// refuseClusterWrites makes writes of the cluster record fail for some time.
+func (s *simulation) refuseClusterWrites(d time.Duration) {
+	end := time.Now().Add(d)
+	s.Store.SetFaults(func(call s3test.Call) s3test.Fault {
+		if call.Op == "PutObject" && call.Name == "state/cluster/"+record.ClusterKey && time.Now().Before(end) {
+			return s3test.Fault{Status: http.StatusInternalServerError, Code: "InternalError"}
+		}
+		return s3test.Fault{}
+	})
+}
+
+func TestRetryInheritsRollbackWarning(t *testing.T) {
+	simulate(t, func(s *simulation) {
+		c := s.Client(s.Start("10.0.0.1", expectingRollbacks(s.TempDir())))
+		origin, err := s.Servers.Serve(":80", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "content") }))
+		s.Check(err)
+		createFailing := func(id string) {
+			s.Check(errorOnly(c.CreateCompletionGroup(s.Context(), &pb.CompletionGroup{Id: id, Policy: pb.CompletionGroup_ALL_SUCCEEDED})))
+			member := nodetest.Between(id, "http://"+origin+"/f", "s3://results/"+id)
+			member.CompletionGroup = id
+			member.Checksums = &pb.Checksums{Sha256: strings.Repeat("0", 64)}
+			s.After(c, 5*time.Second, member)
+		}
+		createFailing("open")
+		earlier := s.Store.Snapshot("state/")
+		createFailing("lost")
+		earlier.Restore()
+		time.Sleep(time.Minute)
+		createFailing("later")
+
+		for id, want := range map[string]bool{"open": true, "later": false} {
+			s.Check(errorOnly(c.EnableCompletionGroup(s.Context(), id)))
+			for range 2 {
+				time.Sleep(time.Minute)
+				next, err := c.RetryCompletionGroup(s.Context(), id)
+				s.Check(err)
+				id = next.GetId()
+				next, err = c.CompletionGroup(s.Context(), id)
+				s.Check(err)
+				if got := next.GetAttention().GetCode() == string(errcode.Members); got != want {
+					s.Errorf("%s: attention is %v, want a rollback warning: %t", id, next.GetAttention(), want)
+				}
+			}
+		}
+	})
 }

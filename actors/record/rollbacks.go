@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"godwit/internal/retry"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -28,9 +29,11 @@ type Rollbacks struct {
 	known atomic.Pointer[recordpb.Cluster]
 }
 
-// Add records a rollback that discarded a write made at the given time.
+// Add records a rollback that discarded a write made at the given time. It retries until ctx ends, because the
+// store has just failed and a rollback is detected only once.
 func (r *Rollbacks) Add(ctx context.Context, lost time.Time) error {
-	for {
+	policy := retry.Policy{Retries: retry.Forever, Backoff: retry.Jitter(50*time.Millisecond, time.Second)}
+	return retry.Do(ctx, policy, func() error {
 		cluster, version, err := readCluster(ctx, r.Records)
 		if err != nil {
 			return err
@@ -39,10 +42,8 @@ func (r *Rollbacks) Add(ctx context.Context, lost time.Time) error {
 		cluster.LostWriteTimes = append(earlier[max(0, len(earlier)+1-maxLostWrites):], timestamppb.New(lost))
 		cluster.RollbackTime = timestamppb.Now()
 		r.known.Store(cluster)
-		if err := writeCluster(ctx, r.Records, cluster, version); !isWriteConflict(err) {
-			return err
-		}
-	}
+		return writeCluster(ctx, r.Records, cluster, version)
+	})
 }
 
 // Refresh reads the rollbacks that Recent and LostWriteBetween report. Its errors are *errcode.Error.

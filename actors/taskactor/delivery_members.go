@@ -92,7 +92,7 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 	if err := d.Records.Rollbacks.Refresh(ctx); err != nil {
 		return nil, backend.AsError(err)
 	}
-	c.CheckRollbacks(d.Records.Rollbacks)
+	c.CheckRollbacks(ctx, d.Cluster, d.Records.Rollbacks)
 	r := newReport(c, t.ID)
 	if c.RollbackWarning != nil {
 		r.attention = c.RollbackWarning.Code
@@ -185,7 +185,7 @@ func (d *Deliverer) askGroup(ctx context.Context, id string) (groups.Completion,
 func (d *Deliverer) memberWarnings(ctx context.Context, group string) (text string) {
 	c, _ := d.askGroup(ctx, group)
 	_ = d.Records.Rollbacks.Refresh(ctx)
-	c.CheckRollbacks(d.Records.Rollbacks)
+	c.CheckRollbacks(ctx, d.Cluster, d.Records.Rollbacks)
 	if c.RollbackWarning != nil {
 		return c.RollbackWarning.Text()
 	}

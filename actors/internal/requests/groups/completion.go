@@ -130,7 +130,7 @@ func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]
 		ctx = entity.WithHealthy(ctx) // the actors of groups do not know of rollbacks
 		read = func(ctx context.Context, id string) (Completion, error) {
 			c, err := s.Completion(ctx, id)
-			c.CheckRollbacks(s.rollbacks)
+			c.CheckRollbacks(ctx, s.cluster, s.rollbacks)
 			return c, err
 		}
 	}

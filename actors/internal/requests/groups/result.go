@@ -21,7 +21,7 @@ func (s *Requests) CompletionResult(ctx context.Context, id string) (Completion,
 	if err == nil && c.State.Phase.Ended() { // only then, because clients poll unfinished groups
 		err = s.rollbacks.Refresh(ctx)
 	}
-	c.CheckRollbacks(s.rollbacks)
+	c.CheckRollbacks(ctx, s.cluster, s.rollbacks)
 	if err != nil || !c.State.Phase.Ended() {
 		return c, err
 	}

@@ -1,8 +1,12 @@
 package groups
 
 import (
+	"context"
+	"time"
+
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/internal/base/entity"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/completion"
@@ -26,10 +30,16 @@ type Completion struct {
 	RollbackWarning *errcode.Error
 }
 
-// CheckRollbacks sets RollbackWarning if the group was open when the state store lost writes.
-func (c *Completion) CheckRollbacks(rollbacks *record.Rollbacks) {
-	if s := &c.State; !s.Created.IsZero() && !s.WasCanceled() && rollbacks.LostWriteBetween(s.Created, s.Enabled) {
+// CheckRollbacks sets RollbackWarning if the group, or one that it retries, was open when the state store lost writes.
+func (c *Completion) CheckRollbacks(ctx context.Context, through entity.Requester, rollbacks *record.Rollbacks) {
+	switch s := &c.State; {
+	case s.Created.IsZero(), s.WasCanceled():
+	case rollbacks.LostWriteBetween(s.Created, s.Enabled):
 		c.RollbackWarning = errcode.FieldErrorf(errcode.Members, "members", "members may be missing: state store was rolled back while the group was open")
+	case s.Spec.Parent != "" && rollbacks.LostWriteBetween(time.Time{}, s.Created):
+		parent, _ := ReadCompletion(ctx, through, s.Spec.Parent) // it may have been removed
+		parent.CheckRollbacks(ctx, through, rollbacks)
+		c.RollbackWarning = parent.RollbackWarning
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
@@ -18,15 +17,12 @@ import (
 // written. That is called a rollback. The state in the node's memory may then depend on writes that are lost.
 // The node therefore stops its work, restores what must not be lost, and loads its shards as a new incarnation.
 
-// restoreTimeout is how long [Recovery.Restore] may delay the new incarnation.
-const restoreTimeout = 10 * time.Second
-
 // Recovery is what the rest of the node does about a state store that goes back in time.
 type Recovery interface {
 	// Verify is called after each renewal. It may send [RolledBack] to the holder.
 	Verify(context.Context)
 	// Restore is called once for each rollback, while the node is fenced. key is that of the record which has
-	// revealed the rollback.
+	// revealed the rollback. It must limit its duration, because the new incarnation waits for it.
 	Restore(ctx context.Context, key string) error
 }
 
@@ -94,8 +90,6 @@ func (h *holder) onRolledBack(ctx actor.Context, evidence string) {
 		h.fence(ctx)
 	}
 	h.scope.Go(ctx, func(c context.Context) any {
-		c, cancel := context.WithTimeout(c, restoreTimeout)
-		defer cancel()
 		return &restored{h.cfg.Recovery.Restore(c, evidence)}
 	})
 }
