@@ -24,13 +24,10 @@ const (
 type pool struct {
 	leases, others *lane[*pgconn.PgConn]
 	cfg            *Config
-	// database is the URL for messages, which has no password.
-	database string
 }
 
 func newPool(cfg *Config) (p pool, err error) {
 	p.cfg = cfg
-	p.database = cfg.String()
 	server := connector[*pgconn.PgConn]{connect: cfg.connect, disconnect: disconnect, crowded: crowded}
 	if p.leases, err = newLane(server, leaseConnections); err != nil {
 		return p, err

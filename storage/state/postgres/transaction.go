@@ -41,7 +41,7 @@ func (p pool) read(ctx context.Context, statements ...statement) ([]*pgconn.Resu
 func (p pool) write(ctx context.Context, statements ...statement) ([]*pgconn.Result, *failure) {
 	conn, err := p.acquire(ctx)
 	if err != nil {
-		return nil, connectFailure(err).at(p.database)
+		return nil, connectFailure(err).at(p.cfg.String())
 	}
 	if err := storage.CheckPrecondition(ctx); err != nil { // the lease may have expired during the wait
 		conn.Release()
@@ -50,7 +50,7 @@ func (p pool) write(ctx context.Context, statements ...statement) ([]*pgconn.Res
 	results, err := transact(ctx, conn.Value(), statements)
 	if err != nil {
 		p.discard(ctx, conn, err)
-		return nil, requestFailure(err).at(p.database)
+		return nil, requestFailure(err).at(p.cfg.String())
 	}
 	conn.Release()
 	return results, nil
