@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -82,16 +83,24 @@ func endOverlap(c *Certificate) *Certificate {
 // connectNodes returns a function that sends a request from one node to another, and keeps the connection.
 func connectNodes(t *testing.T, from, to *Certificate) func() error {
 	t.Helper()
+	return connectByName(t, from, to, "127.0.0.1")
+}
+
+// connectByName is like connectNodes, for a host name that leads to the other node.
+func connectByName(t *testing.T, from, to *Certificate, host string) func() error {
+	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	respond := func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil }
 	t.Cleanup(peers.Serve(listener, to.ForNodes(), "1", respond, slog.New(slog.DiscardHandler)).Close)
-	client := peers.NewClient("n2", from.ForNodes(), nil)
+	client := peers.NewClient("n2", from.ForNodes(), func(ctx context.Context, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", listener.Addr().String())
+	})
 	t.Cleanup(client.Close)
 	return func() error {
-		_, err := client.Call(t.Context(), listener.Addr().String(), "1", "kind", nil)
+		_, err := client.Call(t.Context(), host+":1", "1", "kind", nil)
 		return err
 	}
 }
@@ -123,6 +132,18 @@ func TestNodesConnectWhileCAChanges(t *testing.T) {
 			if (err == nil) != tc.connect {
 				t.Errorf("%s: Call: %v, want a response: %t", name, err, tc.connect)
 			}
+		}
+	}
+}
+
+func TestNodeWithAnotherHostNameIsRefused(t *testing.T) {
+	const host = "n1.test"
+	old := issueFiles(t)("n1", host)
+	next := issueFiles(t)("n1", host)
+	for name, history := range map[string][]keyFiles{"same CA": {old}, "while the CA changes": {old, next}} {
+		err := connectByName(t, loadFiles(t, host, old), loadFiles(t, host, history...), "n2.test")()
+		if err == nil || !strings.Contains(err.Error(), "not n2.test") {
+			t.Errorf("%s: Call: %v, want an error about the host name", name, err)
 		}
 	}
 }
