@@ -13,9 +13,10 @@ import (
 
 var _ backend.LeftoverFinder = (*Backend)(nil)
 
-// transferToken matches the rest of a partial file's name after the name of its destination: a transfer's token, or
-// the hash that replaces it.
-var transferToken = lazyregexp.New(`^[0-9a-f]{16}.*\` + partSuffix + `$`)
+// transferToken matches the rest of a partial file's name after the name of its destination: a transfer's nonce, a
+// sync's mark, the number of the attempt and a boot tag. In a long name, a hash replaces the first three. The pattern
+// is strict because the name of another destination can continue with a hash or a time.
+var transferToken = lazyregexp.New(`^[0-9a-f]{16}[\w-]*(\.[0-9a-f]{16})?(\.\d+)?(~\w+)?\` + partSuffix + `$`)
 
 // Leftovers implements [backend.LeftoverFinder].
 func (o *Backend) Leftovers(ctx context.Context, at backend.Location, before time.Time, maxNames int64) (found []backend.Pending) {

@@ -1,6 +1,7 @@
 package file
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,13 +14,18 @@ import (
 
 func TestLeftovers(t *testing.T) {
 	const size = 8 << 20
+	const nonce = "0123456789abcdef"
 	long := strings.Repeat("n", 250)
 	for name, tc := range map[string]struct {
-		begun, asked       string
-		recent, open, want bool
+		begun, asked, token string
+		recent, open, want  bool
 	}{
 		"same destination":  {begun: "a.iso", asked: "a.iso", want: true},
 		"truncated name":    {begun: long, asked: long, want: true},
+		"move":              {begun: "a.iso", asked: "a.iso", token: nonce + ".1", want: true},
+		"sync":              {begun: "a.iso", asked: "a.iso", token: nonce + "Mvwyfj-Gi_k2." + nonce + ".12", want: true},
+		"name with a hash":  {begun: "a.0123456789abcdef0123.iso", asked: "a"},
+		"name with a time":  {begun: "a.iso.20270104230800123", asked: "a.iso"},
 		"other destination": {begun: "b.iso", asked: "a.iso"},
 		"longer name":       {begun: "a.iso.sig", asked: "a.iso"},
 		"recently written":  {begun: "a.iso", asked: "a.iso", recent: true},
@@ -32,7 +38,7 @@ func TestLeftovers(t *testing.T) {
 			}
 			dir := t.TempDir()
 			at := func(name string) backend.Location { return backend.At(place.FileURL(filepath.Join(dir, name))) }
-			up, err := o.Begin(t.Context(), at(tc.begun), backend.BeginOptions{Token: "0123456789abcdef.1", Size: size})
+			up, err := o.Begin(t.Context(), at(tc.begun), backend.BeginOptions{Token: cmp.Or(tc.token, nonce+"Mvwyfj-Gi_k2.1"), Size: size})
 			if err != nil {
 				t.Fatal(err)
 			}
