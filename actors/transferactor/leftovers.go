@@ -34,23 +34,26 @@ type leftoverSearch struct {
 	created time.Time
 	// nonce and upload identify the transfer's own partial files.
 	nonce, upload string
+	// ofSync limits the search to a full disk, because a sync does not show the warnings of its transfers.
+	ofSync bool
 }
 
-// leftoverSearch returns nil unless the transfer downloads a large file to a disk. Syncs remove their own leftovers.
+// leftoverSearch returns nil unless the transfer downloads a large file to a disk.
 func (t *transferActor) leftoverSearch() *leftoverSearch {
 	s := &t.state
 	size := s.Gen.Plan.Size
 	if size < 0 {
 		size = assumedSize
 	}
-	if _, ofSync := syncid.SyncOf(t.ID); ofSync || t.uploads() || size < minSearchSize {
+	if t.uploads() || size < minSearchSize {
 		return nil
 	}
 	store, ok := t.store().(backend.LeftoverFinder)
 	if !ok {
 		return nil
 	}
-	return &leftoverSearch{store, backend.At(s.Spec.Destination.URL()), size, s.Created, s.Nonce, s.Gen.Upload.ID}
+	_, ofSync := syncid.SyncOf(t.ID)
+	return &leftoverSearch{store, backend.At(s.Spec.Destination.URL()), size, s.Created, s.Nonce, s.Gen.Upload.ID, ofSync}
 }
 
 // review adds the leftovers to an event that reports the result or a full disk. s may be nil.
@@ -58,21 +61,18 @@ func (s *leftoverSearch) review(ctx context.Context, ev transfer.Event) transfer
 	if s == nil {
 		return ev
 	}
-	switch ev := ev.(type) {
-	case transfer.Published:
+	if published, ok := ev.(transfer.Published); ok && !s.ofSync {
 		if files := s.find(ctx); files != "" {
-			ev.Warning = errcode.Errorf(errcode.PartialLeft, "an earlier download left partial data in %s; delete it to free the space", files)
+			published.Warning = errcode.Errorf(errcode.PartialLeft, "an earlier download left partial data in %s; delete it to free the space", files)
 		}
-		return ev
-	case transfer.StoreFailed:
-		if ev.Err.Code != errcode.StoreFull {
-			return ev
-		}
+		return published
+	}
+	if failed, ok := ev.(transfer.StoreFailed); ok && failed.Err.Code == errcode.StoreFull {
 		if files := s.find(ctx); files != "" {
-			ev.Err = new(*ev.Err)
-			ev.Err.Message += ": an earlier download left partial data in " + files
+			failed.Err = new(*failed.Err)
+			failed.Err.Message += ": an earlier download left partial data in " + files
 		}
-		return ev
+		return failed
 	}
 	return ev
 }
