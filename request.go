@@ -17,8 +17,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// patience is how long a transfer is retried without progress, like the background work of the command.
-const patience = 14 * 24 * time.Hour
+// defaultRetryFor is how long a transfer is retried without progress, like the background work of the command.
+const defaultRetryFor = 14 * 24 * time.Hour
 
 // keepLabel marks the work of an application. A node keeps such a transfer until it is acknowledged.
 const keepLabel = "godwit/keep"
@@ -73,7 +73,7 @@ func (m *Manager) message(r Request) (*pb.Transfer, error) {
 		return nil, &client.Error{Op: "create transfer", Code: "method.invalid", Field: "Upload", Message: message}
 	}
 	if t.RetryFor == nil && t.Retries == nil {
-		t.RetryFor = durationpb.New(patience)
+		t.RetryFor = durationpb.New(defaultRetryFor)
 	}
 	return t, nil
 }

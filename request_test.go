@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/request"
 )
 
-func TestTransfersArePatient(t *testing.T) {
+func TestTransfersUseLongRetry(t *testing.T) {
 	m := New(nil)
 	got, err := m.message(Request{Path: "/a"})
 	if err != nil || got.GetRetryFor().AsDuration() != request.BackgroundRetryFor {

@@ -33,7 +33,7 @@ func compareRelease(ctx context.Context, o options, s *stage, selected []row, w 
 		if err != nil {
 			return fmt.Errorf("row %s: %w", r.name, err)
 		}
-		failures = errors.Join(failures, r.verdict(o.scale, both))
+		failures = errors.Join(failures, r.checkTarget(o.scale, both))
 		if r.figures != nil {
 			r.reportFigures(w, o.scale, both)
 			continue

@@ -158,8 +158,8 @@ func judge(exit error, path string, want uint64, size int64) (string, error) {
 		return "", fmt.Errorf("judge: %w", err)
 	}
 	defer f.Close()
-	verdict, err := compare(f, want, size)
-	return end + ", file " + verdict, err
+	result, err := compare(f, want, size)
+	return end + ", file " + result, err
 }
 
 // compare describes the content of a result. Only the content of generation want is correct.

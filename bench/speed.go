@@ -30,7 +30,7 @@ func compareSpeed(ctx context.Context, o options, s *stage, selected []row, w io
 		} else {
 			r.report(w, source, entrants)
 		}
-		failures = errors.Join(failures, r.verdict(o.scale, entrants))
+		failures = errors.Join(failures, r.checkTarget(o.scale, entrants))
 	}
 	var own syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &own); err != nil {
@@ -52,8 +52,8 @@ type entrant struct {
 	err error
 }
 
-// verdict returns the failures of the entrants that must pass. A missing server is no failure.
-func (r row) verdict(scale float64, entrants []*entrant) error {
+// checkTarget returns the failures of the entrants that must pass. A missing server is no failure.
+func (r row) checkTarget(scale float64, entrants []*entrant) error {
 	var failures error
 	for _, e := range entrants {
 		err := cmp.Or(e.err, checkFigures(medianFigures(e.samples), scale))

@@ -37,7 +37,7 @@ func (l *laptop) toldOfWaiting() int {
 	return strings.Count(string(shown), "will retry automatically")
 }
 
-func TestCommandsDoNotWaitForAPatientSync(t *testing.T) {
+func TestCommandsDoNotWaitForALongRetrySync(t *testing.T) {
 	l := newLaptop(t)
 	login := l.behindPortal()
 	const command = "godwit sync $SITE/ mirror/"
@@ -58,7 +58,7 @@ func TestCommandsDoNotWaitForAPatientSync(t *testing.T) {
 	}
 }
 
-func TestCommandsDoNotWaitForPatientTransfers(t *testing.T) {
+func TestCommandsDoNotWaitForLongRetryTransfers(t *testing.T) {
 	l := newLaptop(t)
 	login := l.behindPortal()
 	const list = "godwit get -i list all/"
@@ -153,7 +153,7 @@ func TestMoveOfAFolderWaitsForItsDisk(t *testing.T) {
 	l.reads("ended", "COMPLETED\n")
 }
 
-func TestCommandsDoNotWaitForAPatientTransfer(t *testing.T) {
+func TestCommandsDoNotWaitForALongRetryTransfer(t *testing.T) {
 	l := newLaptop(t)
 	login := l.behindPortal()
 	const command = "godwit get $SITE/a a"

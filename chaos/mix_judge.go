@@ -25,7 +25,7 @@ type MixReport struct {
 	Faults   map[string]int
 	Kills    int
 	Measures []check.Measure
-	Verdicts []check.Verdict
+	Outcomes []check.Outcome
 	Coverage check.Coverage
 }
 
@@ -62,15 +62,15 @@ func (m *mix) judge() (MixReport, error) {
 	if err != nil {
 		return r, err
 	}
-	r.Verdicts = check.Judge(h)
-	r.Coverage = check.Reached(h, r.Verdicts)
+	r.Outcomes = check.Judge(h)
+	r.Coverage = check.Reached(h, r.Outcomes)
 	r.Measures = check.Measures(h)
 	return r, nil
 }
 
 // Violations are all promises that were broken.
 func (r *MixReport) Violations() (all []string) {
-	for _, v := range r.Verdicts {
+	for _, v := range r.Outcomes {
 		for _, one := range v.Violations {
 			all = append(all, fmt.Sprintf("%s at %.1f s: %v", v.ID, one.At.Seconds(), one))
 		}
@@ -101,7 +101,7 @@ func (r *MixReport) String() string {
 		fmt.Fprintf(&b, "  %s, %s: p50 %.2f, p95 %.2f, max %.2f (n=%d)\n", m.Name, m.Unit, sorted[(n-1)/2], sorted[(n*95+99)/100-1], sorted[n-1], n)
 	}
 	b.WriteString(r.Coverage.String())
-	for _, v := range r.Verdicts {
+	for _, v := range r.Outcomes {
 		fmt.Fprintf(&b, "  %-3s %-10s %s %s\n", v.ID, v.State(), v.Promise, v.Judged)
 		for _, one := range v.Violations[:min(len(v.Violations), shownViolations)] {
 			fmt.Fprintf(&b, "       VIOLATION at %.1f s: %.600v\n", one.At.Seconds(), one)

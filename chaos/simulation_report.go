@@ -102,19 +102,19 @@ func (r *SimulationReport) String() string {
 	}
 	b.WriteString(r.Coverage().String())
 	for _, c := range check.All {
-		fmt.Fprintf(&b, "  %s\n", r.verdict(c))
+		fmt.Fprintf(&b, "  %s\n", r.outcome(c))
 	}
 	fmt.Fprintf(&b, "%d runs, %d failed: %d faults and %d transfers in %v of virtual time and %.1f s of CPU time, %.0f faults per CPU minute\n",
 		len(r.Runs), failed, total, transfers, virtual.Round(time.Second), cpu.Seconds(), float64(total)/cpu.Minutes())
 	return b.String()
 }
 
-// verdict sums up the verdicts of all runs on a promise.
-func (r *SimulationReport) verdict(c check.Check) string {
-	sum := check.Verdict{Check: c}
+// outcome sums up the outcomes of all runs on a promise.
+func (r *SimulationReport) outcome(c check.Check) string {
+	sum := check.Outcome{Check: c}
 	judged := 0
 	for _, run := range r.Runs {
-		for _, v := range run.Report.Verdicts {
+		for _, v := range run.Report.Outcomes {
 			if v.ID != c.ID {
 				continue
 			}

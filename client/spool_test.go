@@ -72,10 +72,10 @@ func (s slowSource) Read(p []byte) (int, error) {
 	return s.Reader.Read(p)
 }
 
-// impatientBody fails after a read that took as long as a server's timeout.
-type impatientBody struct{ io.ReadCloser }
+// timeoutBody fails after a read that took as long as a server's timeout.
+type timeoutBody struct{ io.ReadCloser }
 
-func (b impatientBody) Read(p []byte) (int, error) {
+func (b timeoutBody) Read(p []byte) (int, error) {
 	start := time.Now()
 	n, err := b.ReadCloser.Read(p)
 	if time.Since(start) >= 30*time.Second {
@@ -98,7 +98,7 @@ func TestSpoolOutlastsASlowSource(t *testing.T) {
 				return &pb.SpoolSourceResponse{}, nil
 			}}
 			server := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				r.Body = impatientBody{r.Body}
+				r.Body = timeoutBody{r.Body}
 				handler(f).ServeHTTP(w, r)
 			})
 			c, err := client.New(client.Config{Servers: []string{"node"}, HTTPClient: inMemory{"node": server}})

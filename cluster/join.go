@@ -72,7 +72,7 @@ type joinResult struct {
 func (c *Cluster) firstJoin() error {
 	ctx, stop := context.WithTimeout(c.ctx, c.cfg.JoinTimeout)
 	defer stop()
-	verdicts := make(chan joinResult)
+	results := make(chan joinResult)
 	attempts := 0
 	seeds := c.seeds
 	if c.cfg.Contact != "" {
@@ -92,7 +92,7 @@ func (c *Cluster) firstJoin() error {
 			c.wg.Go(func() {
 				v := c.tryJoin(ctx, s.configured, addr)
 				select {
-				case verdicts <- v:
+				case results <- v:
 				case <-ctx.Done():
 				}
 			})
@@ -101,7 +101,7 @@ func (c *Cluster) firstJoin() error {
 	var refusals []error
 	for ; attempts > 0 && ctx.Err() == nil; attempts-- {
 		select {
-		case v := <-verdicts:
+		case v := <-results:
 			if v.err != nil {
 				refusals = append(refusals, v.err)
 			}

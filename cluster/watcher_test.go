@@ -194,10 +194,10 @@ func TestWitnessSuspectsASilentHostBeforeItDials(t *testing.T) {
 	})
 }
 
-// TestWitnessDoubtsAnAddressThatNeverAnswered checks that refusals from a port that was never open
+// TestWitnessSuspectsAnAddressThatNeverAnswered checks that refusals from a port that was never open
 // do not prove that the process has ended. The address may be wrong, or a firewall may reject the
 // connections.
-func TestWitnessDoubtsAnAddressThatNeverAnswered(t *testing.T) {
+func TestWitnessSuspectsAnAddressThatNeverAnswered(t *testing.T) {
 	watchingOne(t, &far{err: errRefused, same: true}, func(t *testing.T, f *far, sees func(connState)) {
 		time.Sleep(time.Hour)
 		sees(unreachable)

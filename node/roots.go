@@ -14,7 +14,7 @@ import (
 
 // reportRoots keeps the impairments of the node in line with its file roots.
 func (n *Node) reportRoots(ctx context.Context, system *actors.System) {
-	n.roots.Report(ctx, func(v fileroot.Verdict) {
+	n.roots.Report(ctx, func(v fileroot.Diagnosis) {
 		causes := map[placement.Impairment]string{v.Impairment: v.Cause}
 		system.SetImpaired(placement.NoRoot, causes[placement.NoRoot])
 		system.SetImpaired(placement.NoRootAnywhere, causes[placement.NoRootAnywhere])

@@ -29,11 +29,11 @@ type Acknowledged struct {
 
 // warningKind returns what a later doubt must share with this one to count as the same. The message about missing
 // paths has their number. Without it, acknowledging one obsolete line would hide the loss of all other listed files.
-func warningKind(doubt *errcode.Error) string {
-	if doubt.Code == errcode.ListedMissing {
-		return string(doubt.Code) + ": " + doubt.Message
+func warningKind(warning *errcode.Error) string {
+	if warning.Code == errcode.ListedMissing {
+		return string(warning.Code) + ": " + warning.Message
 	}
-	return string(doubt.Code)
+	return string(warning.Code)
 }
 
 // Attention returns why a person should look at a sync, or nil. The run is the one that is shown with the sync,
@@ -89,8 +89,8 @@ func (s *State) concernsBefore(run *Run) (c Concerns) {
 	}
 	// Without the second condition, the next poll of an inbox would end a doubt within seconds. Without the third,
 	// nobody would see a doubt that only the first of two runs can have, such as a destination that was empty.
-	if doubt := s.Inherited.Warning; (outlasts || s.isIdle(run) || run.isRelisting()) && doubt != nil && !slices.Contains(s.Acknowledged.Warnings, warningKind(doubt)) {
-		c.Warning = doubt
+	if warning := s.Inherited.Warning; (outlasts || s.isIdle(run) || run.isRelisting()) && warning != nil && !slices.Contains(s.Acknowledged.Warnings, warningKind(warning)) {
+		c.Warning = warning
 	}
 	return c
 }
@@ -113,9 +113,9 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 	case run.Status == StatusIncomplete:
 		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "%s", cmp.Or(run.explanation(plan.Failure{}), "the run is incomplete"))
 	}
-	for _, doubt := range s.attentionWarnings(run) {
-		if !slices.Contains(s.Acknowledged.Warnings, warningKind(doubt)) {
-			c.Warning = doubt
+	for _, warning := range s.attentionWarnings(run) {
+		if !slices.Contains(s.Acknowledged.Warnings, warningKind(warning)) {
+			c.Warning = warning
 			break
 		}
 	}
@@ -124,24 +124,24 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 
 // attentionWarnings returns the reasons why the destination may lack something besides the files that have failed. Those of an
 // incomplete run ask when its failed files have been repeated.
-func (s *State) attentionWarnings(run *Run) (doubts []*errcode.Error) {
+func (s *State) attentionWarnings(run *Run) (warnings []*errcode.Error) {
 	if (run.Status != StatusSucceeded && run.Status != StatusIncomplete) || run.DryRun {
 		return nil
 	}
 	// This doubt is first because it is not among the warnings, and a command prints only the first doubt besides
 	// them. A move within one place has a warning for its links.
 	if n := run.Counts.SkippedLinks; n > 0 && s.Spec.Links == "" && !keepsLinks(&s.Spec, run) {
-		doubts = append(doubts, errcode.Errorf(errcode.LinksSkipped, "skipped %s; %s", links(n), adviceOnLinks(&s.Spec)))
+		warnings = append(warnings, errcode.Errorf(errcode.LinksSkipped, "skipped %s; %s", links(n), adviceOnLinks(&s.Spec)))
 	}
 	for _, w := range warningsOf(&s.Spec, run) {
 		if w.code != "" {
-			doubts = append(doubts, errcode.Errorf(w.code, "%s", w.text))
+			warnings = append(warnings, errcode.Errorf(w.code, "%s", w.text))
 		}
 	}
 	if n := s.missingPaths(&s.Spec, run); n > 0 {
-		doubts = append(doubts, errcode.Errorf(errcode.ListedMissing, "%s", SomeListedMissing(n)))
+		warnings = append(warnings, errcode.Errorf(errcode.ListedMissing, "%s", SomeListedMissing(n)))
 	}
-	return doubts
+	return warnings
 }
 
 // inheritConcerns keeps what needs attention after the last run, for the case that the next does not replace it.
@@ -175,9 +175,9 @@ func (s *State) forgetResolvedWarnings(run *Run) {
 		return
 	}
 	var recurring []string
-	for _, doubt := range s.attentionWarnings(run) {
-		if slices.Contains(s.Acknowledged.Warnings, warningKind(doubt)) {
-			recurring = append(recurring, warningKind(doubt))
+	for _, warning := range s.attentionWarnings(run) {
+		if slices.Contains(s.Acknowledged.Warnings, warningKind(warning)) {
+			recurring = append(recurring, warningKind(warning))
 		}
 	}
 	s.Acknowledged.Warnings = recurring
@@ -196,9 +196,9 @@ func (m *machine) acknowledge(ev Acknowledge) {
 		m.Inherited = Concerns{}
 		m.Acknowledged.At = m.Now.UTC()
 	}
-	for _, doubt := range seen {
-		if doubt != nil && !slices.Contains(m.Acknowledged.Warnings, warningKind(doubt)) {
-			m.Acknowledged.Warnings = append(slices.Clip(m.Acknowledged.Warnings), warningKind(doubt))
+	for _, warning := range seen {
+		if warning != nil && !slices.Contains(m.Acknowledged.Warnings, warningKind(warning)) {
+			m.Acknowledged.Warnings = append(slices.Clip(m.Acknowledged.Warnings), warningKind(warning))
 		}
 	}
 }

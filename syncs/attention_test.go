@@ -98,7 +98,7 @@ func TestAttentionAcrossRuns(t *testing.T) {
 	}
 }
 
-func TestIdlePollKeepsADoubt(t *testing.T) {
+func TestIdlePollKeepsAWarning(t *testing.T) {
 	w := newSimulation(t)
 	spec := settings()
 	spec.Outbox = true
@@ -179,7 +179,7 @@ func TestAttentionOfUnfinishedAndLateSyncs(t *testing.T) {
 	}
 }
 
-func TestTasksTellADoubtUntilItIsSeen(t *testing.T) {
+func TestTasksReportAWarningUntilItIsSeen(t *testing.T) {
 	w := newSimulation(t, page{hidesDotFiles: true})
 	spec := settings()
 	spec.Notifications = []request.Notification{{Channel: "ops", Success: "fine"}}

@@ -31,7 +31,7 @@ func (w *simulation) checkMounts(c *syncs.CheckMounts) syncs.Result {
 // command gives the command of a long-retry sync, which finds the present disks.
 func (w *simulation) command(changes ...func(*plan.Spec)) {
 	spec := settings()
-	spec.Template.RetryFor = patience
+	spec.Template.RetryFor = retryFor
 	for _, change := range changes {
 		change(&spec)
 	}
@@ -118,7 +118,7 @@ func TestQueuedRunBelongsToItsDisks(t *testing.T) {
 	}
 }
 
-func TestSuccessorDoubtsTheIndexOfAnotherDisk(t *testing.T) {
+func TestSuccessorDistrustsTheIndexOfAnotherDisk(t *testing.T) {
 	for _, c := range []struct {
 		indexed, found string
 		all, want      bool

@@ -24,25 +24,25 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	// so the run would delete the copies of all its files. TestIgnoreErrorsDeletesOnlyOutsideFolderErrors
 	// shows this in the case "missing disk".
 	complete := run.FolderErrorCount == 0 || (spec.IgnoreErrors && run.avoidsFolderErrors())
-	verdict, reason := plan.Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
+	decision, reason := plan.Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
 	advice := "raise --max-delete"
-	if late := spec.Submission.Holds(run.Cursor.Findings.ForeignDeletions); late != "" && verdict == plan.Proceed {
-		verdict = plan.Held
+	if late := spec.Submission.Holds(run.Cursor.Findings.ForeignDeletions); late != "" && decision == plan.Proceed {
+		decision = plan.Held
 		reason = late
 		advice = "run the command again"
 	}
 	if reason == plan.EmptySource && spec.Filter.Restricts() {
 		reason = "no source files match the filter"
 	}
-	if verdict == plan.Refused && !spec.IgnoreErrors {
+	if decision == plan.Refused && !spec.IgnoreErrors {
 		reason += "; fix the errors, or pass --ignore-errors to delete anyway"
 	}
 	deleted := run.Step == plan.StepDelete || run.Step == plan.StepUnblock
 	final := nextFinalStep(spec, run)
 	troubled := counts.Done[plan.Failed].Files+run.FolderErrorCount > counts.Blocked
-	deletes := counts.Deletable.Files > 0 && verdict == plan.Proceed
+	deletes := counts.Deletable.Files > 0 && decision == plan.Proceed
 	switch {
-	case run.DryRun && verdict == plan.Refused:
+	case run.DryRun && decision == plan.Refused:
 		return "", statusOf(run), "nothing would be deleted: " + reason
 	case run.DryRun:
 		return "", statusOf(run), reason
@@ -61,13 +61,13 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 		return plan.StepUnblock, "", ""
 	case deleted, counts.Deletable.Files == 0:
 		return "", statusOf(run), unstableReason(spec, run)
-	case verdict == plan.Proceed:
+	case decision == plan.Proceed:
 		return plan.StepDelete, "", ""
-	case verdict == plan.Held && troubled:
+	case decision == plan.Held && troubled:
 		reason += "; " + advice + " (a run with errors cannot be approved)"
-	case verdict == plan.Held && counts.Blocked == 0:
+	case decision == plan.Held && counts.Blocked == 0:
 		return "", StatusHeld, reason
-	case verdict == plan.Held:
+	case decision == plan.Held:
 		reason += "; " + advice + " to free space for the failed files"
 	}
 	return "", StatusIncomplete, "nothing was deleted: " + reason

@@ -10,15 +10,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-const patience = 2 * time.Hour
+const retryFor = 2 * time.Hour
 
 var errAway = errcode.Errorf(errcode.DestUnmounted, "the disk is not mounted")
 
-// startPatientRun returns a simulation whose first run has been requested.
-func startPatientRun(t *testing.T) *simulation {
+// startLongRetryRun returns a simulation whose first run has been requested.
+func startLongRetryRun(t *testing.T) *simulation {
 	w := newSimulation(t, page{copies: 1})
 	spec := settings()
-	spec.Template.RetryFor = patience
+	spec.Template.RetryFor = retryFor
 	w.apply(syncs.Create{Spec: &spec, Run: true})
 	return w
 }
@@ -43,14 +43,14 @@ func (w *simulation) wantFirstRun(when string, status syncs.Status, attention er
 	}
 }
 
-func TestPatientRun(t *testing.T) {
+func TestLongRetryRun(t *testing.T) {
 	for name, fault := range map[string]func(*simulation) **errcode.Error{
 		"listing": func(w *simulation) **errcode.Error { return &w.listingErr },
 		"batch":   func(w *simulation) **errcode.Error { return &w.batchErr },
 		"file":    func(w *simulation) **errcode.Error { return &w.fileErr },
 	} {
 		begin := func(t *testing.T) *simulation {
-			w := startPatientRun(t)
+			w := startLongRetryRun(t)
 			*fault(w) = errAway
 			w.pass(90 * time.Minute)
 			w.wantFirstRun("in the outage", syncs.StatusRunning, errAway.Code, 0)
@@ -95,7 +95,7 @@ func TestPatientRun(t *testing.T) {
 }
 
 func TestAttemptsThatPlanNothingAreOneRun(t *testing.T) {
-	w := startPatientRun(t)
+	w := startLongRetryRun(t)
 	w.listingErr = errAway
 	w.pass(time.Hour)
 	if n := w.record.Last().Number; n != 1 || w.sync.GivesUpAt(w.sync.Shown().Last()).IsZero() {
@@ -103,28 +103,28 @@ func TestAttemptsThatPlanNothingAreOneRun(t *testing.T) {
 	}
 }
 
-func TestPatienceDoesNotWaitForPermanentFailures(t *testing.T) {
-	w := startPatientRun(t)
+func TestLongRetryDoesNotWaitForPermanentFailures(t *testing.T) {
+	w := startLongRetryRun(t)
 	w.fileErr = errcode.Errorf(errcode.StoreDenied, "permission denied")
 	w.pass(time.Minute)
 	w.wantFirstRun("a file", syncs.StatusIncomplete, errcode.SyncIncomplete, 1)
 
 	w = newSimulation(t, page{copies: 1})
 	spec := between("http://host/from/", "file:///to/")
-	spec.Template.RetryFor = patience
+	spec.Template.RetryFor = retryFor
 	w.fileErr = errcode.Errorf(errcode.ListFailed, "the page is not an index")
 	w.apply(syncs.Create{Spec: &spec, Run: true})
 	w.pass(time.Minute)
 	w.wantFirstRun("a subfolder", syncs.StatusIncomplete, errcode.SyncIncomplete, 0)
 
-	w = startPatientRun(t)
+	w = startLongRetryRun(t)
 	w.listingErr = errcode.Errorf(errcode.Login, "wrong password")
 	w.pass(time.Minute)
 	w.wantFirstRun("a login", syncs.StatusFailed, errcode.Login, 1)
 }
 
-func TestProgressRenewsPatience(t *testing.T) {
-	w := startPatientRun(t)
+func TestProgressRenewsRetryFor(t *testing.T) {
+	w := startLongRetryRun(t)
 	w.listingErr = errAway
 	w.pass(90 * time.Minute)
 	w.listingErr = nil
@@ -137,7 +137,7 @@ func TestProgressRenewsPatience(t *testing.T) {
 	w.wantFirstRun("in the second outage", syncs.StatusRunning, errAway.Code, 0)
 }
 
-func TestPatienceIsRenewedAfterAStop(t *testing.T) {
+func TestRetryForIsRenewedAfterAStop(t *testing.T) {
 	for name, c := range map[string]struct {
 		stop    syncs.Event
 		lasts   time.Duration
@@ -147,7 +147,7 @@ func TestPatienceIsRenewedAfterAStop(t *testing.T) {
 		"a short interruption": {syncs.Interrupt{}, time.Minute, false},
 		"a long interruption":  {syncs.Interrupt{}, 24 * time.Hour, true},
 	} {
-		w := startPatientRun(t)
+		w := startLongRetryRun(t)
 		w.listingErr = errAway
 		w.pass(90 * time.Minute)
 		since := w.sync.Outage.Since
@@ -163,7 +163,7 @@ func TestPatienceIsRenewedAfterAStop(t *testing.T) {
 }
 
 func TestPreviewDoesNotEndARepeatedRun(t *testing.T) {
-	w := startPatientRun(t)
+	w := startLongRetryRun(t)
 	w.fileErr = errAway
 	w.pass(90 * time.Minute)
 	state := *w.sync.Shown()
@@ -174,10 +174,10 @@ func TestPreviewDoesNotEndARepeatedRun(t *testing.T) {
 	}
 }
 
-func TestRepeatedCommandKeepsThePatienceAndTheDisks(t *testing.T) {
+func TestRepeatedCommandKeepsRetryForAndTheDisks(t *testing.T) {
 	w := newSimulation(t, page{copies: 1})
 	first := settings()
-	first.Template.RetryFor = patience
+	first.Template.RetryFor = retryFor
 	first.Template.SourceMount = "/from"
 	first.Template.DestinationMount = "/to"
 	w.listingErr = errAway
@@ -187,7 +187,7 @@ func TestRepeatedCommandKeepsThePatienceAndTheDisks(t *testing.T) {
 	repeated.Template.RateLimit = 1000
 	w.apply(syncs.Create{Spec: &repeated, Replace: true, Run: true})
 	got := w.sync.Spec.Template
-	if got.RateLimit != 1000 || got.RetryFor != patience || got.SourceMount != "/from" || got.DestinationMount != "/to" {
+	if got.RateLimit != 1000 || got.RetryFor != retryFor || got.SourceMount != "/from" || got.DestinationMount != "/to" {
 		t.Errorf("rate %d, patience %s, disks %q and %q", got.RateLimit, got.RetryFor, got.SourceMount, got.DestinationMount)
 	}
 }
@@ -205,12 +205,12 @@ func TestFirstRunKnowsTheDiskOfTheRequest(t *testing.T) {
 
 func TestOnlyRunUnderwayWaitsForRejectedLogin(t *testing.T) {
 	rejected := &errcode.Error{Code: errcode.StoreDenied, Reason: errcode.MaybeLapsed}
-	w := startPatientRun(t)
+	w := startLongRetryRun(t)
 	w.listingErr = rejected
 	w.pass(time.Second)
 	w.wantFirstRun("at the first attempt", syncs.StatusFailed, rejected.Code, 1)
 
-	w = startPatientRun(t)
+	w = startLongRetryRun(t)
 	w.listingErr = errAway
 	w.pass(time.Minute)
 	w.crash()

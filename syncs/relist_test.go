@@ -117,7 +117,7 @@ func TestRunDuringAPauseListsAgain(t *testing.T) {
 	}
 }
 
-func TestDoubtOutlastsTheSecondListing(t *testing.T) {
+func TestWarningOutlastsTheSecondListing(t *testing.T) {
 	w := newSimulation(t)
 	next := page{outdated: 1, skippedLinks: 1}
 	w.list = func() []page {

@@ -53,7 +53,7 @@ func TestOrderOfASync(t *testing.T) {
 		"a run":                           {happens: outage, then: syncs.RequestRun{}, renewed: true},
 		"a run after the command's crash": {happens: inCommand, then: syncs.RequestRun{}, renewed: true},
 	} {
-		w := startPatientRun(t)
+		w := startLongRetryRun(t)
 		ordered := w.now
 		c.happens(w)
 		if c.then != nil {

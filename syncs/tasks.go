@@ -50,8 +50,8 @@ type Notices struct {
 	state  State
 	run    Run
 	notice request.Notice
-	// doubt is nil unless the run has one that needs attention.
-	doubt *errcode.Error
+	// warning is nil unless the run has one that needs attention.
+	warning *errcode.Error
 }
 
 // Tasks returns the notifications. The cause is the most frequent failure in the report of the run, or the zero value.
@@ -61,8 +61,8 @@ func (n *Notices) Tasks(cause plan.Failure) []task.State {
 	}
 	notice := n.notice
 	notice.Error = namespace.PlainText(namespace.Of(n.state.Spec.Name), n.run.explanation(cause))
-	if n.doubt != nil && n.run.Status == StatusSucceeded {
-		notice.Warning = n.doubt.Text()
+	if n.warning != nil && n.run.Status == StatusSucceeded {
+		notice.Warning = n.warning.Text()
 	}
 	idOf := func(purpose string) string { return n.state.taskID(&n.run, purpose) }
 	return n.state.notifications(notice, n.run.Finished, idOf)
@@ -131,7 +131,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 			tasks = append(tasks, withData(event, data))
 		}
 	}
-	return tasks, &Notices{state: *s, run: *run, notice: notice, doubt: concerns.Warning}, arrivals
+	return tasks, &Notices{state: *s, run: *run, notice: notice, warning: concerns.Warning}, arrivals
 }
 
 // explanation says in a sentence why an ended run has not succeeded, or what it has left undone.

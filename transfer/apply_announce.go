@@ -61,8 +61,8 @@ func (s *State) Notice() (n request.Notice, success bool) {
 	} else if s.Phase == PhaseCanceled {
 		n.Error = "the transfer was canceled"
 	}
-	if doubt := s.AttentionWarning(); doubt != nil {
-		n.Warning = namespace.PlainError(namespace.Of(s.Spec.ID), doubt).Text()
+	if warning := s.AttentionWarning(); warning != nil {
+		n.Warning = namespace.PlainError(namespace.Of(s.Spec.ID), warning).Text()
 	}
 	return n, s.Phase == PhaseCompleted
 }

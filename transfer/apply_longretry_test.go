@@ -12,22 +12,22 @@ import (
 	"godwit/transfer/request"
 )
 
-// patientRun is a running download with patience, and its clock.
-type patientRun struct {
+// longRetryRun is a running download with patience, and its clock.
+type longRetryRun struct {
 	*testing.T
 	State
 	now time.Time
 }
 
-func newPatientRun(t *testing.T, patience time.Duration) *patientRun {
-	r := &patientRun{T: t, now: time.Unix(1e9, 0)}
-	r.Spec = request.Spec{Source: place.EndAt("http://origin/x"), Size: content.UnknownSize, Retries: request.DefaultRetries, RetryFor: patience}
+func newLongRetryRun(t *testing.T, retryFor time.Duration) *longRetryRun {
+	r := &longRetryRun{T: t, now: time.Unix(1e9, 0)}
+	r.Spec = request.Spec{Source: place.EndAt("http://origin/x"), Size: content.UnknownSize, Retries: request.DefaultRetries, RetryFor: retryFor}
 	r.Traits.Limits = parts.Limits{MinPart: 1, MaxPart: 1 << 30, PreferredPart: 10, MaxParts: 100}
 	r.Phase = PhaseRunning
 	return r
 }
 
-func (r *patientRun) apply(ev Event) []Effect {
+func (r *longRetryRun) apply(ev Event) []Effect {
 	effects, err := r.Apply(ev, Context{Now: r.now, Random: 0.5})
 	if err != nil {
 		r.Fatal(err)
@@ -36,7 +36,7 @@ func (r *patientRun) apply(ev Event) []Effect {
 }
 
 // failFor repeats a failure for some time, or until the transfer has ended. It returns the time that has passed.
-func (r *patientRun) failFor(d time.Duration, failure Event) time.Duration {
+func (r *longRetryRun) failFor(d time.Duration, failure Event) time.Duration {
 	began := r.now
 	for r.apply(failure); !r.Phase.Terminal() && r.now.Sub(began) < d; r.apply(failure) {
 		r.now = r.NotBefore
@@ -49,7 +49,7 @@ func (r *patientRun) failFor(d time.Duration, failure Event) time.Duration {
 var cannotConnect = OpenFailed{Err: errcode.Errorf(errcode.Connect, "the server cannot be reached")}
 
 func TestOutageUsesNoRetries(t *testing.T) {
-	r := newPatientRun(t, request.BackgroundRetryFor)
+	r := newLongRetryRun(t, request.BackgroundRetryFor)
 	r.failFor(24*time.Hour, cannotConnect)
 	if r.Attention() != cannotConnect.Err {
 		t.Errorf("the attention is %v", r.Attention())
@@ -61,8 +61,8 @@ func TestOutageUsesNoRetries(t *testing.T) {
 	}
 }
 
-func TestPatienceEnds(t *testing.T) {
-	const patience = 3 * time.Hour
+func TestLongRetryEnds(t *testing.T) {
+	const retryFor = 3 * time.Hour
 	unmounted := errcode.Errorf(errcode.DestUnmounted, "the disk is not mounted")
 	for name, failure := range map[string]Event{
 		"server":      cannotConnect,
@@ -71,20 +71,20 @@ func TestPatienceEnds(t *testing.T) {
 		"disk":        StoreFailed{Err: unmounted},
 		"source":      BodyLost{Err: errcode.Errorf(errcode.SourceUnmounted, "the disk is not mounted")},
 	} {
-		r := newPatientRun(t, patience)
-		if took := r.failFor(2*patience, failure); r.Phase != PhaseFailed || took != patience {
+		r := newLongRetryRun(t, retryFor)
+		if took := r.failFor(2*retryFor, failure); r.Phase != PhaseFailed || took != retryFor {
 			t.Errorf("%s: the transfer is %s after %s", name, r.Phase, took)
 		}
 	}
 }
 
 // Patience must not end a wait that has no limit without it, or make a watching command give up.
-func TestPatienceShortensNoWait(t *testing.T) {
+func TestLongRetryShortensNoWait(t *testing.T) {
 	for _, failure := range []Event{
 		OpenFailed{Err: errcode.Errorf(errcode.Offline, "there is no route")},
 		StoreFailed{Err: errcode.Errorf(errcode.StoreFull, "the disk is full")},
 	} {
-		r := newPatientRun(t, 2*time.Hour)
+		r := newLongRetryRun(t, 2*time.Hour)
 		r.failFor(5*time.Hour, failure)
 		if r.Phase.Terminal() || r.Attention() == nil || !r.GivesUpAt().IsZero() || r.NotBefore.Sub(r.now) > time.Minute {
 			t.Errorf("%v: the transfer is %s until %s, with the attention %v", failure, r.Phase, r.NotBefore, r.Attention())
@@ -94,7 +94,7 @@ func TestPatienceShortensNoWait(t *testing.T) {
 
 func TestDeadlineAfterPause(t *testing.T) {
 	for _, byUser := range []bool{false, true} {
-		r := newPatientRun(t, 3*time.Hour)
+		r := newLongRetryRun(t, 3*time.Hour)
 		r.failFor(time.Hour, cannotConnect)
 		deadline := r.GivesUpAt()
 		r.apply(Pause{Unattended: !byUser})
@@ -111,7 +111,7 @@ func TestDeadlineAfterPause(t *testing.T) {
 }
 
 func TestPublishingAwaitsItsStoreWithoutASlot(t *testing.T) {
-	r := newPatientRun(t, time.Hour)
+	r := newLongRetryRun(t, time.Hour)
 	r.Phase = PhaseCompleting
 	failure := StoreFailed{Err: errcode.Errorf(errcode.StoreUnavailable, "the store does not respond")}
 	r.apply(failure)
@@ -123,8 +123,8 @@ func TestPublishingAwaitsItsStoreWithoutASlot(t *testing.T) {
 	}
 }
 
-func TestPatienceIsRenewedAfterALongInterruption(t *testing.T) {
-	r := newPatientRun(t, 3*time.Hour)
+func TestRetryForIsRenewedAfterALongInterruption(t *testing.T) {
+	r := newLongRetryRun(t, 3*time.Hour)
 	r.failFor(time.Hour, cannotConnect)
 	r.apply(Pause{Unattended: true})
 	r.now = r.now.Add(24 * time.Hour)
@@ -137,7 +137,7 @@ func TestPatienceIsRenewedAfterALongInterruption(t *testing.T) {
 }
 
 func TestFreshLinkIsTriedAtOnce(t *testing.T) {
-	r := newPatientRun(t, 3*time.Hour)
+	r := newLongRetryRun(t, 3*time.Hour)
 	r.failFor(2*time.Hour, cannotConnect)
 	r.apply(Update{Source: new("http://other/x")})
 	if !r.NotBefore.IsZero() || r.Attention() != nil {
@@ -145,9 +145,9 @@ func TestFreshLinkIsTriedAtOnce(t *testing.T) {
 	}
 }
 
-func TestRequestWithoutPatienceChangesOnlyAFailedTransfer(t *testing.T) {
+func TestRequestWithoutRetryForChangesOnlyAFailedTransfer(t *testing.T) {
 	for phase, want := range map[Phase]bool{PhaseQueued: false, PhaseFailed: true, PhaseCompleted: false} {
-		r := newPatientRun(t, time.Hour)
+		r := newLongRetryRun(t, time.Hour)
 		r.Phase = phase
 		if got := r.TakesRetryForOf(&request.Spec{}); got != want {
 			t.Errorf("%s: %t", phase, got)
@@ -156,7 +156,7 @@ func TestRequestWithoutPatienceChangesOnlyAFailedTransfer(t *testing.T) {
 }
 
 func TestCancelDoesNotWaitForTheNextPublication(t *testing.T) {
-	r := newPatientRun(t, time.Hour)
+	r := newLongRetryRun(t, time.Hour)
 	r.Phase = PhaseCompleting
 	failure := StoreFailed{Err: errcode.Errorf(errcode.DestUnmounted, "the disk is not mounted")}
 	r.apply(failure)
@@ -173,7 +173,7 @@ func TestCancelDoesNotWaitForTheNextPublication(t *testing.T) {
 }
 
 func TestCanceledMoveSaysThatItsSourceIsLeft(t *testing.T) {
-	r := newPatientRun(t, time.Hour)
+	r := newLongRetryRun(t, time.Hour)
 	r.Spec.RemoveSource = true
 	r.Phase = PhaseCompleting
 	r.Delivered = true
@@ -184,10 +184,10 @@ func TestCanceledMoveSaysThatItsSourceIsLeft(t *testing.T) {
 	}
 }
 
-func TestOtherOptionsKeepThePatience(t *testing.T) {
+func TestOtherOptionsKeepRetryFor(t *testing.T) {
 	for _, direction := range []request.Direction{request.Download, request.Upload} {
 		for asked, want := range map[time.Duration]time.Duration{0: time.Hour, time.Minute: time.Minute} {
-			r := newPatientRun(t, time.Hour)
+			r := newLongRetryRun(t, time.Hour)
 			r.Phase = PhaseQueued
 			r.Spec.Direction = direction
 			repeated := r.Spec
@@ -203,7 +203,7 @@ func TestOtherOptionsKeepThePatience(t *testing.T) {
 }
 
 func TestRetryTriesAtOnce(t *testing.T) {
-	r := newPatientRun(t, 3*time.Hour)
+	r := newLongRetryRun(t, 3*time.Hour)
 	r.failFor(2*time.Hour, cannotConnect)
 	r.apply(Retry{})
 	if !r.NotBefore.IsZero() {
@@ -212,34 +212,34 @@ func TestRetryTriesAtOnce(t *testing.T) {
 }
 
 func TestOnlyTransferUnderwayWaitsForRejectedLogin(t *testing.T) {
-	readPart := func(r *patientRun) { r.Gen.Ledger.Add(parts.Part{Number: 1, Size: 10}) }
-	storePart := func(r *patientRun) {
+	readPart := func(r *longRetryRun) { r.Gen.Ledger.Add(parts.Part{Number: 1, Size: 10}) }
+	storePart := func(r *longRetryRun) {
 		r.Gen.Upload = UploadRef{Name: "x", ID: "1"}
 		readPart(r)
 	}
-	afterOutage := func(r *patientRun) {
+	afterOutage := func(r *longRetryRun) {
 		r.failFor(0, cannotConnect)
 		r.apply(Woken{})
 		r.apply(Granted{})
 	}
 	for name, c := range map[string]struct {
-		before func(*patientRun)
+		before func(*longRetryRun)
 		reason errcode.Reason
 		waits  bool
 	}{
 		"after an outage":  {afterOutage, errcode.MaybeLapsed, true},
 		"with stored part": {storePart, errcode.MaybeLapsed, true},
-		"file of a sync":   {func(r *patientRun) { r.Spec.ParentDelayed = true }, errcode.MaybeLapsed, true},
-		"planned":          {func(r *patientRun) { r.Spec.Start = r.now }, errcode.MaybeLapsed, true},
-		"known to expire":  {func(*patientRun) {}, errcode.Lapsed, true},
-		"first attempt":    {func(*patientRun) {}, errcode.MaybeLapsed, false},
+		"file of a sync":   {func(r *longRetryRun) { r.Spec.ParentDelayed = true }, errcode.MaybeLapsed, true},
+		"planned":          {func(r *longRetryRun) { r.Spec.Start = r.now }, errcode.MaybeLapsed, true},
+		"known to expire":  {func(*longRetryRun) {}, errcode.Lapsed, true},
+		"first attempt":    {func(*longRetryRun) {}, errcode.MaybeLapsed, false},
 		"part in memory":   {readPart, errcode.MaybeLapsed, false},
 		"no permission":    {afterOutage, "", false},
-		"no patience": {func(r *patientRun) {
+		"no patience": {func(r *longRetryRun) {
 			afterOutage(r)
 			r.Spec.RetryFor = 0
 		}, errcode.MaybeLapsed, false},
-		"retried by a user": {func(r *patientRun) {
+		"retried by a user": {func(r *longRetryRun) {
 			storePart(r)
 			r.Phase = PhaseFailed
 			r.apply(Retry{})
@@ -248,7 +248,7 @@ func TestOnlyTransferUnderwayWaitsForRejectedLogin(t *testing.T) {
 	} {
 		denied := &errcode.Error{Code: errcode.StoreDenied, Reason: c.reason}
 		for _, failure := range []Event{OpenFailed{Err: denied}, StoreFailed{Err: denied}} {
-			r := newPatientRun(t, request.BackgroundRetryFor)
+			r := newLongRetryRun(t, request.BackgroundRetryFor)
 			c.before(r)
 			took := r.failFor(time.Hour, failure)
 			if waits := !r.Phase.Terminal(); waits != c.waits || (!waits && took > 0) {

@@ -30,7 +30,7 @@ func TestRepin(t *testing.T) {
 		"sent ranges":            {outgoing.ProtocolRange, 5, false, 1, PhaseFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newPatientRun(t, time.Hour)
+			r := newLongRetryRun(t, time.Hour)
 			r.Phase = PhaseQueued
 			r.Spec.Direction = request.Upload
 			r.Spec.Source = place.EndAt("file:///a")

@@ -242,12 +242,12 @@ func (m *machine) onAnswered(ev Answered) {
 	if !m.running() {
 		return
 	}
-	doubt, refusal := webpage.JudgeUpload(m.SendURL(), m.WritesFile(), m.Spec.RetryPolicy().Interceptable, &ev.Response, ev.Body)
+	warning, refusal := webpage.JudgeUpload(m.SendURL(), m.WritesFile(), m.Spec.RetryPolicy().Interceptable, &ev.Response, ev.Body)
 	if refusal != nil { // Unknown keeps a long-retry job from repeating a POST
 		m.onSendFailed(SendFailed{Err: refusal, Unknown: true, Response: ev.Response, Body: ev.Body, BodySize: ev.BodySize})
 		return
 	}
-	m.Gen.Warning = cmp.Or(m.Gen.Warning, doubt, ev.Warning)
+	m.Gen.Warning = cmp.Or(m.Gen.Warning, warning, ev.Warning)
 	m.recordAttempt(ev.Response.StatusCode, nil)
 	m.Response = ev.Response
 	m.Answer = ev.Body

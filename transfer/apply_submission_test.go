@@ -9,8 +9,8 @@ import (
 )
 
 // newOverwritingRun returns a download that was ordered an hour ago.
-func newOverwritingRun(t *testing.T) *patientRun {
-	r := newPatientRun(t, request.BackgroundRetryFor)
+func newOverwritingRun(t *testing.T) *longRetryRun {
+	r := newLongRetryRun(t, request.BackgroundRetryFor)
 	r.Spec.IfExists = request.IfExistsOverwrite
 	r.Created = r.now.Add(-time.Hour)
 	return r

@@ -50,7 +50,7 @@ func TestAttention(t *testing.T) {
 	}
 }
 
-func TestNotificationTellsADoubt(t *testing.T) {
+func TestNotificationIncludesAWarning(t *testing.T) {
 	s := State{Phase: PhaseCompleted, Spec: request.Spec{ID: "a"}}
 	s.Gen.Warning = errcode.Errorf(errcode.Protocol, "the file may be incomplete")
 	notice, success := s.Notice()

@@ -115,7 +115,7 @@ func TestDisplacementBy(t *testing.T) {
 		"overwriting tomorrow":       {events: outage, later: func(s *State) { s.Spec.Start = tomorrow }},
 		"not started":                {events: outage, later: func(s *State) { s.Phase = PhaseIdle }},
 	} {
-		r := newPatientRun(t, time.Hour)
+		r := newLongRetryRun(t, time.Hour)
 		if c.earlier != nil {
 			c.earlier(&r.State)
 		}
@@ -134,7 +134,7 @@ func TestDisplacementBy(t *testing.T) {
 }
 
 func TestInputRecordsItsLastRetryOfPublishing(t *testing.T) {
-	r := newPatientRun(t, 0)
+	r := newLongRetryRun(t, 0)
 	r.Spec.Outgoing.Spooled = true
 	r.Spec.Retries = 2
 	r.Phase = PhaseCompleting
@@ -192,7 +192,7 @@ func TestDisplacementByMirror(t *testing.T) {
 		"planned":             {later: func(s *State) { s.Spec.Start = s.Created.Add(time.Hour) }},
 		"not started":         {later: func(s *State) { s.Phase = PhaseIdle }},
 	} {
-		r := newPatientRun(t, time.Hour)
+		r := newLongRetryRun(t, time.Hour)
 		r.Spec.Source = place.EndAt(cmp.Or(c.from, dead))
 		r.apply(cannotConnect)
 		if c.earlier != nil {
@@ -212,7 +212,7 @@ func TestDisplacementByMirror(t *testing.T) {
 
 func TestReplacedHostIsTriedAtOnce(t *testing.T) {
 	for source, want := range map[string]bool{"http://mirror/x": true, "http://origin/x?token=2": false} {
-		r := newPatientRun(t, time.Hour)
+		r := newLongRetryRun(t, time.Hour)
 		r.apply(cannotConnect)
 		spec := r.Spec
 		spec.Source = place.EndAt(source)
@@ -224,7 +224,7 @@ func TestReplacedHostIsTriedAtOnce(t *testing.T) {
 }
 
 func TestDisplacementStopsPublishing(t *testing.T) {
-	r := newPatientRun(t, time.Hour)
+	r := newLongRetryRun(t, time.Hour)
 	r.Spec.RemoveSource = true
 	r.Phase = PhaseCompleting
 	displace := Cancel{IfStalled: true, Reason: "a newer file"}

@@ -31,9 +31,9 @@ type Config struct {
 	Cluster groups.Cluster
 }
 
-// groupActor grants turns to the members of one transfer group; see package group. Turns are not
-// recorded, because each member knows its own turn. A new owner therefore asks all nodes before it
-// grants any turn.
+// groupActor grants permits to the members of one transfer group; see package group. Turns are not
+// recorded, because each member knows its own permit. A new owner therefore asks all nodes before it
+// grants any permit.
 type groupActor struct {
 	*entity.Shell
 	cfg    *Config
@@ -47,7 +47,7 @@ type groupActor struct {
 	// each report.
 	reports map[string]memberReport
 	step    uint64
-	// revoking has the members with a pending request to give up their turn.
+	// revoking has the members with a pending request to give up their permit.
 	revoking map[string]bool
 	// counting means that members are being counted. waitingReplies get their responses afterwards.
 	counting       bool
@@ -55,7 +55,7 @@ type groupActor struct {
 	// timer is for the next count, nil if there is none; due is its time.
 	timer *time.Timer
 	due   time.Time
-	// nextPlan is the earliest time at which reports may cause the turns to be planned again.
+	// nextPlan is the earliest time at which reports may cause the permits to be planned again.
 	// planScheduled means that this planning is scheduled for that time.
 	nextPlan      time.Time
 	planScheduled bool
@@ -69,12 +69,12 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 }
 
 // memberReport describes the last report of a member. Reports may arrive out of order. A member is
-// considered to have its turn as soon as the turn is granted, even before the member confirms it.
+// considered to have its permit as soon as the permit is granted, even before the member confirms it.
 type memberReport struct {
 	source   string
 	sequence uint64
 	step     uint64
-	// granted means that the member was granted a turn and has not reported it yet. confirmed means
+	// granted means that the member was granted a permit and has not reported it yet. confirmed means
 	// that the member's owner has responded.
 	granted, confirmed bool
 	// finished means that a count found that the member has finished or left the group.
@@ -101,10 +101,10 @@ type (
 		err  *errcode.Error
 	}
 	recount struct{}
-	// permitConfirmed reports that a member knows of its turn, permitRejected that the message failed.
+	// permitConfirmed reports that a member knows of its permit, permitRejected that the message failed.
 	permitConfirmed struct{ id string }
 	permitRejected  struct{ id string }
-	// revokeSent reports that a member was asked to give its turn back.
+	// revokeSent reports that a member was asked to give its permit back.
 	revokeSent struct{ id string }
 )
 
@@ -136,7 +136,7 @@ func (g *groupActor) Encode() (proto.Message, error) {
 }
 
 // Idle reports whether the actor may stop. The actor of a group with members keeps running to grant
-// turns.
+// permits.
 func (g *groupActor) Idle() (bool, time.Time) {
 	return !g.exists || (g.complete && g.members.Len() == 0 && len(g.waitingReplies) == 0 && !g.counting), time.Time{}
 }
@@ -224,7 +224,7 @@ func (g *groupActor) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 	now.granted = last.granted && !m.GetTurn()
 	g.put(message.DecodeMember(m), now)
 	if _, member := g.members.Get(m.GetId()); member && now.granted && last.source != m.GetSource() {
-		// The member has a new owner, and the turn may have been granted to the previous owner.
+		// The member has a new owner, and the permit may have been granted to the previous owner.
 		g.sendPermits(ctx, []string{m.GetId()}, true)
 	}
 	g.updatePermitsSoon(ctx)
@@ -254,8 +254,8 @@ func (g *groupActor) put(m message.Member, h memberReport) {
 	}
 	known := groupMember(&m)
 	if h.granted && known.Status == group.Waiting {
-		// The turn was granted, and is not reported yet.
-		known.Turn = true
+		// The permit was granted, and is not reported yet.
+		known.HasPermit = true
 	}
 	g.members.Put(known)
 	g.reports[m.ID] = h
@@ -266,7 +266,7 @@ func groupMember(m *message.Member) group.Member {
 		ID:        m.ID,
 		Priority:  m.Priority,
 		Created:   m.Created,
-		Turn:      m.HasPermit,
+		HasPermit: m.HasPermit,
 		NotBefore: m.NotBefore,
 	}
 	switch m.Phase {
@@ -282,7 +282,7 @@ func groupMember(m *message.Member) group.Member {
 	default:
 		// The member may be running on a node that cannot be reached.
 		out.Status = group.Running
-		out.Turn = true
+		out.HasPermit = true
 	}
 	return out
 }
@@ -332,7 +332,7 @@ func (g *groupActor) HandleResult(ctx actor.Context, msg any) {
 		delete(g.revoking, msg.id)
 	case *permitRejected:
 		delete(g.revoking, msg.id)
-		// The next count shows whether the member has its turn.
+		// The next count shows whether the member has its permit.
 		if h, ok := g.reports[msg.id]; ok {
 			h.granted = false
 			g.reports[msg.id] = h

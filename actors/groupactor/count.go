@@ -74,7 +74,7 @@ func (g *groupActor) onCounted(ctx actor.Context, msg *counted) {
 		if h.step > msg.step {
 			continue
 		}
-		// If a member has confirmed its turn but no longer has it, the turn was lost with the
+		// If a member has confirmed its permit but no longer has it, the permit was lost with the
 		// member's previous owner.
 		h.granted = h.granted && !h.confirmed && !m.HasPermit
 		h.finished = !g.isMember(m)

@@ -13,9 +13,9 @@ import (
 	"godwit/transfer/group"
 )
 
-// Granting and revoking the turns of a transfer group.
+// Granting and revoking the permits of a transfer group.
 
-// Planning the turns examines every member that has a turn or is paused, and each of those members
+// Planning the permits examines every member that has a permit or is paused, and each of those members
 // sends reports. To avoid planning once per report, each plan is followed by a pause of
 // planPauseFactor times its duration, and the reports that arrive meanwhile share the next plan.
 const (
@@ -26,7 +26,7 @@ const (
 // planDue ends the pause after a plan.
 type planDue struct{}
 
-// updatePermitsSoon updates the turns as soon as the pause after the last plan is over.
+// updatePermitsSoon updates the permits as soon as the pause after the last plan is over.
 func (g *groupActor) updatePermitsSoon(ctx actor.Context) {
 	switch wait := time.Until(g.nextPlan); {
 	case g.planScheduled:
@@ -47,7 +47,7 @@ func (g *groupActor) Perform(ctx actor.Context, effect any) {
 	}
 }
 
-// updatePermits grants and revokes turns.
+// updatePermits grants and revokes permits.
 func (g *groupActor) updatePermits(ctx actor.Context) {
 	if !g.complete {
 		return
@@ -56,7 +56,7 @@ func (g *groupActor) updatePermits(ctx actor.Context) {
 	grant, revoke := group.Plan(g.state, g.members, now)
 	for _, id := range grant {
 		m, _ := g.members.Get(id)
-		m.Turn = true
+		m.HasPermit = true
 		g.members.Put(m)
 		h := g.newReport(id)
 		h.granted = true

@@ -27,14 +27,14 @@ type Formats struct {
 	records storage.RecordStore
 	changed func()
 	known   atomic.Uint32
-	// turn is held while the cluster record is used. It guards read, the time of the last read.
-	turn chan struct{}
-	read time.Time
+	// mutex is held while the cluster record is used. It guards read, the time of the last read.
+	mutex chan struct{}
+	read  time.Time
 }
 
 // NewFormats returns the Formats of a store. It calls changed when [Formats.Known] has changed.
 func NewFormats(records storage.RecordStore, changed func()) *Formats {
-	return &Formats{records: records, changed: changed, turn: make(chan struct{}, 1)}
+	return &Formats{records: records, changed: changed, mutex: make(chan struct{}, 1)}
 }
 
 // Known returns the format of the cluster as last read or written, 0 if every version can run the
@@ -72,8 +72,8 @@ func (f *Formats) raise(ctx context.Context, format uint32, maxAge time.Duration
 	ctx, cancel := context.WithTimeout(ctx, formatTimeout)
 	defer cancel()
 	select {
-	case f.turn <- struct{}{}:
-		defer func() { <-f.turn }()
+	case f.mutex <- struct{}{}:
+		defer func() { <-f.mutex }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}

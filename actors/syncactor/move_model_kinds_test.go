@@ -119,15 +119,15 @@ func (c *moveCase) allowForLookalike(source, text string) {
 	}
 }
 
-// doubt excuses the node for arrivals of which it may know nothing. If the recipient of an outbox collects one,
+// markUncertain excuses the node for arrivals of which it may know nothing. If the recipient of an outbox collects one,
 // nothing shows that it was there. It is then sent again, or, after a rename, named in no event.
-func (c *moveCase) doubt(arrivals []*fileArrival) {
+func (c *moveCase) markUncertain(arrivals []*fileArrival) {
 	if !c.spec.Outbox {
 		return
 	}
 	for _, a := range arrivals {
-		if a.event == "" && !a.doubtful {
-			a.doubtful = true
+		if a.event == "" && !a.uncertain {
+			a.uncertain = true
 			c.versions[a.text].spare++
 		}
 	}

@@ -44,8 +44,8 @@ type fileArrival struct {
 	resent int
 	// wiped means that another program has removed the copy, or brought it back. It needs no event.
 	wiped bool
-	// doubtful means that the node may not know of it, and collected that it was taken before any event.
-	doubtful, collected bool
+	// uncertain means that the node may not know of it, and collected that it was taken before any event.
+	uncertain, collected bool
 	// raced means that a rename has taken it in place of the version that the node had just looked at.
 	raced bool
 }
@@ -242,7 +242,7 @@ func (c *moveCase) checkEnd() {
 	for i, a := range c.arrivals {
 		// The partner may replace a file before its event. The event then names only the later version.
 		replaced := (c.versions[a.text].destroyed || c.isRenamedLookalike(i)) && c.destination[a.name] != a.text
-		untraceable := a.wiped || (a.doubtful && (a.collected || a.raced))
+		untraceable := a.wiped || (a.uncertain && (a.collected || a.raced))
 		if a.event == "" && !replaced && !untraceable && c.spec.Task != nil {
 			c.violate("%s has arrived, and was never announced", a.text)
 		}

@@ -476,7 +476,7 @@ func (c *moveCase) step(ctx context.Context, do func() error) error {
 	if fails {
 		c.tell("a reply is lost")
 		if !canceled || !c.stopped {
-			c.doubt(c.arrivals[earlier:])
+			c.markUncertain(c.arrivals[earlier:])
 		}
 		return lost
 	}
@@ -496,7 +496,7 @@ func (c *moveCase) revive() {
 	default:
 		c.yield(c.sys.Abandon)
 		c.tell("the node has died, and starts again")
-		c.doubt(c.arrivals)
+		c.markUncertain(c.arrivals)
 	}
 	c.life = &life{lands: c.chance(2), died: make(chan struct{}), around: c.step}
 	c.life.steps.Store(never)

@@ -44,9 +44,9 @@ func TestGroupMemberGoesOn(t *testing.T) {
 	})
 }
 
-// TestGroupTurnHeldUntilRecorded makes a member wait for a retry while its record still shows it as
+// TestGroupPermitHeldUntilRecorded makes a member wait for a retry while its record still shows it as
 // running. A new owner would resume that member, so no other member may run.
-func TestGroupTurnHeldUntilRecorded(t *testing.T) {
+func TestGroupPermitHeldUntilRecorded(t *testing.T) {
 	t.Parallel()
 	InCluster(t, 8, 0, func(c *Cluster) {
 		var away atomic.Bool

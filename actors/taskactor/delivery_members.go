@@ -190,12 +190,12 @@ func (d *Deliverer) memberWarnings(ctx context.Context, group string) (text stri
 		return c.RollbackWarning.Text()
 	}
 	_ = d.eachMember(ctx, &c, func(member *record.View) *errcode.Error {
-		doubt := member.State.AttentionWarning()
-		if doubt != nil {
+		warning := member.State.AttentionWarning()
+		if warning != nil {
 			ns, id := namespace.Split(member.State.Spec.ID)
-			text = id + ": " + namespace.PlainError(ns, doubt).Text()
+			text = id + ": " + namespace.PlainError(ns, warning).Text()
 		}
-		return doubt // ends the search
+		return warning // ends the search
 	})
 	return text
 }

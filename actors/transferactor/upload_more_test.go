@@ -121,9 +121,9 @@ func TestUploadRetryAfter(t *testing.T) {
 	})
 }
 
-// TestTurnDoesNotCutAPost revokes an upload's turn in its group during a request. A non-repeatable
+// TestRevokedPermitDoesNotCutAPost revokes an upload's turn in its group during a request. A non-repeatable
 // request must still finish, whereas a resumable upload is queued again.
-func TestTurnDoesNotCutAPost(t *testing.T) {
+func TestRevokedPermitDoesNotCutAPost(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		protocol outgoing.Protocol

@@ -63,7 +63,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 		check.Listing = webpage.Listed
 	}
 	p.run.AwaitSource(1)
-	doubt, refusal, err := check.Judge(ctx, resp)
+	warning, refusal, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
 	if p.spec.NameLater && refusal == nil && err == nil && storeErr == nil { // a portal's page must not name the file
 		if e := p.cfg.Name(ctx, p.spec, p.submitted); e != nil {
@@ -77,7 +77,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 		return transfer.OpenFailed{Err: backend.AsError(err)}
 	}
 	opened.PageErr = refusal
-	opened.Warning = cmp.Or(opened.Warning, doubt)
+	opened.Warning = cmp.Or(opened.Warning, warning)
 	return opened
 }
 

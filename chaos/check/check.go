@@ -64,15 +64,15 @@ const (
 	Violated  State = "violated"
 )
 
-// Verdict is a promise with the result of its check.
-type Verdict struct {
+// Outcome is a promise with the result of its check.
+type Outcome struct {
 	Check
 	Result
 }
 
 // State returns Violated if there are violations, Held if something was checked, and NotJudged
 // otherwise.
-func (v Verdict) State() State {
+func (v Outcome) State() State {
 	switch {
 	case len(v.Violations) > 0:
 		return Violated
@@ -83,11 +83,11 @@ func (v Verdict) State() State {
 }
 
 // Judge checks all promises against a history.
-func Judge(h *history.History) []Verdict {
+func Judge(h *history.History) []Outcome {
 	v := newView(h)
-	var all []Verdict
+	var all []Outcome
 	for _, c := range All {
-		all = append(all, Verdict{Check: c, Result: c.judge(v)})
+		all = append(all, Outcome{Check: c, Result: c.judge(v)})
 	}
 	return all
 }

@@ -93,8 +93,8 @@ func (tc promiseCase) check(t *testing.T) {
 	t.Helper()
 	h := history.New(slices.Clone(tc.events))
 	h.Run = history.Run{Memory: 2, Waste: 1, Serialized: "one", Simulated: true, OriginConnections: 1, OriginRate: 2}
-	verdicts := Judge(h)
-	v := verdicts[slices.IndexFunc(verdicts, func(v Verdict) bool { return v.ID == tc.id })]
+	outcomes := Judge(h)
+	v := outcomes[slices.IndexFunc(outcomes, func(v Outcome) bool { return v.ID == tc.id })]
 	if v.State() != tc.want {
 		t.Errorf("%s, %s, is %s: %v", tc.id, tc.name, v.State(), v.Violations)
 	}

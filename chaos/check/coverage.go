@@ -51,15 +51,15 @@ var Goals = []Goal{
 type Coverage map[string]int
 
 // Reached returns the coverage of one run.
-func Reached(h *history.History, verdicts []Verdict) Coverage {
+func Reached(h *history.History, outcomes []Outcome) Coverage {
 	v := newView(h)
 	c := Coverage{}
 	for _, g := range Goals {
 		c[g.Name] = g.count(v)
 	}
-	for _, verdict := range verdicts {
-		if verdict.State() != NotJudged {
-			c[verdict.ID] = 1
+	for _, outcome := range outcomes {
+		if outcome.State() != NotJudged {
+			c[outcome.ID] = 1
 		}
 	}
 	return c

@@ -26,7 +26,7 @@ func TestNobodyIdles(t *testing.T) {
 	} {
 		phase := history.Event{At: 5 * time.Second, End: time.Hour, Fault: &history.Fault{Kind: tc.fault, Nodes: []string{"b"}}}
 		all := append(events{process(1, history.StepStart, false), phase, seen(10, "t", "b", false)}, tc.events...)
-		if got := (Verdict{Result: nobodyIdles(newView(history.New(all)))}); got.State() != tc.want {
+		if got := (Outcome{Result: nobodyIdles(newView(history.New(all)))}); got.State() != tc.want {
 			t.Errorf("%s: got %s with %v, want %s", tc.name, got.State(), got.Violations, tc.want)
 		}
 	}

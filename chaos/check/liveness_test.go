@@ -24,7 +24,7 @@ func TestOthersTakeOver(t *testing.T) {
 		{"failed at the broken node", NotJudged, events{broken("a", true), failed(31)}},
 		{"the fault heals", NotJudged, events{broken("b", false), failed(31)}},
 	} {
-		if got := (Verdict{Result: othersTakeOver(newView(history.New(tc.events)))}); got.State() != tc.want {
+		if got := (Outcome{Result: othersTakeOver(newView(history.New(tc.events)))}); got.State() != tc.want {
 			t.Errorf("%s is %s: %v", tc.name, got.State(), got.Violations)
 		}
 	}
@@ -42,7 +42,7 @@ func TestQuarantineNeedsDeaths(t *testing.T) {
 			events = append(events, start, write(s+1, "a", uint64(life), "RUNNING"), end)
 		}
 		events = append(events, write(100, "b", 100, "FAILED"), shown(101, "t", "FAILED", "internal.quarantined"))
-		if got := (Verdict{Result: allComplete(newView(history.New(events)))}); got.State() != want {
+		if got := (Outcome{Result: allComplete(newView(history.New(events)))}); got.State() != want {
 			t.Errorf("after %d deaths it is %s: %v", deaths, got.State(), got.Violations)
 		}
 	}

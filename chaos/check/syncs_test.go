@@ -213,7 +213,7 @@ func TestMissingCoverage(t *testing.T) {
 	}
 	h := history.New(nil)
 	for _, c := range All[1:] {
-		all.Add(Reached(h, []Verdict{{Check: c, Result: Result{Judged: "1"}}, {Check: All[0]}}))
+		all.Add(Reached(h, []Outcome{{Check: c, Result: Result{Judged: "1"}}, {Check: All[0]}}))
 	}
 	if got := all.Missing(judgedWithin); len(got) != 1 {
 		t.Errorf("without %s: %q", All[0].ID, got)

@@ -48,7 +48,7 @@ func (p *Pass) pauseError(now time.Time) error {
 	// Other requests always wait for a time that the host has named, but for a ban only up to a bound. A host
 	// that never recovers gets one probe in up to 90 s. Without the bound, each attempt of each file would
 	// wait for its own probe, and work with hundreds of files would take many hours to fail.
-	// TestEndlessBanEndsWorkAfterItsPatience shows this.
+	// TestEndlessBanEndsJobsAfterRetryFor shows this.
 	if !staleCheck && (named > 0 || p.waitsForBan()) {
 		return nil
 	}

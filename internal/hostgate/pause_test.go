@@ -50,7 +50,7 @@ func TestBanGetsSingleProbes(t *testing.T) {
 	}
 }
 
-func TestEndlessBanEndsWorkAfterItsPatience(t *testing.T) {
+func TestEndlessBanEndsJobsAfterRetryFor(t *testing.T) {
 	for retries, longest := range map[int]time.Duration{0: 20 * time.Second, 10: 20 * time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &server{latency: time.Millisecond, refusal: http.StatusServiceUnavailable, attempts: retries + 1, mayRepeat: true}

@@ -15,7 +15,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/node/api/auth"
 	"godwit/node/api/translate"
-	"godwit/node/health/verdict"
+	"godwit/node/health/diagnosis"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -103,7 +103,7 @@ func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.Cre
 
 // needsOtherNode reports whether the cause of an error is this node, and not the transfer.
 func needsOtherNode(e *errcode.Error) bool {
-	return e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner || errors.As(e, new(verdict.Error))
+	return e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner || errors.As(e, new(diagnosis.Error))
 }
 
 func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {

@@ -14,7 +14,7 @@ import (
 	"godwit/internal/panics"
 	"godwit/node/api/apigate"
 	"godwit/node/api/audit"
-	"godwit/node/health/verdict"
+	"godwit/node/health/diagnosis"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 )
@@ -69,7 +69,7 @@ func (i interceptor) ended(ctx context.Context, spec connect.Spec, began time.Ti
 func (s *service) failure(ctx context.Context, method string, err error) *connect.Error {
 	err = stopped(ctx, err)
 	err = s.ownedByService(err)
-	if fault, ok := errors.AsType[verdict.Error](err); ok {
+	if fault, ok := errors.AsType[diagnosis.Error](err); ok {
 		err = errcode.Errorf(errcode.ShuttingDown, "%s", fault) // clients try another node only after this code
 		apigate.EndConnection(ctx)
 	}

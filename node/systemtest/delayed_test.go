@@ -33,7 +33,7 @@ func writeDated(t *testing.T, path, content string) {
 }
 
 // startReplacing starts a transfer or a sync that uploads the files in the node's root folder.
-func (n *patientNode) startReplacing(job string, to *pb.Endpoint, names ...string) {
+func (n *longRetryNode) startReplacing(job string, to *pb.Endpoint, names ...string) {
 	n.Helper()
 	if job == "sync" {
 		template := &pb.Transfer{Source: &pb.Endpoint{Url: "file://" + n.root + "/"}, Destination: to}
@@ -66,7 +66,7 @@ func TestJobDelayedByBusyHostKeepsEdits(t *testing.T) {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
 				remote := newAbsentPlace(t, "file")
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				var names []string
 				for i := range 12 {
 					names = append(names, fmt.Sprint("f", i))
@@ -113,7 +113,7 @@ func TestSlowUploadKeepsEditMadeWhileItRuns(t *testing.T) {
 	for _, scheme := range []string{"s3", "webdav", "sftp", "ftp"} {
 		t.Run(scheme, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
-				u := &waitingUpload{remote: newAbsentPlace(t, scheme), patientNode: startPatientNode(t)}
+				u := &waitingUpload{remote: newAbsentPlace(t, scheme), longRetryNode: startLongRetryNode(t)}
 				source := filepath.Join(u.root, "a")
 				writeDated(t, source, strings.Repeat("x", 60*waitingRate))
 				u.edit("old")
@@ -140,7 +140,7 @@ func TestQueuedUploadDoesNotDependOnReadingItsDestination(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		remote := newAbsentPlace(t, "put")
 		remote.refusesReads.Store(http.StatusBadGateway)
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		if _, err := n.CreateGroup(t.Context(), &pb.Group{Name: "q", Limit: 1}); err != nil {
 			t.Fatal(err)
 		}
@@ -184,7 +184,7 @@ func TestServerTimeZoneDoesNotDecideWhatIsNewer(t *testing.T) {
 				nodetest.InVirtualTime(t, func(t *testing.T) {
 					remote := newAbsentPlace(t, "ftp")
 					remote.setZone(t, zone)
-					n := startPatientNode(t)
+					n := startLongRetryNode(t)
 					for _, name := range []string{"edited", "untouched"} {
 						writeDated(t, filepath.Join(n.root, name), "submitted")
 						writeDated(t, filepath.Join(remote.folder, name), "old")

@@ -38,7 +38,7 @@ func TestListOutlastsAPartialOutage(t *testing.T) {
 			t.Run(fmt.Sprint(name, "/", status), func(t *testing.T) {
 				nodetest.InVirtualTime(t, func(t *testing.T) {
 					server := startUnsteadyServer(t, 80, nil)
-					n := startPatientNode(t)
+					n := startLongRetryNode(t)
 					start := time.Now()
 					var requests atomic.Int64
 					server.instead.Store(new(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -76,7 +76,7 @@ func TestUploadListEndsDespiteARejectedFile(t *testing.T) {
 				w.WriteHeader(http.StatusInternalServerError)
 			}
 		})
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		if _, err := n.CreateCompletionGroup(t.Context(), &pb.CompletionGroup{Id: "all", Webhook: &pb.Webhook{Url: server.url}}); err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,7 @@ func TestRepeatedCallComparesUploadedContent(t *testing.T) {
 		t.Run(scheme, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
 				remote := newAbsentPlace(t, scheme)
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				remote.introduce(n.Client)
 				writeText(t, n.root+"/a", "monday")
 				if err := os.Chtimes(n.root+"/a", time.Time{}, time.Now().Add(-time.Hour)); err != nil {
@@ -82,7 +82,7 @@ func TestRepeatedCallSaysSourceWasNotAsked(t *testing.T) {
 
 func TestRepeatedMoveRejectsNewSource(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		move := n.download("a", "file://"+n.root+"/source")
 		move.RemoveSource = true
 		writeText(t, n.root+"/source", "monday")
@@ -128,7 +128,7 @@ func TestErrorsHaveReasons(t *testing.T) {
 		if got := b.want(errcode.JSON, createTransfer, `{"other": 1}`); !strings.Contains(got.body, `"unknown_field"`) {
 			t.Errorf("an unknown field gives %s", got.body)
 		}
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		want := n.download("a", "")
 		want.Source = newAbsentPlace(t, "sftp").end
 		want.Source.Url += "a"

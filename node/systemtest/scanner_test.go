@@ -34,7 +34,7 @@ func TestScannerOnlyDelaysADownload(t *testing.T) {
 		for _, size := range []int{100_000, 24 << 20} {
 			t.Run(fmt.Sprint(name, " ", size), func(t *testing.T) {
 				nodetest.InVirtualTime(t, func(t *testing.T) {
-					n := startPatientNode(t)
+					n := startLongRetryNode(t)
 					var s *unsteadyServer
 					s = startUnsteadyServer(t, size, func(w http.ResponseWriter, r *http.Request) {
 						whole := httptest.NewRecorder()

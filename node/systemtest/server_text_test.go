@@ -42,7 +42,7 @@ func TestInvalidETagsStillTellVersionsApart(t *testing.T) {
 					w.Header().Set("Content-Length", strconv.Itoa(size))
 					_, _ = w.Write(first[:size/2])
 				}))
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				n.start(n.download("a", server.URL+"/a"))
 				time.Sleep(time.Minute)
 				m := n.expect("a", pb.Transfer_COMPLETED, false)

@@ -26,14 +26,14 @@ const sourceSize = 3 << 20
 
 // localSource is a local file that is uploaded to a server.
 type localSource struct {
-	*patientNode
+	*longRetryNode
 	server   *absentPlace
 	path     string
 	modified time.Time
 }
 
 func newLocalSource(t *testing.T, scheme string) *localSource {
-	s := &localSource{server: newAbsentPlace(t, scheme), patientNode: startPatientNode(t), modified: time.Now().Add(-time.Hour)}
+	s := &localSource{server: newAbsentPlace(t, scheme), longRetryNode: startLongRetryNode(t), modified: time.Now().Add(-time.Hour)}
 	s.path = filepath.Join(s.root, "a.zip")
 	s.write(s.path, 'a', s.modified)
 	return s

@@ -145,18 +145,18 @@ func TestOlderUploadDoesNotReplaceANewerOne(t *testing.T) {
 
 func TestLaterUploadDisplacesAStalledOne(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
-		const patient = `, "retryFor": "86400s"`
+		const longRetry = `, "retryFor": "86400s"`
 		s := startUploadSite(t)
 		s.want("", createTransfer, s.upload("zero", "/latest", ""))
 		s.awaitTransfer("zero")
 		s.away.Store(true)
-		s.want("", createTransfer, s.upload("one", "/latest", patient))
-		s.want("", createTransfer, s.upload("first", "/maybe-tus", patient))
+		s.want("", createTransfer, s.upload("one", "/latest", longRetry))
+		s.want("", createTransfer, s.upload("first", "/maybe-tus", longRetry))
 		time.Sleep(5 * time.Second)
 
-		s.want(errcode.DestBusy, createTransfer, s.upload("second", "/maybe-tus", patient))
-		s.want(errcode.DestBusy, createTransfer, s.upload("planned", "/latest", patient+startsLater))
-		if got := s.want("", createTransfer, s.upload("two", "/latest", patient)); got.field("displaced") != "one" {
+		s.want(errcode.DestBusy, createTransfer, s.upload("second", "/maybe-tus", longRetry))
+		s.want(errcode.DestBusy, createTransfer, s.upload("planned", "/latest", longRetry+startsLater))
+		if got := s.want("", createTransfer, s.upload("two", "/latest", longRetry)); got.field("displaced") != "one" {
 			t.Errorf("the response does not name the stalled upload: %s", got.body)
 		}
 		if got := s.awaitTransfer("one"); got.field("status") != "CANCELED" || !strings.Contains(got.body, "transfer two needed") {

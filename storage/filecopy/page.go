@@ -37,8 +37,8 @@ func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (warning, 
 		return nil, nil, err
 	}
 	response := webpage.Content{Type: resp.ContentType, Head: head, Listing: c.Listing, Size: resp.Size, Encoded: encoding != "", Redacted: resp.Redacted}
-	verdict, finding := webpage.Judge(c.Spec, response, nil)
-	if verdict == webpage.NeedsPrevious {
+	result, finding := webpage.Judge(c.Spec, response, nil)
+	if result == webpage.NeedsPrevious {
 		previous, err := c.Previous(ctx)
 		if err != nil {
 			return nil, nil, err
@@ -46,12 +46,12 @@ func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (warning, 
 		if encoding != "" { // the previous response was stored as it was sent
 			previous.Head = webpage.Inflate(previous.Head)
 		}
-		verdict, finding = webpage.Judge(c.Spec, response, &previous)
+		result, finding = webpage.Judge(c.Spec, response, &previous)
 	}
-	if verdict == webpage.Warn {
+	if result == webpage.Warn {
 		return finding, nil, nil
 	}
-	if verdict == webpage.Refuse && c.Spec.HasChecksum() {
+	if result == webpage.Refuse && c.Spec.HasChecksum() {
 		if matches, err := mayMatch(resp, c.Spec.Checksums()[0]); matches || err != nil {
 			return nil, nil, err
 		}

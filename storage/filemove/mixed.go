@@ -26,7 +26,7 @@ func DiscardMixed(ctx context.Context, src Copied) error {
 		return nil
 	}
 	both := filecompare.Comparison{Need: evidence.Proof, Source: src.recorded(), Copy: dst}
-	if verdict, _ := both.Run(ctx); verdict != evidence.Equal {
+	if result, _ := both.Run(ctx); result != evidence.Equal {
 		return nil
 	}
 	return src.discardDamaged(ctx, now)

@@ -45,11 +45,11 @@ func Prove(ctx context.Context, src Copied) error {
 	if c.Source, err = src.examineSource(ctx); c.Source == nil {
 		return err
 	}
-	verdict, err := c.Run(ctx)
+	result, err := c.Run(ctx)
 	// If the source cannot be read again, the checksum that was computed during the copy stands in for it.
 	if c.Source.Failed && !isTemporary(err) && src.HasCRC64 {
 		c.Source = src.recorded()
-		verdict, err = c.Run(ctx)
+		result, err = c.Run(ctx)
 	}
 	switch {
 	case c.Source.Failed && isMissing(err), errors.Is(err, backend.ErrDeclined):
@@ -58,9 +58,9 @@ func Prove(ctx context.Context, src Copied) error {
 		return refusal("source not removed: cannot compare it with its copy", err)
 	case err != nil:
 		return src.Copy.explainUnread(ctx, err)
-	case verdict == evidence.Equal:
+	case result == evidence.Equal:
 		return nil
-	case verdict == evidence.Unknown:
+	case result == evidence.Unknown:
 		return Unreadable(errcode.Errorf(errcode.NotRemoved, "access denied, and no verified checksum is available"))
 	case src.Written == nil, src.Written.Compare(now) == content.Unequal, dst.Size != src.Version.Size:
 		return errCopyLost()
@@ -321,7 +321,7 @@ func checkEqual(ctx context.Context, src File, from *content.Version, dst File, 
 	if len(sums) > 0 {
 		c.Source.Forget()
 	}
-	verdict, err := c.Run(ctx)
+	result, err := c.Run(ctx)
 	switch {
 	case errors.Is(err, backend.ErrDeclined):
 		return c, errcode.Errorf(errcode.DestExists, "%s exists and was not compared: the server may delete files on read (see --sftp-mode)", dst.redacted())
@@ -329,7 +329,7 @@ func checkEqual(ctx context.Context, src File, from *content.Version, dst File, 
 		return c, dst.explainUnread(ctx, err)
 	case err != nil:
 		return c, err
-	case verdict != evidence.Equal:
+	case result != evidence.Equal:
 		return c, differ
 	}
 	return c, Flush(ctx, dst)

@@ -294,10 +294,10 @@ func (c *Copied) checkNotSuccessor(ctx context.Context) error {
 	}
 	both := filecompare.Comparison{Need: evidence.Proof, Source: c.recorded()}
 	both.Copy = c.Copy.comparable(content.Version{Size: content.UnknownSize})
-	switch verdict, err := both.Run(ctx); {
+	switch result, err := both.Run(ctx); {
 	case err != nil:
 		return c.Copy.explainUnread(ctx, err)
-	case verdict != evidence.Equal:
+	case result != evidence.Equal:
 		return errCopyLost()
 	}
 	return nil
@@ -427,12 +427,12 @@ func (c *Copied) compare(ctx context.Context, f File, now *content.Version) erro
 	default:
 		both.Copy = c.Copy.comparable(content.Version{Size: content.UnknownSize})
 	}
-	switch verdict, err := both.Run(ctx); {
+	switch result, err := both.Run(ctx); {
 	case both.Copy.Failed:
 		return Unreadable(err)
 	case err != nil:
 		return err
-	case verdict != evidence.Equal:
+	case result != evidence.Equal:
 		return errChanged()
 	}
 	return f.checkUnchanged(ctx, now)

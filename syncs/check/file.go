@@ -67,12 +67,12 @@ func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *f
 	if c.rules.Compare == plan.CompareChecksum || file.Version.Size < 0 || file.Replaced.Size < 0 {
 		comparison.Need = evidence.Digest
 	}
-	switch verdict, err := comparison.Run(ctx); {
+	switch equality, err := comparison.Run(ctx); {
 	case err != nil:
 		return plan.Undecided, atEnd(comparison.Copy.Failed, err)
-	case verdict == evidence.Equal:
+	case equality == evidence.Equal:
 		return plan.Equal, nil
-	case verdict != evidence.EqualByTime:
+	case equality != evidence.EqualByTime:
 		return plan.Different, nil
 	}
 	// A time says nothing about a file that nobody can read.

@@ -62,10 +62,10 @@ func (feed) decidePresent(r *Rules, e *Entry, _ bool) {
 	// A file that is rewritten with the same size within one second looks unchanged, so its new content would never be delivered.
 	// The copy may already be gone, so compare the source with the stored checksum instead. See syncactor's
 	// TestFeedDeliversAVersionOfTheSameSecond.
-	doubtful := hasChecksum && (was.Recent || r.Compare == CompareChecksum)
+	needsChecksum := hasChecksum && (was.Recent || r.Compare == CompareChecksum)
 	mayBeSame := e.hasSyncedSource() || e.Source.Size < 0 || e.Source.Size == was.Size()
 	switch {
-	case e.hasSyncedSource() && !doubtful:
+	case e.hasSyncedSource() && !needsChecksum:
 		e.Succeed(Unchanged, was)
 		return
 	case hasChecksum && mayBeSame:

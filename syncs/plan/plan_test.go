@@ -97,7 +97,7 @@ func (w *world) execute(e *Entry) {
 }
 
 // run executes a run and returns its counts, its deletion result and whether its listings were complete.
-func (w *world) run(t *testing.T) (counts Counts, verdict DeletionResult, complete bool) {
+func (w *world) run(t *testing.T) (counts Counts, decision DeletionResult, complete bool) {
 	w.rules.Run++
 	pages := w.plan(t)
 	complete = true
@@ -112,16 +112,16 @@ func (w *world) run(t *testing.T) (counts Counts, verdict DeletionResult, comple
 			w.index = append(w.index, page.Entries)
 		}
 	}
-	verdict, _ = Deletions(w.limit, counts, pages[len(pages)-1].Next.Listed, complete)
+	decision, _ = Deletions(w.limit, counts, pages[len(pages)-1].Next.Listed, complete)
 	for _, page := range w.index {
 		for i := range page {
-			if e := &page[i]; e.Action == Delete && verdict == Proceed {
+			if e := &page[i]; e.Action == Delete && decision == Proceed {
 				delete(w.destination, e.Path)
 				e.Succeed(Deleted, nil)
 			}
 		}
 	}
-	return counts, verdict, complete
+	return counts, decision, complete
 }
 
 func (w *world) outcomes() string {
@@ -418,8 +418,8 @@ func TestSourceWithOnlySymlinkIsEmpty(t *testing.T) {
 	w.rules.Delete = DeleteAll
 	w.destination["a"] = file{"one", epoch}
 	w.damage = func([]File) []File { return []File{{Path: "link", Version: content.Version{Kind: content.Link}}} }
-	if _, verdict, _ := w.run(t); verdict != Held {
-		t.Errorf("verdict %d", verdict)
+	if _, decision, _ := w.run(t); decision != Held {
+		t.Errorf("verdict %d", decision)
 	}
 }
 

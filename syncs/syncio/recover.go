@@ -95,7 +95,7 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 		return err
 	}
 	c := r.verifier.comparisonOf(e, evidence.Bytes, unknownVersion, unknownVersion)
-	verdict, err := c.Run(ctx)
+	result, err := c.Run(ctx)
 	gone := backend.IsMissing(err)
 	switch {
 	case c.Copy.Failed:
@@ -104,7 +104,7 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 		return err
 	}
 	aside := false
-	if verdict != evidence.Equal {
+	if result != evidence.Equal {
 		if aside, err = filemove.IsAside(ctx, r.source.movable(e.Path), e.Source); err != nil {
 			return err
 		}
@@ -114,7 +114,7 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 	}
 	// The earlier attempt may have ended before the copy had its mode, or because the server has refused that. A move
 	// would go on to remove the only file that has the mode. TestRepeatedMoveNeedsTheMode shows this.
-	if verdict == evidence.Equal && r.rules.Perms {
+	if result == evidence.Equal && r.rules.Perms {
 		current := plan.Entry{Path: e.Path, Source: &c.source}
 		if *found, err = r.verifier.attributes.keep(ctx, &current, *found, time.Time{}); err != nil {
 			return err
@@ -124,7 +124,7 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 	if planned.Destination != nil {
 		e.Outcome = plan.Changed
 	}
-	if verdict == evidence.Equal {
+	if result == evidence.Equal {
 		rewritten := r.isRewrittenAfterSubmission(*e.Source, c.source)
 		r.succeed(e, filetree.Digest{Version: c.source, CRC64: c.Source.CRC64}, *found)
 		e.Synced.MarkProven()

@@ -49,7 +49,7 @@ func (r *reader) sourceFailed(ctx context.Context, e *plan.Entry, err error) err
 	case listErr != nil:
 		return listErr
 	}
-	switch verdict, cause := listing.Judge(e.Path, backend.AsError(err)); verdict {
+	switch result, cause := listing.Judge(e.Path, backend.AsError(err)); result {
 	case plan.SourceGone:
 		return filework.Stop(cause)
 	case plan.FileUnavailable:

@@ -131,7 +131,7 @@ func (v *verifier) adopt(ctx context.Context, e *plan.Entry) error {
 
 // compare runs a comparison. It ends the entry if the files are equal, and otherwise chooses its next action.
 func (v *verifier) compare(ctx context.Context, e *plan.Entry, c *comparison) error {
-	verdict, err := c.Run(ctx)
+	result, err := c.Run(ctx)
 	e.ComparedBytes += c.downloaded()
 	switch {
 	case filework.IsStop(err), err != nil && ctx.Err() != nil:
@@ -140,7 +140,7 @@ func (v *verifier) compare(ctx context.Context, e *plan.Entry, c *comparison) er
 		return v.differs(e, v.policy.explainUnreadable(err))
 	case c.Source.Failed && (v.rules.MustCompare() || e.Source.Size <= plan.LargeFile || v.rules.Unverified(e)):
 		return v.reader.sourceFailed(ctx, e, err)
-	case verdict == evidence.Equal, verdict == evidence.EqualByTime:
+	case result == evidence.Equal, result == evidence.EqualByTime:
 		return v.confirm(ctx, e, c)
 	}
 	// The files differ, or the comparison was optional and has failed. The destination may be on a server
@@ -197,14 +197,14 @@ func (v *verifier) existing(ctx context.Context, e *plan.Entry, source filetree.
 	}
 	c := v.comparisonOf(e, evidence.Bytes, source.Version, unknownVersion)
 	c.Source.NoteRead(source.CRC64, source.Version.Size)
-	switch verdict, err := c.Run(ctx); {
+	switch result, err := c.Run(ctx); {
 	case err != nil:
 		return v.policy.explainUnreadable(err)
 	// The name was free in the listing, and the write has found a file there. If an interrupted attempt has
 	// written that file, it is equal and the entry succeeds. This one has other content, so another program
 	// has stored it. Accepting it would record a copy that does not exist, and a move would go on to remove
 	// the source. TestRepeatedPage shows this, with the file "taken".
-	case verdict != evidence.Equal:
+	case result != evidence.Equal:
 		return errcode.Errorf(errcode.DestExists, "a different file appeared at the destination after the listing; run the sync again")
 	}
 	there, err := v.attributes.keep(ctx, e, c.destination, time.Time{})

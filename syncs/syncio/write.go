@@ -91,7 +91,7 @@ func (c *copier) published(ctx context.Context, e *plan.Entry, read filetree.Dig
 	x := c.destination
 	// An attempt that a rollback of the state store has forgotten may have written the listed version.
 	changed := c.attempt.listed != nil && c.rules.SourceChanged(*c.attempt.listed, read.Version)
-	doubtful := (c.attempt.maybeWritten || changed) && x.Scheme.HasBuckets() && !info.HasCRC64
+	uncertain := (c.attempt.maybeWritten || changed) && x.Scheme.HasBuckets() && !info.HasCRC64
 	switch {
 	case info.ETag == "":
 		written, err := c.written(ctx, e.Path, read.Version.Size)
@@ -107,7 +107,7 @@ func (c *copier) published(ctx context.Context, e *plan.Entry, read filetree.Dig
 		c.succeed(e, read, written)
 	// The bucket may have answered with the object of an earlier attempt, because all attempts of a run share
 	// one token. That object may have other content than was just sent.
-	case doubtful:
+	case uncertain:
 		return c.policy.endUncertain(ctx, c.verifier, e, read, info)
 	default:
 		c.verified = info.Verified

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-func TestPatienceNext(t *testing.T) {
+func TestRetryPolicyNext(t *testing.T) {
 	const day = 24 * time.Hour
-	patient := RetryPolicy{Retries: 10, For: 14 * day}
+	longRetry := RetryPolicy{Retries: 10, For: 14 * day}
 	refused := &Error{Code: Connect}
 	for name, c := range map[string]struct {
 		rule     RetryPolicy
@@ -20,17 +20,17 @@ func TestPatienceNext(t *testing.T) {
 		"no patience, last retry":    {RetryPolicy{Retries: 10}, refused, 10, time.Hour, TryAgain, 150 * time.Second},
 		"no patience, one more":      {RetryPolicy{Retries: 10}, refused, 11, 0, GiveUp, 0},
 		"no patience, certificate":   {RetryPolicy{Retries: 10}, &Error{Code: TLSVerify}, 1, 0, GiveUp, 0},
-		"quick attempts are closer":  {patient, refused, 10, time.Minute, TryAgain, 50 * time.Second},
-		"others would still try":     {patient, refused, 11, 4 * time.Minute, TryAgain, 50 * time.Second},
-		"few attempts":               {patient, refused, 2, 10 * time.Minute, KeepWaiting, time.Second},
-		"first hour":                 {patient, refused, 20, 59 * time.Minute, KeepWaiting, 50 * time.Second},
-		"later":                      {patient, refused, 80, time.Hour, KeepWaiting, 9 * time.Minute},
-		"last attempt at the end":    {patient, refused, 2000, 14*day - time.Second, KeepWaiting, time.Second},
-		"deadline":                   {patient, refused, 2000, 14 * day, GiveUp, 0},
+		"quick attempts are closer":  {longRetry, refused, 10, time.Minute, TryAgain, 50 * time.Second},
+		"others would still try":     {longRetry, refused, 11, 4 * time.Minute, TryAgain, 50 * time.Second},
+		"few attempts":               {longRetry, refused, 2, 10 * time.Minute, KeepWaiting, time.Second},
+		"first hour":                 {longRetry, refused, 20, 59 * time.Minute, KeepWaiting, 50 * time.Second},
+		"later":                      {longRetry, refused, 80, time.Hour, KeepWaiting, 9 * time.Minute},
+		"last attempt at the end":    {longRetry, refused, 2000, 14*day - time.Second, KeepWaiting, time.Second},
+		"deadline":                   {longRetry, refused, 2000, 14 * day, GiveUp, 0},
 		"retries outlast patience":   {RetryPolicy{Retries: 10, For: time.Second}, refused, 5, time.Minute, TryAgain, 8 * time.Second},
-		"certificate":                {patient, &Error{Code: TLSVerify}, 1, 0, KeepWaiting, 500 * time.Millisecond},
-		"the server names the delay": {patient, &Error{Code: StatusRetry, RetryAfter: time.Hour}, 20, 2 * time.Hour, KeepWaiting, time.Hour},
-		"not the network's doing":    {patient, &Error{Code: Range}, 11, time.Minute, GiveUp, 0},
+		"certificate":                {longRetry, &Error{Code: TLSVerify}, 1, 0, KeepWaiting, 500 * time.Millisecond},
+		"the server names the delay": {longRetry, &Error{Code: StatusRetry, RetryAfter: time.Hour}, 20, 2 * time.Hour, KeepWaiting, time.Hour},
+		"not the network's doing":    {longRetry, &Error{Code: Range}, 11, time.Minute, GiveUp, 0},
 	} {
 		since := time.Unix(1e9, 0)
 		step, delay := c.rule.Next(Streak{Failures: c.failures, Since: since, Err: c.err}, since.Add(c.away), 0.5)
@@ -41,19 +41,19 @@ func TestPatienceNext(t *testing.T) {
 }
 
 func TestNewWorkNeedsALogin(t *testing.T) {
-	patient := RetryPolicy{For: time.Hour}
-	if patient.Accepts(&Error{Code: StoreDenied, Reason: Lapsed}) {
+	longRetry := RetryPolicy{For: time.Hour}
+	if longRetry.Accepts(&Error{Code: StoreDenied, Reason: Lapsed}) {
 		t.Error("new work is accepted with expired keys")
 	}
-	if patient.Accepts(&Error{Code: StoreDenied, Reason: MaybeLapsed}) {
+	if longRetry.Accepts(&Error{Code: StoreDenied, Reason: MaybeLapsed}) {
 		t.Error("new work is accepted with a rejected login")
 	}
-	if !patient.Accepts(&Error{Code: TLSVerify}) {
+	if !longRetry.Accepts(&Error{Code: TLSVerify}) {
 		t.Error("new work is refused behind a portal")
 	}
 }
 
-func TestPatienceOutlasts(t *testing.T) {
+func TestRetryPolicyAccepts(t *testing.T) {
 	for _, c := range []struct {
 		err                 Error
 		interceptable, want bool

@@ -20,7 +20,7 @@ type Spec struct {
 	// Limit is how many members run at a time; 0 for no limit. It is 1 when
 	// serialized.
 	Limit int `option:"limit"`
-	// StrictOrder means that a member keeps its turn while it is paused or waits for a retry.
+	// StrictOrder means that a member keeps its permit while it is paused or waits for a retry.
 	StrictOrder bool `option:"strict_order"`
 	// Timetable is the schedule on which members may run, in the local time of the node. For
 	// example, "22:00,off 06:00,0" means at night, and "" means always. See [link.ParseTimetable].
@@ -50,7 +50,7 @@ const (
 	Before Where = "BEFORE"
 	After  Where = "AFTER"
 	// PlayFromHere moves all preceding members to the end. Running members among them lose their
-	// turns.
+	// permits.
 	PlayFromHere Where = "PLAY_FROM_HERE"
 )
 

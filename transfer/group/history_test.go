@@ -123,7 +123,7 @@ func (h *history) event(name string, args []string) {
 	case "ended":
 		h.members.Remove(args[0])
 	case "gave":
-		h.put(args[0], func(m *Member) { m.Turn = false })
+		h.put(args[0], func(m *Member) { m.HasPermit = false })
 	case "change":
 		h.change(args)
 	case "move":
@@ -187,7 +187,7 @@ func (h *history) plan() {
 	}
 	for _, id := range grant {
 		fmt.Fprintf(&h.out, "    grant %s\n", id)
-		h.put(id, func(m *Member) { m.Turn = true })
+		h.put(id, func(m *Member) { m.HasPermit = true })
 	}
 	var shown []string
 	for _, id := range h.members.Order(h.state, 100) {
@@ -195,7 +195,7 @@ func (h *history) plan() {
 		switch {
 		case taken[id]:
 			id += "~"
-		case m.Turn:
+		case m.HasPermit:
 			id += "*"
 		}
 		if m.Status != Waiting && m.Status != Running {

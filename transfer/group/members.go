@@ -33,17 +33,17 @@ type Member struct {
 	Status   Status
 	// NotBefore is when a delayed member can run.
 	NotBefore time.Time
-	// Turn means that the member has a turn, or that its turn was revoked and it has not confirmed
+	// HasPermit means that the member has a permit, or that its permit was revoked and it has not confirmed
 	// the release yet.
-	Turn bool
+	HasPermit bool
 }
 
 // entry is a member with its rank.
 type entry struct {
 	Member
 	rank int64
-	// losesTurn: another member was moved before this one and gets its turn.
-	losesTurn bool
+	// losesPermit: another member was moved before this one and gets its permit.
+	losesPermit bool
 }
 
 // Members is the set of a group's unfinished members. It is not safe for concurrent use.
@@ -53,8 +53,8 @@ type Members struct {
 	// sort adds them.
 	order    []*entry
 	unranked map[string]*entry
-	// turns holds the members that have a turn. delayed holds the members with the status Delayed.
-	turns, delayed map[string]*entry
+	// permits holds the members that have a permit. delayed holds the members with the status Delayed.
+	permits, delayed map[string]*entry
 	// sorted: the ranks in order are up to date.
 	sorted bool
 }
@@ -64,7 +64,7 @@ func NewMembers() *Members {
 	return &Members{
 		byID:     map[string]*entry{},
 		unranked: map[string]*entry{},
-		turns:    map[string]*entry{},
+		permits:  map[string]*entry{},
 		delayed:  map[string]*entry{},
 	}
 }
@@ -82,8 +82,8 @@ func (m *Members) Put(member Member) {
 		m.unranked[member.ID] = e
 	}
 	e.Member = member
-	e.losesTurn = e.losesTurn && member.Turn
-	include(m.turns, e, member.Turn)
+	e.losesPermit = e.losesPermit && member.HasPermit
+	include(m.permits, e, member.HasPermit)
 	include(m.delayed, e, member.Status == Delayed)
 }
 
@@ -103,7 +103,7 @@ func (m *Members) Remove(id string) {
 	}
 	delete(m.byID, id)
 	delete(m.unranked, id)
-	delete(m.turns, id)
+	delete(m.permits, id)
 	delete(m.delayed, id)
 }
 
@@ -162,7 +162,7 @@ func (m *Members) NextDelay(now time.Time) (next time.Time) {
 // is faster.
 const maxInserted = 256
 
-// sort updates the ranks and the order, which do not depend on turns and statuses.
+// sort updates the ranks and the order, which do not depend on permits and statuses.
 func (m *Members) sort(s State) {
 	if m.sorted && len(m.unranked) <= maxInserted {
 		for _, e := range m.unranked {

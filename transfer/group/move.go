@@ -43,8 +43,8 @@ func applyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Err
 	m.sorted = false
 	m.sort(s)
 	if mv.Where == First || mv.Where == PlayFromHere {
-		for _, e := range m.turns {
-			e.losesTurn = e.losesTurn || byRank(e, moved) > 0
+		for _, e := range m.permits {
+			e.losesPermit = e.losesPermit || byRank(e, moved) > 0
 		}
 	}
 	return s, nil

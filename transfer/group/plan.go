@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// Plan returns the members that get a turn now, and the members that must release their turns. It
-// changes no member. The caller sets Turn when it notifies a member of its turn, and clears Turn
-// when the member confirms the release. Until then no other member gets that turn, and the next
+// Plan returns the members that get a permit now, and the members that must release their permits. It
+// changes no member. The caller sets HasPermit when it notifies a member of its permit, and clears HasPermit
+// when the member confirms the release. Until then no other member gets that permit, and the next
 // plan revokes it again.
 func Plan(s State, m *Members, now time.Time) (grant, revoke []string) {
 	m.sort(s)
 	p := planner{spec: s.Spec, now: now, free: s.Spec.slots(len(m.order)), kept: map[*entry]bool{}}
-	holders := slices.SortedFunc(maps.Values(m.turns), byRank)
+	holders := slices.SortedFunc(maps.Values(m.permits), byRank)
 	if !s.Paused && s.Spec.isOpen(now) {
 		room := p.free - len(holders)
 		p.keep(holders)
@@ -48,18 +48,18 @@ type planner struct {
 	grant []string
 }
 
-// keep lets the members that hold turns keep them. If the limit was lowered, only the first of
-// these members keep their turns. Members with losesTurn must compete for a turn again.
+// keep lets the members that hold permits keep them. If the limit was lowered, only the first of
+// these members keep their permits. Members with losesPermit must compete for a permit again.
 func (p *planner) keep(holders []*entry) {
 	for _, e := range holders {
-		if p.free > 0 && !e.losesTurn && (p.runnable(e) || p.holdsPosition(e)) {
+		if p.free > 0 && !e.losesPermit && (p.runnable(e) || p.holdsPosition(e)) {
 			p.kept[e] = true
 			p.free--
 		}
 	}
 }
 
-// fill grants the remaining turns in order.
+// fill grants the remaining permits in order.
 func (p *planner) fill(order []*entry) {
 	for _, e := range order {
 		if p.free == 0 {
@@ -68,9 +68,9 @@ func (p *planner) fill(order []*entry) {
 		switch {
 		case p.kept[e], !p.runnable(e) && !p.holdsPosition(e):
 			continue
-		case e.Turn:
-			// The member was due to lose its turn, but a turn is still free for it.
-			e.losesTurn = false
+		case e.HasPermit:
+			// The member was due to lose its permit, but a permit is still free for it.
+			e.losesPermit = false
 			p.kept[e] = true
 		case p.runnable(e):
 			p.grant = append(p.grant, e.ID)

@@ -71,7 +71,7 @@ func (q *randomGroup) randomEvent() {
 			m.NotBefore = q.now.Add(time.Minute)
 		})
 	case 4:
-		q.put(id, func(m *Member) { m.Turn = false })
+		q.put(id, func(m *Member) { m.HasPermit = false })
 	case 5:
 		q.move(id)
 	case 6:
@@ -94,16 +94,16 @@ func (q *randomGroup) randomEvent() {
 func (q *randomGroup) plan() {
 	grant, revoke := Plan(q.state, q.members, q.now)
 	limit := q.state.Spec.slots(q.members.Len())
-	turns := len(q.members.turns)
-	if len(grant) > 0 && (turns+len(grant) > limit || q.state.Paused) {
-		q.t.Fatalf("%v are granted with %d turns, limit %d, paused %v", grant, turns, limit, q.state.Paused)
+	permits := len(q.members.permits)
+	if len(grant) > 0 && (permits+len(grant) > limit || q.state.Paused) {
+		q.t.Fatalf("%v are granted with %d turns, limit %d, paused %v", grant, permits, limit, q.state.Paused)
 	}
 	for _, id := range revoke {
-		if m, _ := q.members.Get(id); !m.Turn || slices.Contains(grant, id) {
+		if m, _ := q.members.Get(id); !m.HasPermit || slices.Contains(grant, id) {
 			q.t.Fatalf("%s has no turn to be taken", id)
 		}
 	}
-	if kept := turns - len(revoke); kept > limit || (q.state.Paused && kept > 0) {
+	if kept := permits - len(revoke); kept > limit || (q.state.Paused && kept > 0) {
 		q.t.Fatalf("%d keep their turn, the limit is %d, paused %v", kept, limit, q.state.Paused)
 	}
 	if q.state.Spec.StrictOrder {
@@ -111,10 +111,10 @@ func (q *randomGroup) plan() {
 	}
 	for _, id := range grant {
 		q.put(id, func(m *Member) {
-			if m.Turn || m.Status == Paused || m.Status == Idle {
-				q.t.Fatalf("%s is granted a turn and is %s, turn %v", id, m.Status, m.Turn)
+			if m.HasPermit || m.Status == Paused || m.Status == Idle {
+				q.t.Fatalf("%s is granted a turn and is %s, turn %v", id, m.Status, m.HasPermit)
 			}
-			m.Turn = true
+			m.HasPermit = true
 		})
 	}
 	if !q.state.Paused {
@@ -128,13 +128,13 @@ func (q *randomGroup) plan() {
 
 // checkStrict fails if a member overtakes a member that holds its position.
 func (q *randomGroup) checkStrict(grant, revoke []string, limit int) {
-	taken := len(q.members.turns) - len(revoke)
+	taken := len(q.members.permits) - len(revoke)
 	for _, id := range q.members.Order(q.state, q.members.Len()) {
 		m, _ := q.members.Get(id)
 		if slices.Contains(grant, id) && taken >= limit {
 			q.t.Fatalf("%s overtakes", id)
 		}
-		if m.Status != Idle && (!m.Turn || slices.Contains(revoke, id)) {
+		if m.Status != Idle && (!m.HasPermit || slices.Contains(revoke, id)) {
 			taken++
 		}
 	}
@@ -144,12 +144,12 @@ func (q *randomGroup) checkStrict(grant, revoke []string, limit int) {
 // position.
 func (q *randomGroup) checkOrder(limit int) {
 	waits := ""
-	free := limit - len(q.members.turns)
+	free := limit - len(q.members.permits)
 	for _, id := range q.members.Order(q.state, q.members.Len()) {
 		m, _ := q.members.Get(id)
 		runnable := m.Status == Waiting || m.Status == Running || (m.Status == Delayed && !m.NotBefore.After(q.now))
 		switch {
-		case m.Turn:
+		case m.HasPermit:
 		case runnable && free > 0:
 			q.t.Fatalf("%s waits and %d turns are left", id, free)
 		case runnable && waits == "":
@@ -233,9 +233,9 @@ func (q *randomGroup) drain() {
 		q.plan()
 		_, revoke := Plan(q.state, q.members, q.now)
 		for _, id := range revoke {
-			q.put(id, func(m *Member) { m.Turn = false })
+			q.put(id, func(m *Member) { m.HasPermit = false })
 		}
-		for id := range q.members.turns {
+		for id := range q.members.permits {
 			q.members.Remove(id)
 			break
 		}
@@ -258,7 +258,7 @@ func TestNoStarvation(t *testing.T) {
 			q.members.Put(Member{ID: fmt.Sprintf("new%d", i), Priority: request.PriorityDefault, Created: q.now, Status: Waiting})
 			q.plan()
 			q.now = q.now.Add(takes)
-			for id := range q.members.turns {
+			for id := range q.members.permits {
 				q.members.Remove(id)
 				if id == "old" {
 					if waited := q.now.Sub(begin); waited > 20*time.Minute+2*takes {

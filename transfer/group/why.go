@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// WhyWaiting returns why a member has no turn, given the number of running members.
+// WhyWaiting returns why a member has no permit, given the number of running members.
 func (s State) WhyWaiting(running int, now time.Time) string {
 	name := "transfer group " + s.Spec.Name
 	if s.Paused {

@@ -28,7 +28,7 @@ func TestWindow(t *testing.T) {
 	if grant, _ := Plan(s, m, night); !slices.Equal(grant, []string{"a"}) {
 		t.Errorf("%v run at night", grant)
 	}
-	m.Put(Member{ID: "a", Created: noon, Status: Running, Turn: true})
+	m.Put(Member{ID: "a", Created: noon, Status: Running, HasPermit: true})
 	if _, revoke := Plan(s, m, NextPlan(s, m, night)); !slices.Equal(revoke, []string{"a"}) {
 		t.Errorf("%v stop in the morning", revoke)
 	}

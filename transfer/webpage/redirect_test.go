@@ -48,7 +48,7 @@ func TestJudgeUpload(t *testing.T) {
 	}
 }
 
-func TestGuessIsADoubtOnlyForAPlainDownload(t *testing.T) {
+func TestGuessIsAWarningOnlyForAPlainDownload(t *testing.T) {
 	for name, c := range map[string]struct {
 		spec    request.Spec
 		listing Listing

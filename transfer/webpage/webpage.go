@@ -176,8 +176,8 @@ func JudgeSaved(spec *request.Spec, shown content.Response, head []byte) Result 
 	if !isHTML(response.Head, shown.Page()) || spec.HasChecksum() {
 		return Accept
 	}
-	verdict, _ := Judge(spec, response, &Previous{})
-	return verdict
+	result, _ := Judge(spec, response, &Previous{})
+	return result
 }
 
 // objection returns the evidence that the download is no web page, or "".

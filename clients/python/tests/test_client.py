@@ -478,7 +478,7 @@ class Cases:
             self.client.wait_sync("mirror", sync["run"], timeout=TIMEOUT)
             self.assertEqual((self.folder / "out" / name).read_text(), name)
 
-    def test_doubt_is_logged_until_it_is_acknowledged(self):
+    def test_warning_is_logged_until_it_is_acknowledged(self):
         self.fill("a")
         (self.folder / "in" / "link").symlink_to("a")
         with self.assertLogs("godwit", "WARNING") as logged:

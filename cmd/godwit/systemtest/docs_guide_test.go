@@ -151,11 +151,11 @@ func (r guideReader) awaitDownload(except string) (node string) {
 
 // repeat runs a command until done accepts its output or the time is up, and returns the last output.
 func (r guideReader) repeat(command string, done func(output string) bool) string {
-	patience := scriptTimeout
+	timeout := scriptTimeout
 	if writesManual() {
-		patience = 10 * time.Second // the output on the page may never come
+		timeout = 10 * time.Second // the output on the page may never come
 	}
-	deadline := time.After(patience)
+	deadline := time.After(timeout)
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {

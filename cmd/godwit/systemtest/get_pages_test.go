@@ -267,7 +267,7 @@ func TestGuessWithoutAName(t *testing.T) {
 	})
 }
 
-func TestRepeatedIDKeepsItsDoubt(t *testing.T) {
+func TestRepeatedIDKeepsItsWarning(t *testing.T) {
 	s := newPageSite(t, pageCase{path: "/10.1000/bmj.n71", target: "@/content/71"})
 	for range 2 {
 		if out := s.get(0, false, "--id", "paper"); !strings.Contains(out, "downloaded a web page") {
@@ -277,7 +277,7 @@ func TestRepeatedIDKeepsItsDoubt(t *testing.T) {
 }
 
 // A long-retry job looks for a portal's page even if it has a checksum.
-func TestChecksumConfirmsAPageForPatientWork(t *testing.T) {
+func TestChecksumConfirmsAPageWithLongRetry(t *testing.T) {
 	t.Parallel()
 	sum := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(articlePage)))
 	for _, c := range []pageCase{{path: "/fixture.dat"}, {path: "/10.1000/bmj.n71", target: "@/content/71"}} {

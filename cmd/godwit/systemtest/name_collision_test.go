@@ -65,15 +65,15 @@ func TestSecondURLWithTheSameName(t *testing.T) {
 			if got, _ := os.ReadFile("report.csv"); string(got) != c.content {
 				t.Errorf("the file has %q, want %q", got, c.content)
 			}
-			if got := len(doubtfulDownloads(t, w)); (got == 1) != c.asksForAttention {
+			if got := len(downloadsWithWarnings(t, w)); (got == 1) != c.asksForAttention {
 				t.Errorf("%d downloads need attention", got)
 			}
 		})
 	}
 }
 
-// doubtfulDownloads returns the ids of the completed transfers that need attention.
-func doubtfulDownloads(t *testing.T, w *copyWorld) (ids []string) {
+// downloadsWithWarnings returns the ids of the completed transfers that need attention.
+func downloadsWithWarnings(t *testing.T, w *copyWorld) (ids []string) {
 	for line := range strings.Lines(w.godwit(t, 0, "transfer", "ls", "--needs-attention", "--status", "completed")) {
 		if strings.Contains(line, "completed") {
 			ids = append(ids, strings.Fields(line)[0])
@@ -91,15 +91,15 @@ func TestReplacingTheFileOfAnotherURLAsksOnce(t *testing.T) {
 		t.Errorf("the command does not warn:\n%s", out)
 	}
 	w.exits(t, 0, "get", url+"wed", "--if-newer")
-	ids := doubtfulDownloads(t, w)
+	ids := downloadsWithWarnings(t, w)
 	if len(ids) != 1 {
 		t.Fatalf("the transfers %q need attention, want the last", ids)
 	}
 	w.godwit(t, 0, "transfer", "ack", ids[0])
 	for _, day := range []string{"thu", "thu", "fri"} {
 		w.exits(t, 0, "get", url+day, "--if-newer")
-		if got, _ := os.ReadFile("report.csv"); string(got) != day || len(doubtfulDownloads(t, w)) > 0 {
-			t.Errorf("on %s, the file has %q, and %q need attention", day, got, doubtfulDownloads(t, w))
+		if got, _ := os.ReadFile("report.csv"); string(got) != day || len(downloadsWithWarnings(t, w)) > 0 {
+			t.Errorf("on %s, the file has %q, and %q need attention", day, got, downloadsWithWarnings(t, w))
 		}
 	}
 }

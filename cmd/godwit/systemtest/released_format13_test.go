@@ -21,7 +21,7 @@ import (
 const (
 	// keptTransfers is enough for one of the 16 pages to get the 4 summaries that a stopping node writes.
 	keptTransfers    = 49
-	releasedPatience = 14 * 24 * time.Hour
+	releasedRetryFor = 14 * 24 * time.Hour
 )
 
 var keptLabels = map[string]string{"godwit/keep": "true"}
@@ -39,7 +39,7 @@ func (r *released) writeFormat13() {
 	c := r.client(address)
 	for _, id := range []string{"patient", "nameless"} {
 		r.transfer(c.Create(r.Context(), &pb.Transfer{
-			Id: id, NameLater: new(id == "nameless"), Retries: new(int32(0)), RetryFor: durationpb.New(releasedPatience),
+			Id: id, NameLater: new(id == "nameless"), Retries: new(int32(0)), RetryFor: durationpb.New(releasedRetryFor),
 			Source: &pb.Endpoint{Url: "http://" + releasedAddr + "/away/" + id}, Destination: &pb.Endpoint{Url: here + "files/waiting/" + id},
 		}, true))
 		r.wait(c, id, func(t *pb.Transfer) bool { return t.GetAttention() != nil })
@@ -56,8 +56,8 @@ func (r *released) finishFormat13() {
 	for _, id := range []string{"patient", "nameless"} {
 		r.wait(c, id, func(t *pb.Transfer) bool { return client.Terminal(t.GetStatus()) })
 		got := r.transfer(c.Get(r.Context(), id))
-		if got.GetStatus() != pb.Transfer_COMPLETED || got.GetRetryFor().AsDuration() != releasedPatience {
-			r.Errorf("%s is %v, want it completed with a patience of %s", id, got, releasedPatience)
+		if got.GetStatus() != pb.Transfer_COMPLETED || got.GetRetryFor().AsDuration() != releasedRetryFor {
+			r.Errorf("%s is %v, want it completed with a patience of %s", id, got, releasedRetryFor)
 		}
 	}
 	r.checkFolder("files/waiting", offeredName, "patient")

@@ -55,7 +55,7 @@ func (r *released) finishLongLists(server string) {
 func (r *released) writeWaitingOverwrite(c *client.Client) {
 	r.writeFiles("files/overwritten", "edited")
 	r.transfer(c.Create(r.Context(), &pb.Transfer{
-		Id: "edited", IfExists: pb.ExistsPolicy_OVERWRITE, Retries: new(int32(0)), RetryFor: durationpb.New(releasedPatience),
+		Id: "edited", IfExists: pb.ExistsPolicy_OVERWRITE, Retries: new(int32(0)), RetryFor: durationpb.New(releasedRetryFor),
 		Source: &pb.Endpoint{Url: "http://" + releasedAddr + "/away/edited"}, Destination: &pb.Endpoint{Url: here + "files/overwritten/edited"},
 	}, true))
 	r.wait(c, "edited", func(t *pb.Transfer) bool { return t.GetAttention() != nil })

@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// queuePatience is how long ResumeQueues waits for other workers in all.
-const queuePatience = 5 * time.Second
+// queueTimeout is how long ResumeQueues waits for other workers in all.
+const queueTimeout = 5 * time.Second
 
 // safeLead is how many members of a queue must be ready to run before the order of further reports no longer matters.
 const safeLead = 100
@@ -52,7 +52,7 @@ func ResumeQueues(ctx context.Context, c *client.Client, folder background.Folde
 		return
 	}
 	ticketOf := folder.ByTransfer()
-	end := time.Now().Add(queuePatience)
+	end := time.Now().Add(queueTimeout)
 	for _, name := range slices.Sorted(maps.Keys(queues)) {
 		var ready int32
 		for _, id := range queues[name] {

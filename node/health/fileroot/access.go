@@ -11,7 +11,7 @@ import (
 	"godwit/actors"
 	"godwit/internal/panics"
 	"godwit/internal/retry"
-	"godwit/node/health/verdict"
+	"godwit/node/health/diagnosis"
 	"godwit/storage"
 	"godwit/storage/disk"
 	"godwit/transfer/place"
@@ -62,7 +62,7 @@ func (w *Watcher) check(r *root, path string, test writeTest) error {
 }
 
 func unavailable(path string, f fault) error {
-	return &storage.Error{Op: "open", Name: path, Kind: storage.ErrUnavailable, Err: verdict.Error(f.text)}
+	return &storage.Error{Op: "open", Name: path, Kind: storage.ErrUnavailable, Err: diagnosis.Error(f.text)}
 }
 
 // Check implements file.Mounts.

@@ -7,12 +7,12 @@ import (
 
 	"godwit/cluster/placement"
 	"godwit/internal/panics"
-	"godwit/node/health/verdict"
+	"godwit/node/health/diagnosis"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Verdict is the impairment that follows from the roots of a node, if any, and its cause.
-type Verdict struct {
+// Diagnosis is the impairment that follows from the roots of a node, if any, and its cause.
+type Diagnosis struct {
 	Impairment placement.Impairment
 	Cause      string
 }
@@ -45,10 +45,10 @@ func (w *Watcher) worst() (worst fault) {
 }
 
 // judge compares the roots of this node with those of the others. It asks nobody if there is no fault.
-func (w *Watcher) judge(ctx context.Context) Verdict {
+func (w *Watcher) judge(ctx context.Context) Diagnosis {
 	worst := w.worst()
 	if worst.condition == usable {
-		return Verdict{}
+		return Diagnosis{}
 	}
 	hello := &clusterpb.Hello{}
 	for _, r := range w.roots {
@@ -61,25 +61,25 @@ func (w *Watcher) judge(ctx context.Context) Verdict {
 	others = slices.DeleteFunc(others, func(res *clusterpb.HelloResult) bool { return res == nil })
 	switch {
 	case slices.ContainsFunc(others, isBetterOff):
-		return Verdict{placement.NoRoot, worst.text}
+		return Diagnosis{placement.NoRoot, worst.text}
 	case worst.condition == readOnly:
-		return Verdict{}
+		return Diagnosis{}
 	case len(others) == 0:
-		return Verdict{placement.NoRoot, worst.text}
+		return Diagnosis{placement.NoRoot, worst.text}
 	}
-	return Verdict{placement.NoRootAnywhere, worst.text}
+	return Diagnosis{placement.NoRootAnywhere, worst.text}
 }
 
 // Report calls report with the first verdict before it returns, and then with each change until ctx ends.
-func (w *Watcher) Report(ctx context.Context, report func(Verdict)) {
+func (w *Watcher) Report(ctx context.Context, report func(Diagnosis)) {
 	if len(w.roots) == 0 {
 		return
 	}
-	adopt := func(v Verdict) {
+	adopt := func(v Diagnosis) {
 		w.sidelined.Store(v.Impairment == placement.NoRoot)
 		report(v)
 	}
 	first := w.judge(ctx)
 	adopt(first)
-	panics.Go(ctx, func() { verdict.Follow(ctx, first, w.judgeSoon, w.judge, adopt) })
+	panics.Go(ctx, func() { diagnosis.Follow(ctx, first, w.judgeSoon, w.judge, adopt) })
 }

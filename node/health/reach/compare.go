@@ -7,7 +7,7 @@ import (
 	"godwit/actors"
 	"godwit/internal/network"
 	"godwit/internal/panics"
-	"godwit/node/health/verdict"
+	"godwit/node/health/diagnosis"
 )
 
 // Cluster is what [Servers] needs of the node and the other members.
@@ -37,14 +37,14 @@ type finding struct {
 func (ss *Servers) compare(s *server) (last finding) {
 	progress := s.progress.Load()
 	probingPeers := ss.cluster.ProbingPeers()
-	verdict.Confirm(ss.ctx, "", func(ctx context.Context) string {
+	diagnosis.Confirm(ss.ctx, "", func(ctx context.Context) string {
 		before := last
 		last = ss.test(ctx, s.target, probingPeers)
 		if s.progress.Load() != progress {
 			last = finding{} // a server that limits the connections of each client refuses the test, and still serves this node
 		}
 		if last.probingPeer != "" && before.probingPeer == "" {
-			ss.doubt()
+			ss.suspectSelf()
 		}
 		probingPeers = []string{last.probingPeer}
 		return last.probingPeer

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/internal/panics"
-	"godwit/node/health/verdict"
+	"godwit/node/health/diagnosis"
 )
 
 const (
@@ -32,9 +32,9 @@ func (ss *Servers) Used() (used []Target) {
 	return used
 }
 
-// doubt makes the node find out whether it reaches anything.
-func (ss *Servers) doubt() {
-	ss.doubted.Store(new(time.Now()))
+// suspectSelf makes the node find out whether it reaches anything.
+func (ss *Servers) suspectSelf() {
+	ss.suspectedAt.Store(new(time.Now()))
 	select {
 	case ss.judgeSoon <- struct{}{}:
 	default:
@@ -45,17 +45,17 @@ func (ss *Servers) doubt() {
 func (ss *Servers) followRoute(ctx context.Context) {
 	var cause, reported string
 	judge := func(ctx context.Context) bool {
-		switch doubted := ss.doubted.Load(); {
+		switch suspectedAt := ss.suspectedAt.Load(); {
 		case reported != "":
 			cause = ss.whyNoRoute(ctx, 1)
-		case doubted != nil && time.Since(*doubted) < 2*verdictTime:
+		case suspectedAt != nil && time.Since(*suspectedAt) < 2*comparisonTTL:
 			cause = ss.whyNoRoute(ctx, minLost)
 		default:
 			cause = ""
 		}
 		return cause != ""
 	}
-	verdict.Follow(ctx, false, ss.judgeSoon, judge, func(bool) {
+	diagnosis.Follow(ctx, false, ss.judgeSoon, judge, func(bool) {
 		reported = cause
 		ss.cluster.SetNoRoute(cause)
 	})

@@ -15,7 +15,7 @@ import (
 	"godwit/internal/hostgate"
 	"godwit/internal/network"
 	"godwit/internal/panics"
-	"godwit/node/health/verdict"
+	"godwit/node/health/diagnosis"
 	"godwit/transfer/errcode"
 )
 
@@ -24,9 +24,9 @@ const (
 	// a request.
 	slowDial     = 3 * time.Second
 	slowResponse = 20 * time.Second
-	// verdictTime is how long the result of a comparison is valid, and forgetTime how long it is remembered.
-	verdictTime = 10 * time.Second
-	forgetTime  = time.Minute
+	// comparisonTTL is how long the result of a comparison is valid, and forgetTime how long it is remembered.
+	comparisonTTL = 10 * time.Second
+	forgetTime    = time.Minute
 	// maxComparisons is how many servers are compared at a time.
 	maxComparisons = 64
 	// minContent is the size in bytes from which a write counts as the progress of an upload.
@@ -54,9 +54,9 @@ type Servers struct {
 	comparisons int
 	// former is the last forgotten server that had responded, or nil.
 	former atomic.Pointer[Target]
-	// doubted is when a server last began to fail only here, or nil. judgeSoon signals that.
-	doubted   atomic.Pointer[time.Time]
-	judgeSoon chan struct{}
+	// suspectedAt is when a server last began to fail only here, or nil. judgeSoon signals that.
+	suspectedAt atomic.Pointer[time.Time]
+	judgeSoon   chan struct{}
 }
 
 // server is the state of the connections to a target.
@@ -133,7 +133,7 @@ func (ss *Servers) stuckAt(s *server) (stuck []actors.Stuck) {
 		return nil
 	case len(s.waiting) > 0:
 		ss.startComparison(s) // the fault may end, and the probing peer may leave
-	case time.Since(s.compared) > verdictTime:
+	case time.Since(s.compared) > comparisonTTL:
 		s.finding = finding{}
 	}
 	for c := range s.waiting {
@@ -161,7 +161,7 @@ func (ss *Servers) Observer(namespace string) network.Observer {
 		}
 		if cause := ss.delayFailure(ctx, c); cause != "" {
 			e := network.Describe(ctx, err, to.Address) // other errors lose their causes on the way
-			e.Err = errors.Join(e.Err, verdict.Error(cause))
+			e.Err = errors.Join(e.Err, diagnosis.Error(cause))
 			return nil, e
 		}
 		return nil, err
@@ -233,7 +233,7 @@ func (ss *Servers) delayFailure(ctx context.Context, c *observedConn) (cause str
 
 // startComparison compares this node with others, if that is due. The caller holds ss.mu.
 func (ss *Servers) startComparison(s *server) {
-	if s.comparing != nil || time.Since(s.compared) < verdictTime || ss.comparisons >= maxComparisons {
+	if s.comparing != nil || time.Since(s.compared) < comparisonTTL || ss.comparisons >= maxComparisons {
 		return
 	}
 	s.comparing = make(chan struct{})

@@ -14,7 +14,7 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/network"
-	"godwit/node/health/verdict"
+	"godwit/node/health/diagnosis"
 )
 
 // pair is a cluster of two nodes. The functions here and there tell whether they reach the server at a time
@@ -76,7 +76,7 @@ func (p *pair) result(reaches func(time.Duration) bool) error {
 // failDial fails a dial of the API, and reports whether its error names the other node.
 func (p *pair) failDial(t *testing.T) bool {
 	_, err := p.observe(t.Context(), network.Target{}, func() (net.Conn, error) { return nil, syscall.ECONNREFUSED })
-	return errors.As(err, new(verdict.Error))
+	return errors.As(err, new(diagnosis.Error))
 }
 
 func TestOnlyALastingDifferenceCounts(t *testing.T) {

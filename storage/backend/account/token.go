@@ -49,8 +49,8 @@ const (
 type Tokens struct {
 	find func(context.Context) (Token, error)
 
-	// turn guards the fields below. It is a channel, so that a request can give up waiting.
-	turn  chan struct{}
+	// mutex guards the fields below. It is a channel, so that a request can give up waiting.
+	mutex chan struct{}
 	token Token
 	err   error
 	// searched is the time of the last search, and renewed that of the last one after a refusal.
@@ -59,7 +59,7 @@ type Tokens struct {
 
 // NewTokens returns a cache for the results of find, which is like Provider.FindToken and should cache nothing.
 func NewTokens(find func(context.Context) (Token, error)) *Tokens {
-	return &Tokens{find: find, turn: make(chan struct{}, 1)}
+	return &Tokens{find: find, mutex: make(chan struct{}, 1)}
 }
 
 // Get returns the current token.
@@ -100,14 +100,14 @@ func (c *Tokens) Renew(ctx context.Context, refused string) (bool, error) {
 
 func (c *Tokens) lock(ctx context.Context) error {
 	select {
-	case c.turn <- struct{}{}:
+	case c.mutex <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return noToken(storage.ErrUnavailable, ctx.Err())
 	}
 }
 
-func (c *Tokens) unlock() { <-c.turn }
+func (c *Tokens) unlock() { <-c.mutex }
 
 // search calls find and stores the outcome. It fails only if ctx has ended.
 func (c *Tokens) search(ctx context.Context) error {

@@ -36,7 +36,7 @@ func TestSumCounters(t *testing.T) {
 	}
 }
 
-func TestVolumeIsNotSyncedInDoubt(t *testing.T) {
+func TestVolumeIsNotSyncedIfUncertain(t *testing.T) {
 	dir := t.TempDir()
 	info, err := os.Stat(dir)
 	must(t, err)

@@ -73,12 +73,12 @@ func New(config Config) *Client {
 		config:    config,
 		transport: network.NewTransport(config.Endpoint, "sftp"),
 		pool: &pool{
-			groups:    map[account]*group{},
-			limits:    map[account]limits{},
-			conns:     map[account][]*sharedConn{},
-			turns:     map[serverName]chan struct{}{},
-			fallbacks: map[serverName]hostFallback{},
-			retained:  map[download][]*handle{},
+			groups:       map[account]*group{},
+			limits:       map[account]limits{},
+			conns:        map[account][]*sharedConn{},
+			loginPermits: map[serverName]chan struct{}{},
+			fallbacks:    map[serverName]hostFallback{},
+			retained:     map[download][]*handle{},
 		},
 	}
 	publisher := fileserver.Publisher{Protocol: outgoing.ProtocolSFTP, NewConn: c.newUploadConn}

@@ -58,10 +58,10 @@ type pool struct {
 	mu sync.Mutex // guards what follows
 	// groups holds all sessions, and conns all connections. turns holds one semaphore for each address,
 	// which limits how many connections are being opened at a time.
-	groups map[account]*group
-	conns  map[account][]*sharedConn
-	turns  map[serverName]chan struct{}
-	limits map[account]limits
+	groups       map[account]*group
+	conns        map[account][]*sharedConn
+	loginPermits map[serverName]chan struct{}
+	limits       map[account]limits
 	// fallbacks holds the hosts that have lately failed under the usual load.
 	fallbacks map[serverName]hostFallback
 	// inOrder holds the accounts for which an upload with several streams has failed. Later uploads

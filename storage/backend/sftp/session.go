@@ -122,15 +122,15 @@ func (s *session) blocksIn(size int) int { return size / max(s.blockSize(), caut
 
 // openSession returns a lease in a new session, or in one that has become idle meanwhile.
 func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLease, error) {
-	turn := c.turn(to.server())
-	hasTurn := false
+	permits := c.permits(to.server())
+	hasPermit := false
 	defer func() {
-		if hasTurn {
-			<-turn
+		if hasPermit {
+			<-permits
 		}
 	}()
 	for ctx.Err() == nil {
-		s, conn, isNew := c.findCapacity(to, u, hasTurn)
+		s, conn, isNew := c.findCapacity(to, u, hasPermit)
 		switch {
 		case s != nil:
 			return s, nil
@@ -150,21 +150,21 @@ func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLe
 		}
 		// Limit how many connections are opened at a time.
 		select {
-		case turn <- struct{}{}:
-			hasTurn = true
+		case permits <- struct{}{}:
+			hasPermit = true
 		case <-ctx.Done():
 		}
 	}
 	return nil, ctx.Err()
 }
 
-func (c *Client) turn(address serverName) chan struct{} {
+func (c *Client) permits(address serverName) chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.turns[address] == nil {
-		c.turns[address] = make(chan struct{}, maxLogins)
+	if c.loginPermits[address] == nil {
+		c.loginPermits[address] = make(chan struct{}, maxLogins)
 	}
-	return c.turns[address]
+	return c.loginPermits[address]
 }
 
 // findCapacity returns a lease in an idle session, or else a connection whose count includes another

@@ -85,7 +85,7 @@ func (s *Store) Capacity(ctx context.Context) (description string, enough bool, 
 	conn.Release()
 	tightest := limits[0]
 	tightest.used-- // by this request
-	busy := cap(s.pool.others.turns) + leaseConnections
+	busy := cap(s.pool.others.permits) + leaseConnections
 	description = fmt.Sprintf("%s allows %d connections (%d in use); a node needs %d, and up to %d under load",
 		tightest.name, tightest.allowed, tightest.used, idleConnections, busy)
 	tightest.used += busy

@@ -32,8 +32,8 @@ type connector[C any] struct {
 type lane[C any] struct {
 	connector[C]
 	conns *puddle.Pool[C]
-	// turns has a token for each further request that may run now.
-	turns chan struct{}
+	// permits has a token for each further request that may run now.
+	permits chan struct{}
 	// waiting counts the requests without a turn, and wanted signals a new one.
 	waiting atomic.Int32
 	wanted  chan struct{}
@@ -49,12 +49,12 @@ type spareKey struct{}
 
 // newLane returns a lane of at most limit connections, which the caller must close.
 func newLane[C any](c connector[C], limit int) (l *lane[C], err error) {
-	l = &lane[C]{connector: c, turns: make(chan struct{}, limit), wanted: make(chan struct{}, 1)}
+	l = &lane[C]{connector: c, permits: make(chan struct{}, limit), wanted: make(chan struct{}, 1)}
 	l.conns, err = puddle.NewPool(&puddle.Config[C]{Constructor: l.open, Destructor: c.disconnect, MaxSize: int32(limit)})
 	if err != nil {
 		return nil, err
 	}
-	l.addTurn()
+	l.addPermit()
 	ctx, stop := context.WithCancel(context.Background())
 	l.stop = stop
 	panics.Go(ctx, func() { l.resize(ctx) })
@@ -84,41 +84,41 @@ func (l *lane[C]) open(ctx context.Context) (C, error) {
 // borrowed is a connection together with its turn.
 type borrowed[C any] struct {
 	*puddle.Resource[C]
-	turns chan<- struct{}
+	permits chan<- struct{}
 }
 
 // Release returns the connection to its lane.
 func (b borrowed[C]) Release() {
 	b.Resource.Release()
-	b.turns <- struct{}{}
+	b.permits <- struct{}{}
 }
 
 // Destroy closes the connection. The next request opens another.
 func (b borrowed[C]) Destroy() {
 	b.Resource.Destroy()
-	b.turns <- struct{}{}
+	b.permits <- struct{}{}
 }
 
 // acquire returns a connection. If the server has none left, the request waits for the lane's other connections.
 func (l *lane[C]) acquire(ctx context.Context) (borrowed[C], error) {
 	for {
-		if err := l.awaitTurn(ctx); err != nil {
+		if err := l.awaitPermit(ctx); err != nil {
 			return borrowed[C]{}, err
 		}
 		l.noteUse()
 		conn, err := l.conns.Acquire(ctx)
 		if err == nil {
-			return borrowed[C]{conn, l.turns}, nil
+			return borrowed[C]{conn, l.permits}, nil
 		}
-		if !isFull(err) || !l.dropTurn() {
-			l.turns <- struct{}{}
+		if !isFull(err) || !l.dropPermit() {
+			l.permits <- struct{}{}
 			return borrowed[C]{}, err
 		}
 	}
 }
 
-func (l *lane[C]) awaitTurn(ctx context.Context) error {
-	if l.tryTurn() {
+func (l *lane[C]) awaitPermit(ctx context.Context) error {
+	if l.tryPermit() {
 		return nil
 	}
 	l.waiting.Add(1)
@@ -128,16 +128,16 @@ func (l *lane[C]) awaitTurn(ctx context.Context) error {
 	default:
 	}
 	select {
-	case <-l.turns:
+	case <-l.permits:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-func (l *lane[C]) tryTurn() bool {
+func (l *lane[C]) tryPermit() bool {
 	select {
-	case <-l.turns:
+	case <-l.permits:
 		return true
 	default:
 		return false
@@ -147,18 +147,18 @@ func (l *lane[C]) tryTurn() bool {
 func (l *lane[C]) noteUse() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.peak = max(l.peak, l.size-len(l.turns))
+	l.peak = max(l.peak, l.size-len(l.permits))
 }
 
-func (l *lane[C]) addTurn() {
+func (l *lane[C]) addPermit() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.size++
-	l.turns <- struct{}{}
+	l.permits <- struct{}{}
 }
 
-// dropTurn removes the caller's turn from the lane, unless it is the only one.
-func (l *lane[C]) dropTurn() bool {
+// dropPermit removes the caller's turn from the lane, unless it is the only one.
+func (l *lane[C]) dropPermit() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.size == 1 {
@@ -202,14 +202,14 @@ func (l *lane[C]) grow(ctx context.Context) error {
 	if err := retry.Sleep(ctx, growDelay); err != nil {
 		return err
 	}
-	for l.waiting.Load() > 0 && l.currentSize() < cap(l.turns) {
+	for l.waiting.Load() > 0 && l.currentSize() < cap(l.permits) {
 		// A canceled request may have left the connection that was being opened for it.
 		if l.surplus() <= 0 {
 			if err := l.conns.CreateResource(ctx); err != nil {
 				return err
 			}
 		}
-		l.addTurn()
+		l.addPermit()
 	}
 	return nil
 }
@@ -220,7 +220,7 @@ func (l *lane[C]) surplus() int { return int(l.conns.Stat().TotalResources()) - 
 // shrink closes the connections that were not needed since its last call.
 func (l *lane[C]) shrink() {
 	l.mu.Lock()
-	for l.size > max(l.peak, 1) && l.tryTurn() {
+	for l.size > max(l.peak, 1) && l.tryPermit() {
 		l.size--
 	}
 	l.peak = 0
@@ -252,7 +252,7 @@ func (l *lane[C]) freeCapacity(ctx context.Context) {
 	switch crowded, err := l.crowded(ctx, conn.Value()); {
 	case err != nil:
 		conn.Destroy()
-	case crowded && l.dropTurn():
+	case crowded && l.dropPermit():
 		closing := conn.Value()
 		conn.Hijack() // unlike Destroy, this leaves no surplus for grow to find
 		l.disconnect(closing)

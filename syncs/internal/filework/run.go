@@ -74,7 +74,7 @@ func (p *Pool) Run(ctx context.Context, paths []string, work Work) error {
 		work.Concurrency = p.Concurrency()
 	}
 	r := &run{Work: work, pool: p, slots: make(chan struct{}, work.Concurrency)}
-	r.shares = shares{capacity: int64(p.sharing()) * backend.SmallFile, turn: make(chan struct{}, 1)}
+	r.shares = shares{capacity: int64(p.sharing()) * backend.SmallFile, mutex: make(chan struct{}, 1)}
 	r.waiters = semaphore.NewWeighted(int64(r.ownWaiters()))
 	items := make([]*Item, len(paths))
 	for i, path := range paths {

@@ -109,8 +109,8 @@ func (r *run) noteUnshared(stated bool) {
 type shares struct {
 	// capacity is the total weight for one connection.
 	capacity int64
-	// turn is held by the file that is next.
-	turn chan struct{}
+	// mutex is held by the file that is next.
+	mutex chan struct{}
 
 	mu sync.Mutex // guards current and its fields
 	// current is the connection that was reserved last, or nil.
@@ -128,8 +128,8 @@ type share struct {
 // join waits for a part of a connection, of which reserve returns a new one.
 func (s *shares) join(ctx context.Context, weight int64, reserve func(context.Context) (func(), error)) (leave func(), err error) {
 	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
+	case s.mutex <- struct{}{}:
+		defer func() { <-s.mutex }()
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}

@@ -83,7 +83,7 @@ type Member struct {
 	Phase              transfer.Phase
 	Priority           request.Priority
 	Created, NotBefore time.Time
-	// Group and CompletionGroup are the transfer's groups, "" for none. Turn means that the
+	// Group and CompletionGroup are the transfer's groups, "" for none. HasPermit means that the
 	// transfer has a turn in its transfer group.
 	Group, CompletionGroup string
 	HasPermit              bool

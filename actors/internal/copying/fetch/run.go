@@ -60,9 +60,9 @@ type Run struct {
 // limiter is the rate limit of a run.
 type limiter struct {
 	*rate.Limiter
-	// turn is a lock. A connection holds it while waiting for the limit, unless a reader needs the
+	// A connection holds mutex while waiting for the limit, unless a reader needs the
 	// connection's bytes.
-	turn chan struct{}
+	mutex chan struct{}
 }
 
 // Path is a network path that several runs share.
@@ -302,11 +302,11 @@ func (r *Run) awaitLimits(n int, wanted bool, hurry <-chan struct{}) error {
 	r.atLimiter.Add(1)
 	defer r.atLimiter.Add(-1)
 	for n > 0 && r.limited() {
-		turn := false
+		locked := false
 		if !wanted {
 			select {
-			case l.turn <- struct{}{}:
-				turn = true
+			case l.mutex <- struct{}{}:
+				locked = true
 			case <-hurry:
 				wanted = true
 			case <-r.ctx.Done():
@@ -315,8 +315,8 @@ func (r *Run) awaitLimits(n int, wanted bool, hurry <-chan struct{}) error {
 		}
 		some := r.step(n, wanted)
 		err := l.WaitN(r.ctx, some)
-		if turn {
-			<-l.turn
+		if locked {
+			<-l.mutex
 		}
 		if err == nil {
 			n -= some

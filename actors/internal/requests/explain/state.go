@@ -44,8 +44,8 @@ func reasons(s *transfer.State, waiting string, now progress) []string {
 		}
 	case transfer.PhaseCompleted:
 		out = append(out, "the transfer has completed")
-		if doubt := s.AttentionWarning(); doubt != nil {
-			out = append(out, "check the result: "+doubt.Text())
+		if warning := s.AttentionWarning(); warning != nil {
+			out = append(out, "check the result: "+warning.Text())
 		}
 	case transfer.PhaseCanceled:
 		out = append(out, "the transfer was canceled")

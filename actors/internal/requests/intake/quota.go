@@ -49,8 +49,8 @@ type Meter interface {
 
 // backlog is a node's estimate of the waiting transfers of a namespace.
 type backlog struct {
-	// turn guards waiting and counted.
-	turn    *semaphore.Weighted
+	// mutex guards waiting and counted.
+	mutex   *semaphore.Weighted
 	waiting int
 	counted time.Time
 	// creating is a semaphore of which each creation in progress holds one unit. inProgress is the
@@ -70,7 +70,7 @@ func (q *Quota) reserve(ctx context.Context, id string) (done func(), err error)
 		return func() {}, nil
 	}
 	known, _ := q.backlogs.LoadOrStore(ns, &backlog{
-		turn:     semaphore.NewWeighted(1),
+		mutex:    semaphore.NewWeighted(1),
 		creating: semaphore.NewWeighted(math.MaxInt64),
 	})
 	b := known.(*backlog)
@@ -104,10 +104,10 @@ func (q *Quota) count(ctx context.Context, ns string) (waiting int, err error) {
 // reserve reports whether one more transfer is within the limit. If so, the caller must call done.
 func (b *backlog) reserve(ctx context.Context, limit int, count func() (int, error)) (bool, error) {
 	countsBefore := b.exactCounts.Load()
-	if err := b.turn.Acquire(ctx, 1); err != nil {
+	if err := b.mutex.Acquire(ctx, 1); err != nil {
 		return false, err
 	}
-	defer b.turn.Release(1)
+	defer b.mutex.Release(1)
 	var err error
 	if b.waiting < limit && time.Since(b.counted) >= recountAfter {
 		err = b.estimate(count)
@@ -122,7 +122,7 @@ func (b *backlog) reserve(ctx context.Context, limit int, count func() (int, err
 	}
 	b.waiting++
 	b.inProgress.Add(1)
-	return b.creating.TryAcquire(1), nil // always true: only the holder of turn takes all units
+	return b.creating.TryAcquire(1), nil // always true: only the holder of mutex takes all units
 }
 
 func (b *backlog) done() {

@@ -78,9 +78,9 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	if recorded && in.Inspector.Disproves(ctx, &t.Spec, &last.State) {
 		return false
 	}
-	var doubt *errcode.Error // it stays with the result
+	var warning *errcode.Error // it stays with the result
 	if recorded && last.State.HasContentWarning() {
-		doubt = last.State.Warning()
+		warning = last.State.Warning()
 	}
 	if !recorded && onlyReads(&t.Spec) && in.Inspector.IsUnrecordedSuspicious(ctx, &t.Spec, there.Size) {
 		return false
@@ -103,7 +103,7 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	if byToken {
 		// No server is queried here; callers that need that check use FindResult.
 		t.FindResult(inspect.AsDestination(there), content.Response{}, content.Validator{})
-		t.Gen.Warning = doubt
+		t.Gen.Warning = warning
 		return true
 	}
 	c, err := in.Inspector.CompareWith(ctx, &t.Spec, inspect.AsDestination(there), remembered, current.Policy{Adopt: true, Strictness: current.ByContent})
@@ -111,7 +111,7 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 		return false
 	}
 	t.FindResult(inspect.AsDestination(there), c.Response, c.Source.Validator)
-	t.Gen.Warning = doubt
+	t.Gen.Warning = warning
 	return true
 }
 

@@ -88,12 +88,12 @@ type evidence struct {
 	Late time.Time
 }
 
-// verdict is the next step for a suspected owner.
-type verdict int
+// decision is the next step for a suspected owner.
+type decision int
 
 const (
 	// wait means that the owner may be alive.
-	wait verdict = iota
+	wait decision = iota
 	// wake means that the lease is idle and must be replaced with [Woken]. A live owner notices the
 	// change and renews the lease.
 	wake
@@ -106,7 +106,7 @@ const (
 
 // judge returns the verdict on an incarnation. Writes of its lease must be conditional on the
 // observed version.
-func (l leases) judge(o Owner, e evidence) verdict {
+func (l leases) judge(o Owner, e evidence) decision {
 	seen := l[o.Node]
 	switch {
 	case seen == nil:

@@ -9,7 +9,7 @@ import (
 
 func TestLeaseReadBeforeTheTableEndsNoOwner(t *testing.T) {
 	tableRead := time.Unix(1e9, 0)
-	for after, want := range map[time.Duration]verdict{-time.Second: wait, time.Second: Ended} {
+	for after, want := range map[time.Duration]decision{-time.Second: wait, time.Second: Ended} {
 		leaseRead := tableRead.Add(after)
 		seen := leases{}
 		seen.observe("n", observedLease{Lease: &recordpb.Lease{Node: "n", Incarnation: "a"}}, leaseRead, leaseRead)
@@ -24,7 +24,7 @@ func TestIdleLeaseIsWokenAndThenExpires(t *testing.T) {
 	owner := Owner{"n", "a"}
 	lease := &recordpb.Lease{Node: owner.Node, Incarnation: owner.Incarnation, Idle: true}
 	seen := leases{}
-	watchForAMinute := func(lease *recordpb.Lease) verdict {
+	watchForAMinute := func(lease *recordpb.Lease) decision {
 		for range 60 {
 			now = now.Add(time.Second)
 			seen.observe(owner.Node, observedLease{Lease: lease}, now, now)

@@ -55,7 +55,7 @@ const maxEnded = 1000
 // wakes or revokes the lease when that is due. After an error of the store the incarnation counts
 // as alive.
 func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
-	if verdict, seen := n.judge(o, e); verdict == Ended && time.Since(seen.readEnd) < recentRead {
+	if decision, seen := n.judge(o, e); decision == Ended && time.Since(seen.readEnd) < recentRead {
 		return true
 	}
 	if n.Own != nil {
@@ -65,7 +65,7 @@ func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
 	}
 	ctx = storage.WithPriority(ctx, storage.PriorityLease)
 	n.read(ctx, o.Node)
-	switch verdict, seen := n.judge(o, e); verdict {
+	switch decision, seen := n.judge(o, e); decision {
 	case wake:
 		n.replace(ctx, o.Node, Woken(seen.Lease), seen.Version)
 	case revoke:
@@ -73,12 +73,12 @@ func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
 			n.Logger.WarnContext(ctx, "lease revoked", slog.String("node", o.Node), slog.Bool("port_refused", e.Refused))
 		}
 	}
-	verdict, _ := n.judge(o, e)
-	return verdict == Ended
+	decision, _ := n.judge(o, e)
+	return decision == Ended
 }
 
 // judge returns the verdict on an incarnation, and the lease on which the verdict is based.
-func (n *Nodes) judge(o Owner, e evidence) (verdict, *observedLease) {
+func (n *Nodes) judge(o Owner, e evidence) (decision, *observedLease) {
 	if n.Own != nil {
 		e.Late = n.Own.LastLate()
 	}
@@ -187,12 +187,12 @@ func (n *Nodes) checkEnded(ctx context.Context, o Owner) bool {
 	n.mu.Lock()
 	ended := n.ended[o]
 	n.mu.Unlock()
-	verdict, seen := n.judge(o, e)
+	decision, seen := n.judge(o, e)
 	switch {
 	case ended:
 		return true
 	case seen != nil && seen.Lease.GetIncarnation() == o.Incarnation && e.Known.Sub(seen.readAt) < recentRead:
-		return verdict == Ended
+		return decision == Ended
 	}
 	resolved, _, _ := n.checks.Do(o.Node+"/"+o.Incarnation, func() (any, error) { return n.Resolve(ctx, o, e), nil })
 	if !resolved.(bool) {
@@ -211,8 +211,8 @@ func (n *Nodes) checkEnded(ctx context.Context, o Owner) bool {
 // done so since the given time, or knows that the incarnation has ended.
 func (n *Nodes) wasRevoked(ctx context.Context, o Owner, since time.Time) bool {
 	e := evidence{Known: since}
-	verdict, seen := n.judge(o, e)
-	if verdict != Ended && (seen == nil || seen.readAt.Before(since)) {
+	decision, seen := n.judge(o, e)
+	if decision != Ended && (seen == nil || seen.readAt.Before(since)) {
 		_, _, _ = n.checks.Do(o.Node, func() (any, error) {
 			n.read(ctx, o.Node)
 			return nil, nil

@@ -266,13 +266,13 @@ func (p *simNode) writeLeases() {
 		}
 		o := Owner{other.self.Node, seen.Lease.GetIncarnation()}
 		e := p.evidence(o)
-		verdict := p.seen.judge(o, e)
+		decision := p.seen.judge(o, e)
 		current := seen.Version == storage.Version(strconv.Itoa(stored.version))
 		switch {
 		case i == p.number || !p.suspects(o):
-		case verdict == wake && current:
+		case decision == wake && current:
 			*stored = storedLease{Woken(seen.Lease), stored.version + 1}
-		case verdict == revoke && p.broken != noRevocation && (current || p.broken == blindRevocation):
+		case decision == revoke && p.broken != noRevocation && (current || p.broken == blindRevocation):
 			p.checkRevocation(other, o, e.Refused && !seen.Lease.GetPortRefused())
 			*stored = storedLease{Revoked(seen.Lease, o, p.self.Node, e.Refused), stored.version + 1}
 		}
@@ -300,12 +300,12 @@ func (p *simNode) ended(o Owner) bool {
 	}
 	e := p.evidence(o)
 	seen := p.seen[o.Node]
-	verdict := p.seen.judge(o, e)
+	decision := p.seen.judge(o, e)
 	if p.old && seen != nil && seen.Lease.GetIncarnation() == o.Incarnation {
 		expired := seen.readAt.Sub(seen.unchangedSince) >= seen.Lease.GetTimeout().AsDuration()*3/2
 		return seen.Lease.GetReleased() || e.Refused || expired
 	}
-	return verdict == Ended || (verdict == revoke && p.broken == noRevocation)
+	return decision == Ended || (decision == revoke && p.broken == noRevocation)
 }
 
 func (p *simNode) writeTable() {

@@ -80,17 +80,17 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 	for host, files := range byHost {
 		namings[host] = asker.Start(ctx, requestsOf(files))
 	}
-	patience := context.WithoutCancel(ctx) // the requests end with ctx
+	waitCtx := context.WithoutCancel(ctx) // the requests end with ctx
 	if !needsAll {
 		var cancel context.CancelFunc
-		patience, cancel = context.WithTimeout(patience, nameDelay)
+		waitCtx, cancel = context.WithTimeout(waitCtx, nameDelay)
 		defer cancel()
 	}
 	late := &lateNames{downloader: dl, all: all}
 	for host, files := range byHost {
 		naming := namings[host]
 		switch {
-		case !naming.Await(patience):
+		case !naming.Await(waitCtx):
 			naming.Apply = func() { late.apply(files, naming.Answers) }
 			for _, f := range files {
 				f.note().Naming = naming

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/request"
 )
 
-func TestStatusOfPatientWorkThatWaits(t *testing.T) {
+func TestStatusOfWaitingLongRetryJobs(t *testing.T) {
 	now := time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 	since := now.Add(-time.Hour)
 	cause := errcode.Errorf(errcode.Connect, "no route")

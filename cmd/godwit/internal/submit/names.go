@@ -39,13 +39,13 @@ type NameAsker struct {
 	longRetry bool
 	perHost   int
 	waiting   func(cause error, delay time.Duration)
-	turns     chan struct{}
+	permits   chan struct{}
 }
 
 // NewNameAsker returns a NameAsker that calls waiting before each retry. If longRetry is set, lookups are retried as many times as
 // the transfer itself would be.
 func (r *Runner) NewNameAsker(s *session.Session, longRetry bool, waiting func(error, time.Duration)) *NameAsker {
-	a := &NameAsker{session: s, longRetry: longRetry, perHost: maxHostNameRequests, waiting: waiting, turns: make(chan struct{}, maxNameRequests)}
+	a := &NameAsker{session: s, longRetry: longRetry, perHost: maxHostNameRequests, waiting: waiting, permits: make(chan struct{}, maxNameRequests)}
 	if r.InOrder {
 		a.perHost = 1
 	}
@@ -145,8 +145,8 @@ func (a *NameAsker) ask(ctx context.Context, n *Naming, want *pb.Transfer) Answe
 	}
 	found, err := retry.Get(ctx, policy, func() (*pb.InspectSourceResponse, error) {
 		attempts++
-		a.turns <- struct{}{}
-		defer func() { <-a.turns }()
+		a.permits <- struct{}{}
+		defer func() { <-a.permits }()
 		return a.session.InspectSource(ctx, want, &pb.InspectSourceRequest{})
 	})
 	refusal, refused := errors.AsType[*client.Error](err)

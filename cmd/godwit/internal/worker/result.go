@@ -99,20 +99,20 @@ func (r *result) String() string {
 
 // summary counts the parts that have completed, and describes the first failure and the first doubt.
 func summary(all []submit.Result) string {
-	var bad, doubtful []submit.Result
+	var bad, withWarning []submit.Result
 	for _, v := range all {
 		if v.Err != nil {
 			bad = append(bad, v)
 		} else if v.Attention != nil {
-			doubtful = append(doubtful, v)
+			withWarning = append(withWarning, v)
 		}
 	}
 	text := fmt.Sprintf("%d of %d completed", len(all)-len(bad), len(all))
 	if len(bad) > 0 {
 		text += "; " + bad[0].String()
 	}
-	if len(doubtful) > 0 {
-		text += "; " + doubtful[0].String()
+	if len(withWarning) > 0 {
+		text += "; " + withWarning[0].String()
 	}
 	return text
 }

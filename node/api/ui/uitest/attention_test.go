@@ -16,7 +16,7 @@ import (
 )
 
 // A transfer and a sync that have completed with a doubt need attention until they are acknowledged.
-func TestDoubtsNeedAttention(t *testing.T) {
+func TestWarningsNeedAttention(t *testing.T) {
 	t.Parallel()
 	var requests atomic.Int32
 	unconfirmed := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -19,7 +19,7 @@ import (
 )
 
 // A group knows only that its members have completed, but its command and its notification must learn of a doubt.
-func TestGroupTellsTheDoubtOfAMember(t *testing.T) {
+func TestGroupReportsTheWarningOfAMember(t *testing.T) {
 	inBubble(t, func(f *fixture) {
 		f.actions.Run = func(_ context.Context, c taskactor.Command) taskactor.CommandResult {
 			return taskactor.CommandResult{HasExit: true, Output: string(c.Attention)}
@@ -38,7 +38,7 @@ func TestGroupTellsTheDoubtOfAMember(t *testing.T) {
 		for _, id := range []string{"a", "b", "c"} {
 			f.join("g", id, transfer.PhaseCompleted)
 		}
-		f.addDoubt("g", "b")
+		f.addWarning("g", "b")
 		f.enable("g")
 		entitytest.Settle(2 * time.Second)
 
@@ -51,8 +51,8 @@ func TestGroupTellsTheDoubtOfAMember(t *testing.T) {
 	})
 }
 
-// addDoubt replaces the record of a member with one that has completed with a doubt.
-func (f *fixture) addDoubt(group, id string) {
+// addWarning replaces the record of a member with one that has completed with a doubt.
+func (f *fixture) addWarning(group, id string) {
 	f.Helper()
 	key := record.TransferKey(id)
 	old, err := f.store.Records.Get(f.Context(), key)

@@ -1,6 +1,6 @@
-// Package verdict debounces health checks that compare a node's file roots or connectivity with those of other
+// Package diagnosis debounces health checks that compare a node's file roots or connectivity with those of other
 // nodes. A new result is reported only after it has been stable for several checks.
-package verdict
+package diagnosis
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// A new verdict must hold for minRounds comparisons and for minTime. By then all nodes have noticed the beginning
+	// A new diagnosis must hold for minRounds comparisons and for minTime. By then all nodes have noticed the beginning
 	// or the end of a fault that they share. A server that restarts or fails at random hardly ever passes.
 	minRounds  = 3
 	minTime    = 5 * time.Second
@@ -24,8 +24,8 @@ type Error string
 
 func (e Error) Error() string { return string(e) }
 
-// Confirm calls judge until it returns current, or has returned another verdict for long enough, and returns
-// that verdict. If ctx ends, it returns current.
+// Confirm calls judge until it returns current, or has returned another diagnosis for long enough, and returns
+// that diagnosis. If ctx ends, it returns current.
 func Confirm[V comparable](ctx context.Context, current V, judge func(context.Context) V) V {
 	since := time.Now()
 	next := judge(ctx)
@@ -42,7 +42,7 @@ func Confirm[V comparable](ctx context.Context, current V, judge func(context.Co
 	return next
 }
 
-// Follow calls report with each confirmed change of a verdict until ctx ends. It judges regularly, and after each
+// Follow calls report with each confirmed change of a diagnosis until ctx ends. It judges regularly, and after each
 // signal on soon.
 func Follow[V comparable](ctx context.Context, current V, soon <-chan struct{}, judge func(context.Context) V, report func(V)) {
 	for {

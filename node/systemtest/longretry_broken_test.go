@@ -20,11 +20,11 @@ import (
 )
 
 // startList starts downloads as a list does. Their IDs are the prefix and a number.
-func (n *patientNode) startList(url, prefix string, count int) {
+func (n *longRetryNode) startList(url, prefix string, count int) {
 	n.startNamedList("list", url, prefix, count)
 }
 
-func (n *patientNode) startNamedList(list, url, prefix string, count int) {
+func (n *longRetryNode) startNamedList(list, url, prefix string, count int) {
 	for i := range count {
 		id := fmt.Sprint(prefix, i)
 		line := n.download(id, url+"/"+id+".zip")
@@ -34,7 +34,7 @@ func (n *patientNode) startNamedList(list, url, prefix string, count int) {
 	}
 }
 
-func TestPatientListEndsDespiteBrokenLinks(t *testing.T) {
+func TestLongRetryListEndsDespiteBrokenLinks(t *testing.T) {
 	for name, broken := range map[string]http.HandlerFunc{
 		"500":  respondWith(http.StatusInternalServerError),
 		"502":  respondWith(http.StatusBadGateway),
@@ -43,7 +43,7 @@ func TestPatientListEndsDespiteBrokenLinks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
 				server := startBrokenServer(t, broken)
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				n.startList(server.url, "bad", 20)
 				n.start(n.download("single", server.url+"/bad.zip"))
 				time.Sleep(time.Minute)
@@ -70,7 +70,7 @@ func TestListEndsDespiteBrokenLinksAtItsEnd(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
 				server := startBrokenServer(t, broken)
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				n.startList(server.url, "good", 2)
 				time.Sleep(5 * time.Second)
 				n.startList(server.url, "bad", 5)
@@ -86,7 +86,7 @@ func TestListEndsDespiteBrokenLinksAtItsEnd(t *testing.T) {
 func TestListEndsInSecondsDespiteALinkToAPage(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		server := startBrokenServer(t, portalPage)
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		n.startList(server.url, "good", 3)
 		n.startList(server.url, "bad", 1)
 		time.Sleep(45 * time.Second) // the longest backoffs of six attempts add up to 31 s
@@ -98,7 +98,7 @@ func TestGroupMemberIsComparedOnlyWithItsOwnHost(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		healthy := startBrokenServer(t, respondWith(http.StatusBadGateway))
 		down := startUnsteadyServer(t, 80, respondWith(http.StatusBadGateway))
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		group := &pb.CompletionGroup{Id: "all", Webhook: &pb.Webhook{Url: healthy.url}}
 		if _, err := n.CreateCompletionGroup(t.Context(), group); err != nil {
 			t.Fatal(err)
@@ -150,7 +150,7 @@ func TestRepeatedListEndsOnlyIfAKeptFileArrives(t *testing.T) {
 				nodetest.SetHost(t, host)
 				t.Cleanup(host.Kill)
 				server := startBrokenServer(t, respondWith(http.StatusInternalServerError))
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				n.startList(server.url, "good", 2)
 				time.Sleep(2 * time.Hour)
 				if c.outage != nil {
@@ -169,7 +169,7 @@ func TestRepeatedListWaitsForOneOfItsHosts(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		inside := startBrokenServer(t, portalPage)
 		public := startBrokenServer(t, portalPage)
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		n.startList(inside.url, "inside", 1)
 		time.Sleep(time.Minute)
 		n.startList(public.url, "public", 1)
@@ -189,7 +189,7 @@ func TestListEndsDespiteManyRedirectsToADeadDomain(t *testing.T) {
 		nodetest.SetHost(t, host)
 		t.Cleanup(host.Kill)
 		server := startBrokenServer(t, http.RedirectHandler("http://dead.test/f", http.StatusFound).ServeHTTP)
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		n.startList(server.url, "good", 3)
 		time.Sleep(5 * time.Second)
 		const links = 40
@@ -206,7 +206,7 @@ func TestListTellsADeadLinkFromABusyHostBehindAProxy(t *testing.T) {
 		t.Run(host, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
 				proxy := startBrokenServer(t, respondWith(http.StatusServiceUnavailable))
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				for _, link := range [][2]string{{host, "bad"}, {"good.test", "good"}} {
 					line := n.download(link[1], "http://"+link[0]+"/"+link[1])
 					line.RefusePage = new(true)
@@ -233,7 +233,7 @@ func TestListsShareNoEvidence(t *testing.T) {
 				t.Cleanup(host.Kill)
 				server := startUnsteadyServer(t, 8, nil)
 				server.instead.Store(nil)
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				n.startNamedList(list, "http://vpn.test", "inside", 2)
 				time.Sleep(10 * time.Second)
 				n.startList(server.url, "good", 10)
@@ -250,7 +250,7 @@ func TestListOutlastsAnOutageInItsMiddle(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
 				server := startUnsteadyServer(t, 80, nil)
 				server.instead.Store(nil)
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				n.startList(server.url, "early", 10)
 				time.Sleep(500 * time.Millisecond)
 				server.instead.Store(&outage)
@@ -277,7 +277,7 @@ func TestOutageAfterARedirectHoldsOnlyItsOwnFiles(t *testing.T) {
 			}
 			http.Redirect(w, r, target.url+r.URL.Path, http.StatusFound)
 		})))
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		const files = 20
 		for i := range files {
 			n.start(n.download(fmt.Sprint(i), fmt.Sprint(origin.url, "/", i)))
@@ -298,11 +298,11 @@ func TestOutageAfterARedirectHoldsOnlyItsOwnFiles(t *testing.T) {
 	})
 }
 
-func TestPatienceRepeatsOnlyAnUnansweredPost(t *testing.T) {
+func TestLongRetryRepeatsOnlyAnUnansweredPost(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		answering := startUnsteadyServer(t, 8, portalPage)
 		silent := startUnsteadyServer(t, 8, hangUp)
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		for id, server := range map[string]*unsteadyServer{"answered.zip": answering, "unanswered.zip": silent} {
 			post := n.download(id, server.url+"/export.zip")
 			post.Method = http.MethodPost
@@ -318,7 +318,7 @@ func TestPatienceRepeatsOnlyAnUnansweredPost(t *testing.T) {
 	})
 }
 
-func TestPatientSyncEndsDespiteABrokenFile(t *testing.T) {
+func TestLongRetrySyncEndsDespiteABrokenFile(t *testing.T) {
 	for name, c := range map[string]struct {
 		status int
 		move   bool
@@ -342,7 +342,7 @@ func TestPatientSyncEndsDespiteABrokenFile(t *testing.T) {
 					time.Sleep(time.Millisecond)
 					files.ServeHTTP(w, r)
 				}))
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				template := &pb.Transfer{
 					Source:      &pb.Endpoint{Url: strings.Replace(url, "http", "webdav", 1) + "/"},
 					Destination: &pb.Endpoint{Url: "file://" + filepath.Join(n.root, "out") + "/"},
@@ -367,7 +367,7 @@ func TestShortListEndsDespiteADeadDomain(t *testing.T) {
 		t.Cleanup(host.Kill)
 		server := startUnsteadyServer(t, 8, nil)
 		server.instead.Store(nil)
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		n.startList(server.url, "good", 2)
 		n.startList("http://dead.test", "dead", 1)
 		time.Sleep(5 * time.Minute)

@@ -27,28 +27,28 @@ import (
 	"godwit/transfer/request"
 )
 
-// patientNode is a node whose transfers are long-retry by default.
-type patientNode struct {
+// longRetryNode is a node whose transfers are long-retry by default.
+type longRetryNode struct {
 	*testing.T
 	*client.Client
 	root string
 }
 
-func startPatientNode(t *testing.T) *patientNode {
+func startLongRetryNode(t *testing.T) *longRetryNode {
 	root := speedtest.MemoryDir(t)
 	n := startNode(t, config.Config{FileRoots: []string{root}, EgressAllow: []string{"127.0.0.0/8"}, RetryFor: request.BackgroundRetryFor})
 	c, err := client.New(client.Config{Servers: []string{n.Addr()}, HTTPClient: nodetest.HTTPClient(n)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &patientNode{T: t, Client: c, root: root}
+	return &longRetryNode{T: t, Client: c, root: root}
 }
 
-func (n *patientNode) download(id, url string) *pb.Transfer {
+func (n *longRetryNode) download(id, url string) *pb.Transfer {
 	return &pb.Transfer{Id: id, Source: &pb.Endpoint{Url: url}, Destination: &pb.Endpoint{Url: "file://" + filepath.Join(n.root, id)}}
 }
 
-func (n *patientNode) start(want *pb.Transfer) *pb.Transfer {
+func (n *longRetryNode) start(want *pb.Transfer) *pb.Transfer {
 	n.Helper()
 	m, err := n.Create(n.Context(), want, true)
 	if err != nil {
@@ -58,7 +58,7 @@ func (n *patientNode) start(want *pb.Transfer) *pb.Transfer {
 }
 
 // expect checks the status of a transfer, and whether it needs attention.
-func (n *patientNode) expect(id string, status pb.Transfer_Status, attention bool) *pb.Transfer {
+func (n *longRetryNode) expect(id string, status pb.Transfer_Status, attention bool) *pb.Transfer {
 	n.Helper()
 	m, err := n.Get(n.Context(), id)
 	if err != nil || m.GetStatus() != status || (m.GetAttention() != nil) != attention {
@@ -128,7 +128,7 @@ func TestWaitingTransfersShareOneProbe(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			nodetest.InVirtualTime(t, func(t *testing.T) {
 				server := startUnsteadyServer(t, 80, c.instead)
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				for i := range transfers {
 					n.start(n.download(fmt.Sprint(i), fmt.Sprint(server.url, "/", i)))
 				}
@@ -179,7 +179,7 @@ func TestPortalOnlyDelays(t *testing.T) {
 					server.instead.Store(&portal)
 					server.serve(&cutWriter{w, 3 << 20}, r)
 				})))
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				begun := n.download("begun.iso", server.url+"/begun.iso")
 				begun.PartSize = 1 << 20
 				n.start(begun)
@@ -212,7 +212,7 @@ func TestGuessedPortalOnlyNeedsAttention(t *testing.T) {
 			w.Header().Set("ETag", `"1"`)
 			portalRedirect(w, r)
 		})
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		for range 2 {
 			n.start(n.download("paper", server.url+"/10.1000/bmj.n71"))
 			time.Sleep(time.Minute)
@@ -245,7 +245,7 @@ func TestPortalDoesNotSwallowAnUpload(t *testing.T) {
 					_, _ = io.Copy(io.Discard, r.Body)
 					c.portal(w, r)
 				})
-				n := startPatientNode(t)
+				n := startLongRetryNode(t)
 				path := filepath.Join(n.root, "a")
 				if err := os.WriteFile(path, []byte("content"), 0o600); err != nil {
 					t.Fatal(err)
@@ -275,7 +275,7 @@ func TestPortalDoesNotSwallowAnUpload(t *testing.T) {
 func TestResumeTriesAtOnce(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		server := startUnsteadyServer(t, 8<<20, hangUp)
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		slow := n.download("a", server.url+"/a")
 		slow.LimitRate = 100 << 10
 		n.start(slow)
@@ -293,7 +293,7 @@ func TestResumeTriesAtOnce(t *testing.T) {
 func TestAttentionEndsWhenBytesFlow(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		server := startUnsteadyServer(t, 8<<20, hangUp)
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		slow := n.download("a", server.url+"/a")
 		slow.LimitRate = 50 << 10
 		n.start(slow)
@@ -305,11 +305,11 @@ func TestAttentionEndsWhenBytesFlow(t *testing.T) {
 	})
 }
 
-func TestWhatPatienceDoesNotOutlast(t *testing.T) {
+func TestErrorsThatEndLongRetry(t *testing.T) {
 	nodetest.InVirtualTime(t, func(t *testing.T) {
 		refusing := startUnsteadyServer(t, 8, respondWith(http.StatusUnauthorized))
 		away := startUnsteadyServer(t, 8, hangUp)
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		n.start(n.download("login", refusing.url+"/a"))
 		counted := n.download("retries", away.url+"/a")
 		counted.Retries = new(int32(request.DefaultRetries))
@@ -338,15 +338,15 @@ func TestUnknownNameWaits(t *testing.T) {
 		server := startUnsteadyServer(t, 8, nil)
 		server.instead.Store(nil)
 		named := func(name string) string { return strings.Replace(server.url, "127.0.0.1", name, 1) }
-		n := startPatientNode(t)
+		n := startLongRetryNode(t)
 		n.start(n.download("public", named("public.test")+"/a"))
 		n.start(n.download("direct", named("internal.test")+"/a"))
 		proxied := n.download("proxied", "http://outside.test/a")
 		proxied.Source.Network = &pb.Network{Proxy: named("proxy.test")}
 		n.start(proxied)
-		impatient := n.download("impatient", named("internal.test")+"/b")
-		impatient.RetryFor = durationpb.New(0)
-		n.start(impatient)
+		noLongRetry := n.download("impatient", named("internal.test")+"/b")
+		noLongRetry.RetryFor = durationpb.New(0)
+		n.start(noLongRetry)
 		for _, pause := range []time.Duration{time.Second, 24 * time.Hour} {
 			time.Sleep(pause)
 			n.expect("public", pb.Transfer_COMPLETED, false)

@@ -61,10 +61,10 @@ func TestGroupCountsSoon(t *testing.T) {
 	}
 }
 
-// TestGroupTurnLost kills a node after its transfer was given its turn in a group, but before the
+// TestGroupPermitLost kills a node after its transfer was given its turn in a group, but before the
 // node could acknowledge that. The transfer must run on its next node without waiting for the group
 // to recount its members.
-func TestGroupTurnLost(t *testing.T) {
+func TestGroupPermitLost(t *testing.T) {
 	speedtest.Full(t)
 	t.Parallel()
 	for strike := range 7 {
@@ -73,7 +73,7 @@ func TestGroupTurnLost(t *testing.T) {
 				c.Slow()
 				c.Group(group.Spec{Name: "q", Behavior: group.Serialized})
 				ids := c.queueUp(12, OfGroup("q"))
-				turns := 0
+				permits := 0
 				struck := make(chan string, 1)
 				c.Mu.Lock()
 				c.arrives.Set(func(to, kind string) {
@@ -82,8 +82,8 @@ func TestGroupTurnLost(t *testing.T) {
 					if kind != "turn" {
 						return
 					}
-					turns++
-					if turns == strike+1 {
+					permits++
+					if permits == strike+1 {
 						c.Cut.Set(func(from, _ string) bool { return from == to })
 						struck <- to
 					}

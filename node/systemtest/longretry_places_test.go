@@ -20,7 +20,7 @@ import (
 // checkTransfer is like check, for one file of the given size.
 func (a absence) checkTransfer(t *testing.T, size int) {
 	remote := a.newPlace(t)
-	n := startPatientNode(t)
+	n := startLongRetryNode(t)
 	remote.introduce(n.Client)
 	content := bytes.Repeat([]byte("godwit\x00\x01"), size/8)
 	far := proto.CloneOf(remote.end)

@@ -22,13 +22,13 @@ const waitingRate = 64 << 10
 
 // waitingUpload replaces the file "a" on a server that is unreachable at first. With WebDAV it is a move.
 type waitingUpload struct {
-	*patientNode
+	*longRetryNode
 	remote *absentPlace
 	source string
 }
 
 func startWaitingUpload(t *testing.T, scheme, content string) *waitingUpload {
-	u := &waitingUpload{remote: newAbsentPlace(t, scheme), patientNode: startPatientNode(t)}
+	u := &waitingUpload{remote: newAbsentPlace(t, scheme), longRetryNode: startLongRetryNode(t)}
 	u.source = filepath.Join(u.root, "a")
 	if err := os.WriteFile(u.source, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
