@@ -19,8 +19,8 @@ import (
 // it when it is idle. Receive dispatches these message families:
 //
 //	lifecycle   Started, Terminated, StopAll, Stopping    stop.go, row.go
-//	records     load, recordsListed, lookedUp             load.go, lookup.go, unreadable.go, stranded.go
-//	requests    Create, Command, Get                      records.go, writers.go
+//	records     load, recordsListed, lookedUp             load.go, lookup.go, unreadable.go, audit.go
+//	requests    Create, Command, Get                      records.go, busy_destination.go
 //	scheduling  joined, PermitRequest, Granted, wakeDue   members.go, permits.go, transfers.go, alarms.go
 //	transfers   Changed, Idle, Lost, sweep                transfers.go, supervision.go, retention.go
 //	entities    EntityRequest, entity.Idle                entities.go
@@ -86,19 +86,6 @@ func (s *shard) Receive(ctx actor.Context) {
 			slog.Int("shard", s.number), slog.String("type", fmt.Sprintf("%T", ctx.Message())))
 	}
 	s.evictRows()
-}
-
-// HandleFailure is the shard's supervisor strategy. A child that panics is restarted from its record with exponential
-// backoff, and is quarantined after owner.CrashLimit restarts (supervision.go). It runs in the shard's own mailbox.
-func (s *shard) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
-	switch r := s.actors[child.Id].(type) {
-	case *transferRow:
-		s.superviseTransfer(sys, sup, r, reason)
-	case *entityRow:
-		s.superviseEntity(sup, r, reason)
-	default:
-		sup.StopChildren(child)
-	}
 }
 
 // receiveLifecycle handles protoactor's own messages and changes that affect the whole node.

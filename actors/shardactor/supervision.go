@@ -19,6 +19,19 @@ import (
 	"godwit/transfer/errcode"
 )
 
+// HandleFailure is the shard's supervisor strategy. A child that panics is restarted from its record with exponential
+// backoff, and is quarantined after owner.CrashLimit restarts. It runs in the shard's own mailbox.
+func (s *shard) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
+	switch r := s.actors[child.Id].(type) {
+	case *transferRow:
+		s.superviseTransfer(sys, sup, r, reason)
+	case *entityRow:
+		s.superviseEntity(sup, r, reason)
+	default:
+		sup.StopChildren(child)
+	}
+}
+
 // superviseEntity handles a crash of any actor other than a transfer. It restarts the actor with backoff, or stops it after too
 // many crashes.
 func (s *shard) superviseEntity(sup actor.Supervisor, r *entityRow, reason any) {

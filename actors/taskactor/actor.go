@@ -38,7 +38,7 @@ type taskActor struct {
 
 	timer    *time.Timer        // sends the next taskDue
 	stop     context.CancelFunc // cancels the running attempt
-	closed   bool               // further attempts are left to the next owner (leave.go)
+	closed   bool               // further attempts are left to the next owner (handoff.go)
 	stopping bool               // the running attempt must stop too
 	awaited  chan struct{}      // the semaphore that the task is waiting for, or nil
 }

@@ -36,15 +36,15 @@ type transferActor struct {
 
 	run    *fetch.Run // the goroutines that move the bytes; replaced at each Halt effect (halt.go)
 	io     ioState    // what those goroutines share across effects (effects.go)
-	buffer buffer     // a small file that is held in memory (memory.go)
+	buffer buffer     // a small file that is held in memory (small_file.go)
 	slot   slot       // the resources that the scheduler granted (requests.go)
 
 	progress  progress  // measurements for the scheduler (progress.go)
-	reporting reporting // what watchers, the shard and traces were last told (show.go)
+	reporting reporting // what watchers, the shard and traces were last told (reporting.go)
 
 	takeover takeover // taking the transfer over from its previous owner (takeover.go)
-	handoff  handoff  // handing it off to its next owner (leave.go)
-	removal  removal  // removing partial uploads and the record (remove.go)
+	handoff  handoff  // handing it off to its next owner (handoff.go)
+	removal  removal  // removing partial uploads and the record (cleanup.go)
 }
 
 // New returns the actor for a transfer.
@@ -135,7 +135,7 @@ func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Err
 	return err
 }
 
-// Execute starts the next queued effect. See send.go for upload effects.
+// Execute starts the next queued effect. See upload.go for upload effects.
 func (t *transferActor) Execute(ctx actor.Context, e any) {
 	if t.carryOutSending(ctx, e) {
 		return

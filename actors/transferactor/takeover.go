@@ -13,6 +13,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/syncid"
 )
 
 // Consequences of an event for the meter, and for other transfers from the same host.
@@ -148,4 +149,11 @@ func (c *Config) HasOtherOwner(ctx context.Context, rec *record.Transfer) bool {
 	state := rec.State()
 	ended := state.Phase.Terminal() && state.Dormant()
 	return !ended && !c.Claims.MayTake(ctx, writer)
+}
+
+// Holds reports whether a transfer that another process has left stays paused until somebody resumes it. The
+// transfer of a sync loses nothing by that, because its batch resumes it.
+func (c *Config) Holds(rec *record.Transfer) bool {
+	_, ofSync := syncid.SyncOf(rec.Body.GetId())
+	return c.OnDemand || record.LeftByCommand(rec.Envelope, c.Self.Node, ofSync)
 }

@@ -13,14 +13,12 @@ import os
 import pathlib
 import time
 import urllib.parse
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
+from typing import Any, Protocol
 
 from ._errors import Error, Failed, Object, describe, redact
 from ._options import FetchOptions, file_url, to_fields
 from ._progress import FINISHED, Progress
-
-if TYPE_CHECKING:
-    from ._client import Client
 
 # The service never shows the query of a URL, so labels with hashes identify a request.
 _SOURCE_LABEL = "fetch-source"  # survives a renewed signature
@@ -28,6 +26,18 @@ _CONTENT_LABEL = "fetch-content"  # the query and the checksum
 _CONFLICTS = ("id.conflict", "state.conflict", "dest.busy")
 _ALGORITHMS = {32: "md5", 40: "sha1", 64: "sha256", 96: "sha384", 128: "sha512"}
 _HISTORY_SIZE = 10
+
+
+class _Client(Protocol):
+    """The methods of Client that fetch uses."""
+
+    def ls(self, url: str) -> list[Object]: ...
+    def transfers(self, **filters: Any) -> Iterator[Object]: ...
+    def wait(self, id: str, *, timeout: float | None, progress: Progress | None) -> Object: ...
+    def acknowledge(self, id: str) -> Object: ...
+    def cancel(self, id: str) -> Object: ...
+    def call(self, method: str, request: Object, *, idempotent: bool = False) -> Object: ...
+    def _create(self, request: Object, retry_failed: bool) -> Object: ...
 
 
 def fetch_request(url: str, path: str | os.PathLike[str], checksum: str | None, options: Object) -> Object:
@@ -54,7 +64,7 @@ def fetch_request(url: str, path: str | os.PathLike[str], checksum: str | None, 
 class Fetch:
     """One call of fetch."""
 
-    def __init__(self, client: "Client", request: Object, progress: Progress | None, timeout: float | None) -> None:
+    def __init__(self, client: _Client, request: Object, progress: Progress | None, timeout: float | None) -> None:
         self._client = client
         self._request = request
         self._progress = progress
@@ -167,7 +177,7 @@ class Fetch:
         return self._client.wait(transfer["id"], timeout=timeout, progress=self._progress)
 
 
-def _local_path(client: "Client", transfer: Object) -> pathlib.Path:
+def _local_path(client: _Client, transfer: Object) -> pathlib.Path:
     """Return the path of a result, after checking that this process and the service see the same file there."""
     url = transfer["destination"]["url"]
     path = pathlib.Path(os.fsdecode(urllib.parse.unquote_to_bytes(url.removeprefix("file://"))))

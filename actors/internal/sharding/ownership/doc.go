@@ -84,5 +84,5 @@
 //
 // For shards, read table.go for the rules, then manager.go and view.go, which apply them. For this node's lease, read
 // lease_guard.go, lease_holder.go and lease_record.go. For other nodes' leases, read leases.go and nodes.go. Special cases
-// are handled in partition.go, give.go, claims.go and lease_rollback.go.
+// are handled in partition.go, handover.go, claims.go and lease_rollback.go.
 package ownership
