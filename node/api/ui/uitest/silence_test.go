@@ -67,3 +67,28 @@ func TestRequestsWithoutAResponse(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestSlowReadGetsOneLongTimeout(t *testing.T) {
+	t.Parallel()
+	p := visit(t, sharedServer(t), "#/remotes")
+	p.shows("h1", "Remotes")
+	got := value[string](p, `import('./lib/api.js').then(async ({ call }) => {
+		const timeouts = [];
+		let lastTimeout;
+		let delay;
+		let skipped = 0;
+		Date.now = new Proxy(Date.now, { apply: (real) => real() + skipped });
+		window.setTimeout = new Proxy(setTimeout, { apply: (real, self, [f, ms]) => { lastTimeout = ms; return real(f, ms); } });
+		window.fetch = new Proxy(fetch, { apply: (real, self, [url, init]) => {
+			if (!url.pathname.endsWith('Fake')) return real(url, init);
+			timeouts.push(lastTimeout);
+			skipped += delay;
+			return Promise.resolve(Response.json({}));
+		} });
+		for (delay of [6000, 6000, 0, 0]) await call('Service/ListFake');
+		return timeouts.join();
+	})`)
+	if want := "5000,40000,40000,5000"; got != want {
+		t.Errorf("the reads had the timeouts %s, want %s", got, want)
+	}
+}

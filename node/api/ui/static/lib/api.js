@@ -60,13 +60,22 @@ export const apiURL = (path) => new URL(path.replace(/^\//, ''), base);
 let signIn = () => Promise.reject(new Error('no sign-in'));
 export const onSignIn = (ask) => { signIn = ask; };
 
-// fetchRead is fetch for a request that is safe to repeat, and to which a node responds at once.
+// slowReads has the requests whose last response took longer than the first timeout.
+const slowReads = new Set();
+
+// fetchRead is fetch for a request that is safe to repeat. A slow request is sent once, because the short attempts
+// would only delay it and add to the server's load.
 async function fetchRead(url, init) {
-  for (const timeout of readTimeouts) {
+  const key = `${url} ${init.body}`;
+  const wasSlow = slowReads.delete(key);
+  for (const timeout of wasSlow ? [maxSilence] : readTimeouts) {
+    const start = Date.now();
     const attempt = new AbortController();
     const timer = setTimeout(() => attempt.abort(), timeout);
     try {
-      return await fetch(url, { ...init, signal: AbortSignal.any([attempt.signal, init.signal].filter(Boolean)) });
+      const response = await fetch(url, { ...init, signal: AbortSignal.any([attempt.signal, init.signal].filter(Boolean)) });
+      if (Date.now() - start > readTimeouts[0]) slowReads.add(key);
+      return response;
     } catch (error) {
       if (!attempt.signal.aborted) throw error;
     } finally {
