@@ -79,6 +79,7 @@ func (a *batchActor) Receive(ctx actor.Context) {
 			a.onAdmission(ctx, msg)
 			a.Step(ctx)
 		}
+	case *admission.HostAbandoned: // only transfers act on it
 	case *admission.Explanation:
 		if len(a.explainers) > 0 && a.Owns() {
 			a.onExplanation(msg)
@@ -109,9 +110,9 @@ func (a *batchActor) leave(ctx actor.Context) {
 	a.Step(ctx)
 }
 
-// Restore implements entity.Logic.
-func (a *batchActor) Restore(ctx actor.Context, body []byte) error {
-	a.Stopped(ctx)
+// Load implements entity.Logic.
+func (a *batchActor) Load(ctx actor.Context, body []byte) error {
+	a.OnStop(ctx)
 	a.state = batch.State{}
 	if body == nil {
 		return nil
@@ -138,11 +139,11 @@ func (a *batchActor) Encode() (proto.Message, error) {
 	return a.body, nil
 }
 
-// Idle implements entity.Logic.
-func (a *batchActor) Idle() (bool, time.Time) { return a.state.Idle(time.Now()) }
+// OnIdle implements entity.Logic.
+func (a *batchActor) OnIdle() (bool, time.Time) { return a.state.Idle(time.Now()) }
 
-// Stopped implements entity.Logic.
-func (a *batchActor) Stopped(ctx actor.Context) {
+// OnStop implements entity.Logic.
+func (a *batchActor) OnStop(ctx actor.Context) {
 	entity.StopTimers(a.timer)
 	a.releaseSlot(ctx)
 	for _, to := range append(a.deleters, a.explainers...) {
@@ -152,8 +153,8 @@ func (a *batchActor) Stopped(ctx actor.Context) {
 	a.explainers = nil
 }
 
-// HandleRequest implements entity.Logic.
-func (a *batchActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+// OnRequest implements entity.Logic.
+func (a *batchActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	ev, err := a.eventOf(r)
 	if err != nil {
 		return err
@@ -207,8 +208,8 @@ func (a *batchActor) eventOf(r *message.EntityRequest) (batch.Event, *errcode.Er
 	return nil, entity.Unreadable(r.Op)
 }
 
-// HandleResult implements entity.Logic.
-func (a *batchActor) HandleResult(ctx actor.Context, msg any) {
+// OnResult implements entity.Logic.
+func (a *batchActor) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case tickDue:
 		if a.state.Exists() {
@@ -224,6 +225,8 @@ func (a *batchActor) HandleResult(ctx actor.Context, msg any) {
 		a.report(msg)
 	case batch.Event:
 		a.report(msg)
+	default:
+		owner.ReportUnknown(ctx, msg)
 	}
 }
 

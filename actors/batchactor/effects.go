@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	"godwit/actors/record"
 	"godwit/internal/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -21,8 +22,8 @@ import (
 // recordRemoved is the effect that follows the deletion of the record.
 type recordRemoved struct{}
 
-// Perform implements entity.Logic.
-func (a *batchActor) Perform(ctx actor.Context, effect any) {
+// Execute implements entity.Logic.
+func (a *batchActor) Execute(ctx actor.Context, effect any) {
 	if !a.state.Exists() { // queued while the record was being deleted
 		return
 	}
@@ -75,6 +76,8 @@ func (a *batchActor) Perform(ctx actor.Context, effect any) {
 		a.copyLarge(ctx, e)
 	case batch.StopLarge:
 		a.stopLarge[e.Index]()
+	default:
+		owner.ReportUnknown(ctx, e)
 	}
 }
 

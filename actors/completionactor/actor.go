@@ -9,9 +9,9 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
-	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
@@ -20,12 +20,13 @@ import (
 
 // A completion group's actor goes through these steps. The embedded [entity.Shell] provides Receive and drives them:
 //
-//	Restore        decode the record; requests are stashed until then
-//	HandleRequest  OpCreate, OpEnable and others from clients; OpJoin and OpMember from shards; OpTaskEnded from the task
-//	apply          pass an event to the state machine, and queue the effects that it returns
-//	Perform        start the next effect, such as CheckMembers or CreateTask
-//	HandleResult   membersFound and completionEvent from goroutines and timers; events go back to apply
-//	Idle, Stopped  let the shard passivate the actor once the group has finished
+//	Load       decode the record; requests are stashed until then
+//	OnRequest  createGroup and commands from clients; memberReport from shards; taskReport from the task
+//	apply      pass an event to the state machine, and queue the effects that it returns
+//	Execute    start the next effect, such as CheckMembers or CreateTask
+//	OnResult   membersFound and completionEvent from goroutines and timers; events go back to apply
+//	OnIdle     let the shard passivate the actor once the group has finished
+//	OnStop     stop the timers
 
 // aggregator collects the results of a completion group's members, and triggers a task when all have finished.
 type aggregator struct {
@@ -58,8 +59,8 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 	return a
 }
 
-// Restore decodes the group's record. body is nil if the group does not exist.
-func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
+// Load decodes the group's record. body is nil if the group does not exist.
+func (a *aggregator) Load(ctx actor.Context, body []byte) error {
 	entity.StopTimers(a.timer, a.checkTimer)
 	// A restart discards the result of any check in progress. If these flags stayed set, no further check would ever start.
 	a.checking = false
@@ -94,58 +95,47 @@ func (a *aggregator) Restore(ctx actor.Context, body []byte) error {
 	return nil
 }
 
-// HandleRequest executes a request addressed to the completion group.
-func (a *aggregator) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	if !a.exists && r.Op != message.OpCreate && r.Op != message.OpCreateAgain {
+// OnRequest executes a request addressed to the completion group.
+func (a *aggregator) OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	decoded, err := decodeRequest(r)
+	if _, creates := decoded.(createGroup); !a.exists && !creates {
 		return completionNotFound(a.At.ID)
 	}
-	switch r.Op {
-	case message.OpCreate, message.OpCreateAgain:
-		return a.create(r, to)
-	case message.OpGet:
+	if err != nil {
+		return err
+	}
+	switch msg := decoded.(type) {
+	case createGroup:
+		return a.create(msg, to)
+	case getGroup:
 		a.Answer(to, a.show)
-	case message.OpExists:
-		return a.answerPhase(r, to)
-	case message.OpRetrySource:
+	case getPhase:
+		return a.answerPhase(msg, to)
+	case getRetrySource:
 		a.Answer(to, func() proto.Message {
 			out := a.shown()
 			out.Group = proto.CloneOf(a.body)
 			return out
 		})
-	case message.OpMembers:
+	case getMembers:
 		a.Answer(to, func() proto.Message {
 			out := a.shown()
 			record.EncodeMembers(out.Group, &a.state)
 			return out
 		})
-	case message.OpJoin, message.OpMember:
-		return a.onMemberReport(r, to)
-	case message.OpEnable:
-		return a.answerAfter(to, completion.Enable{})
-	case message.OpCancel:
+	case memberReport:
+		return a.onMemberReport(msg, to)
+	case cancelGroup:
 		a.cancel(to)
-	case message.OpDelete:
-		var c clusterpb.DeleteCompletionCall
-		if err := entity.Decode(r, &c); err != nil {
-			return err
-		}
-		return a.answerAfter(to, completion.Delete{Force: c.GetForce()})
-	case message.OpRetryCreated:
-		return a.answerAfter(to, completion.RetryCreated{})
-	case message.OpTaskEnded:
-		var c recordpb.Task
-		if err := entity.Decode(r, &c); err != nil {
-			return err
-		}
-		if c.GetId() == completion.TaskID(a.At.ID, a.state.Run) {
-			return a.answerAfter(to, completion.TaskEnded{
-				Succeeded: c.GetError() == nil,
-				Err:       record.DecodeError(c.GetError()),
-			})
+	case completion.Event:
+		return a.answerAfter(to, msg)
+	case taskReport:
+		if msg.id == completion.TaskID(a.At.ID, a.state.Run) {
+			return a.answerAfter(to, completion.TaskEnded{Succeeded: msg.err == nil, Err: msg.err})
 		}
 		a.Answer(to, nil) // the task belongs to an earlier group with the same ID
 	default:
-		return entity.Unreadable(r.Op)
+		owner.ReportUnknown(ctx, msg)
 	}
 	return nil
 }
@@ -182,8 +172,8 @@ func (a *aggregator) queueEffects(effects []completion.Effect) {
 	}
 }
 
-// Perform starts the next queued effect. Requests to other actors are retried until they succeed, even across failovers.
-func (a *aggregator) Perform(ctx actor.Context, effect any) {
+// Execute starts the next queued effect. Requests to other actors are retried until they succeed, even across failovers.
+func (a *aggregator) Execute(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case completion.ReadMembers:
 		a.readMembers(ctx)
@@ -216,6 +206,8 @@ func (a *aggregator) Perform(ctx actor.Context, effect any) {
 		a.Pending = append([]any{entity.Forget{}, removePages{}}, a.Pending...)
 	case removePages:
 		a.removePages(ctx)
+	default:
+		owner.ReportUnknown(ctx, e)
 	}
 }
 
@@ -234,8 +226,8 @@ func (a *aggregator) Encode() (proto.Message, error) {
 	return a.body, record.EncodeCompletion(a.body, &a.state, a.cfg.Records.Sealer)
 }
 
-// HandleResult handles a message from one of the actor's goroutines or timers.
-func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
+// OnResult handles a message from one of the actor's goroutines or timers.
+func (a *aggregator) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *membersRead:
 		a.onMembersRead(msg)
@@ -253,6 +245,9 @@ func (a *aggregator) HandleResult(ctx actor.Context, msg any) {
 		a.checkMembers(ctx, a.state.Spec.StartOnEnable && a.state.Phase == completion.PhaseEnabled)
 	case *completionEvent:
 		a.report(msg.event)
+	case *pageLost, *pagesRemoved: // these only unblock the queue
+	default:
+		owner.ReportUnknown(ctx, msg)
 	}
 }
 
@@ -261,8 +256,8 @@ func (a *aggregator) Attention() *errcode.Error {
 	return a.state.Attention(len(a.state.Members), a.state.Completed+a.state.Failed+a.state.Canceled)
 }
 
-// Idle reports whether the actor may be passivated. An unfinished group stays active to receive its members' reports.
-func (a *aggregator) Idle() (bool, time.Time) {
+// OnIdle reports whether the actor may be passivated. An unfinished group stays active to receive its members' reports.
+func (a *aggregator) OnIdle() (bool, time.Time) {
 	if !a.exists || !a.state.Phase.Ended() {
 		return !a.exists, time.Time{}
 	}
@@ -280,5 +275,5 @@ func (a *aggregator) expiry() time.Time {
 	return due
 }
 
-// Stopped stops the timers.
-func (a *aggregator) Stopped(actor.Context) { entity.StopTimers(a.timer, a.checkTimer) }
+// OnStop stops the timers.
+func (a *aggregator) OnStop(actor.Context) { entity.StopTimers(a.timer, a.checkTimer) }

@@ -18,13 +18,71 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// answerPhase responds with the phase and whether the given transfer is a member. Every member asks, so the others are omitted.
-func (a *aggregator) answerPhase(r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	var c clusterpb.MemberCall
-	if err := entity.Decode(r, &c); err != nil {
-		return err
+// These are the requests to a completion group. A command that only changes the state is a [completion.Event].
+type (
+	createGroup struct {
+		group *recordpb.CompletionGroup
+		again bool // replace a finished group
 	}
-	if c.GetId() != "" && a.state.MembersUnread {
+	getGroup       struct{}
+	getMembers     struct{}                // like getGroup, but includes all members
+	getRetrySource struct{}                // the whole record, so that another group can retry its members
+	getPhase       struct{ member string } // also asks whether a transfer is a member
+	cancelGroup    struct{}
+	// memberReport reports that a member joined, finished or was retried.
+	memberReport struct {
+		member string
+		joins  bool
+		phase  transfer.Phase
+	}
+	// taskReport reports that a task finished. err is nil if it succeeded.
+	taskReport struct {
+		id  string
+		err *errcode.Error
+	}
+)
+
+// decodeRequest converts a request from the form in which it is sent between nodes.
+func decodeRequest(r *message.EntityRequest) (any, *errcode.Error) {
+	switch r.Op {
+	case message.OpCreate, message.OpCreateAgain:
+		c := createGroup{&recordpb.CompletionGroup{}, r.Op == message.OpCreateAgain}
+		return c, entity.Decode(r, c.group)
+	case message.OpGet:
+		return getGroup{}, nil
+	case message.OpMembers:
+		return getMembers{}, nil
+	case message.OpRetrySource:
+		return getRetrySource{}, nil
+	case message.OpExists:
+		var c clusterpb.MemberCall
+		err := entity.Decode(r, &c)
+		return getPhase{c.GetId()}, err
+	case message.OpCancel:
+		return cancelGroup{}, nil
+	case message.OpJoin, message.OpMember:
+		var c clusterpb.MemberCall
+		err := entity.Decode(r, &c)
+		return memberReport{c.GetId(), r.Op == message.OpJoin, transfer.Phase(c.GetStatus())}, err
+	case message.OpTaskEnded:
+		var c recordpb.Task
+		err := entity.Decode(r, &c)
+		return taskReport{c.GetId(), record.DecodeError(c.GetError())}, err
+	case message.OpEnable:
+		return completion.Enable{}, nil
+	case message.OpRetryCreated:
+		return completion.RetryCreated{}, nil
+	case message.OpDelete:
+		var c clusterpb.DeleteCompletionCall
+		err := entity.Decode(r, &c)
+		return completion.Delete{Force: c.GetForce()}, err
+	}
+	return nil, entity.Unreadable(r.Op)
+}
+
+// answerPhase responds with the phase and whether the given transfer is a member. Every member asks, so the others are omitted.
+func (a *aggregator) answerPhase(c getPhase, to *actor.PID) *errcode.Error {
+	if c.member != "" && a.state.MembersUnread {
 		return errcode.Errorf(errcode.Overloaded, "completion group %s is still loading its members; try again", a.At.ID)
 	}
 	a.Answer(to, func() proto.Message {
@@ -36,8 +94,8 @@ func (a *aggregator) answerPhase(r *message.EntityRequest, to *actor.PID) *errco
 			Task:     a.state.TaskID,
 			Error:    record.EncodeError(a.state.Err),
 		}
-		if a.state.HasMember(c.GetId()) {
-			out.Members = []string{c.GetId()}
+		if a.state.HasMember(c.member) {
+			out.Members = []string{c.member}
 		}
 		return &clusterpb.CompletionState{Group: out}
 	})
@@ -45,13 +103,9 @@ func (a *aggregator) answerPhase(r *message.EntityRequest, to *actor.PID) *errco
 }
 
 // create creates the group. If it already exists, the request must match it or replace a finished group.
-func (a *aggregator) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	var c recordpb.CompletionGroup
-	if err := entity.Decode(r, &c); err != nil {
-		return err
-	}
-	asked, err := record.DecodeCompletion(&c, a.cfg.Records.Sealer)
-	again := a.exists && r.Op == message.OpCreateAgain
+func (a *aggregator) create(c createGroup, to *actor.PID) *errcode.Error {
+	asked, err := record.DecodeCompletion(c.group, a.cfg.Records.Sealer)
+	again := a.exists && c.again
 	replaces := again && a.state.Phase.Ended()
 	if old := a.state.Spec.Task; replaces && asked.Spec.Task.LacksSecret() && old != nil && old.URL == asked.Spec.Task.URL {
 		asked.Spec.Task.Secret = old.Secret
@@ -104,26 +158,22 @@ func (a *aggregator) repeatCreate(spec completion.Spec, again bool, to *actor.PI
 }
 
 // onMemberReport handles a member that joined, finished or was retried.
-func (a *aggregator) onMemberReport(r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	var c clusterpb.MemberCall
-	if err := entity.Decode(r, &c); err != nil {
-		return err
-	}
+func (a *aggregator) onMemberReport(c memberReport, to *actor.PID) *errcode.Error {
 	var ev completion.Event
-	switch phase := transfer.Phase(c.GetStatus()); {
-	case r.Op == message.OpJoin:
-		ev = completion.Join{ID: c.GetId()}
-	case phase.Terminal():
-		ev = completion.Ended{ID: c.GetId(), Phase: phase}
+	switch {
+	case c.joins:
+		ev = completion.Join{ID: c.member}
+	case c.phase.Terminal():
+		ev = completion.Ended{ID: c.member, Phase: c.phase}
 	default:
-		ev = completion.Retried{ID: c.GetId()}
+		ev = completion.Retried{ID: c.member}
 	}
 	before := len(a.state.Members)
 	if err := a.apply(ev); err != nil {
 		return err
 	}
-	if _, adopting := slices.BinarySearch(a.state.Adopting, c.GetId()); !adopting && len(a.state.Members) > before {
-		a.joined.recent = append(a.joined.recent, c.GetId())
+	if _, adopting := slices.BinarySearch(a.state.Adopting, c.member); !adopting && len(a.state.Members) > before {
+		a.joined.recent = append(a.joined.recent, c.member)
 	}
 	a.Answer(to, nil)
 	return nil

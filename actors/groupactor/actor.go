@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -108,7 +109,7 @@ type (
 	revokeSent struct{ id string }
 )
 
-func (g *groupActor) Restore(ctx actor.Context, body []byte) error {
+func (g *groupActor) Load(ctx actor.Context, body []byte) error {
 	g.body = &recordpb.Group{}
 	g.exists = body != nil
 	g.members = group.NewMembers()
@@ -135,13 +136,13 @@ func (g *groupActor) Encode() (proto.Message, error) {
 	return g.body, nil
 }
 
-// Idle reports whether the actor may stop. The actor of a group with members keeps running to grant
+// OnIdle reports whether the actor may stop. The actor of a group with members keeps running to grant
 // permits.
-func (g *groupActor) Idle() (bool, time.Time) {
+func (g *groupActor) OnIdle() (bool, time.Time) {
 	return !g.exists || (g.complete && g.members.Len() == 0 && len(g.waitingReplies) == 0 && !g.counting), time.Time{}
 }
 
-func (g *groupActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (g *groupActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if !g.exists && r.Op != message.OpCreate && r.Op != message.OpMember {
 		return groupNotFound(g.At.ID)
 	}
@@ -311,7 +312,7 @@ func (g *groupActor) change(ctx actor.Context, r *message.EntityRequest, to *act
 	return nil
 }
 
-func (g *groupActor) HandleResult(ctx actor.Context, msg any) {
+func (g *groupActor) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *recount:
 		g.timer = nil
@@ -338,5 +339,7 @@ func (g *groupActor) HandleResult(ctx actor.Context, msg any) {
 			g.reports[msg.id] = h
 		}
 		g.countLater(ctx, recountRetryDelay)
+	default:
+		owner.ReportUnknown(ctx, msg)
 	}
 }

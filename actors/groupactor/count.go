@@ -47,7 +47,7 @@ func (g *groupActor) countLater(ctx actor.Context, after time.Duration) {
 	g.due = due
 }
 
-func (g *groupActor) Stopped(ctx actor.Context) {
+func (g *groupActor) OnStop(ctx actor.Context) {
 	entity.StopTimers(g.timer)
 	for _, a := range g.waitingReplies {
 		owner.Refuse(ctx, a.to, record.NotHere(g.At.ID))

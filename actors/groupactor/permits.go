@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	"godwit/internal/panics"
 	"godwit/transfer/group"
 )
@@ -41,9 +42,11 @@ func (g *groupActor) updatePermitsSoon(ctx actor.Context) {
 // updatePermits is queued after a write.
 type updatePermits struct{}
 
-func (g *groupActor) Perform(ctx actor.Context, effect any) {
+func (g *groupActor) Execute(ctx actor.Context, effect any) {
 	if _, ok := effect.(updatePermits); ok {
 		g.updatePermits(ctx)
+	} else {
+		owner.ReportUnknown(ctx, effect)
 	}
 }
 

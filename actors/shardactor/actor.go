@@ -1,8 +1,6 @@
 package shardactor
 
 import (
-	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -82,8 +80,7 @@ func (s *shard) Receive(ctx actor.Context) {
 	case s.receiveEntities(ctx):
 	case s.receiveMigration(ctx):
 	default:
-		s.cfg.Logger.Error("shard received an unknown message",
-			slog.Int("shard", s.number), slog.String("type", fmt.Sprintf("%T", ctx.Message())))
+		owner.ReportUnknown(ctx, ctx.Message())
 	}
 	s.evictRows()
 }

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -28,6 +27,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/taskactor"
 	"godwit/actors/transferactor"
+	"godwit/internal/invariants/invariantstest"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -357,23 +357,21 @@ func TestStopStartsNothing(t *testing.T) {
 	})
 }
 
-// TestUnknownMessageIsLogged checks that a shard logs a message without a handler, but none of protoactor's own.
-func TestUnknownMessageIsLogged(t *testing.T) {
+// TestUnknownMessageIsReported checks that a shard reports a message without a handler, but none of protoactor's own.
+func TestUnknownMessageIsReported(t *testing.T) {
 	inShard(t, func(w *fixture) {
-		var log strings.Builder
 		synctest.Wait()
-		w.actor.cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
 		w.entities.OtherOwner = func(context.Context, *recordpb.Envelope) ownership.Owner { return ownership.Nobody }
 		root := w.system.Root
 		root.RequestWithCustomSender(w.system.NewLocalPID("stopped"), &message.AskPins{}, w.shard) // causes a DeadLetterResponse
 		// This starts a child, whose passivation causes a Terminated message.
 		w.ask(&message.EntityRequest{At: record.Address{Kind: record.KindTask, ID: "k"}, Op: message.OpGet})
-		root.Send(w.shard, time.Second)
 		synctest.Wait()
+		invariantstest.WantViolation(t, "time.Duration", func() {
+			root.Send(w.shard, time.Second)
+			synctest.Wait()
+		})
 		root.Poison(w.shard)
 		synctest.Wait()
-		if got := log.String(); strings.Count(got, "unknown message") != 1 || !strings.Contains(got, "type=time.Duration") {
-			w.Errorf("log = %q, want only the time.Duration reported as unknown", got)
-		}
 	})
 }

@@ -45,9 +45,9 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 	return a
 }
 
-// Restore implements entity.Logic.
-func (a *syncActor) Restore(ctx actor.Context, body []byte) error {
-	a.Stopped(ctx)
+// Load implements entity.Logic.
+func (a *syncActor) Load(ctx actor.Context, body []byte) error {
+	a.OnStop(ctx)
 	a.sync = syncs.Sync{Name: a.At.ID, OnDemand: a.cfg.OnDemand}
 	a.lists = listState{}
 	if body == nil {
@@ -88,14 +88,14 @@ func (a *syncActor) encode() *recordpb.Sync {
 	return b
 }
 
-// Idle implements entity.Logic.
-func (a *syncActor) Idle() (bool, time.Time) {
+// OnIdle implements entity.Logic.
+func (a *syncActor) OnIdle() (bool, time.Time) {
 	idle, until := a.sync.Idle()
 	return idle && !a.lists.reading, until
 }
 
-// Stopped implements entity.Logic.
-func (a *syncActor) Stopped(ctx actor.Context) {
+// OnStop implements entity.Logic.
+func (a *syncActor) OnStop(ctx actor.Context) {
 	entity.StopTimers(a.timer)
 	a.endActivity()
 	for _, to := range a.removers {
@@ -138,8 +138,8 @@ func (a *syncActor) report(ev syncs.Event) {
 	_ = a.apply(ev) // only requests are refused
 }
 
-// HandleRequest implements entity.Logic.
-func (a *syncActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+// OnRequest implements entity.Logic.
+func (a *syncActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	if a.holdForLists(ctx, r, to) {
 		return nil
 	}
@@ -249,8 +249,8 @@ func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Erro
 	return nil, entity.Unreadable(r.Op)
 }
 
-// HandleResult implements entity.Logic.
-func (a *syncActor) HandleResult(ctx actor.Context, msg any) {
+// OnResult implements entity.Logic.
+func (a *syncActor) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case syncs.Event:
 		a.report(msg)
@@ -258,11 +258,13 @@ func (a *syncActor) HandleResult(ctx actor.Context, msg any) {
 		a.onListsRead(ctx, msg)
 	case listsChanged:
 		a.onListsChanged(ctx, msg)
+	default:
+		owner.ReportUnknown(ctx, msg)
 	}
 }
 
-// Perform implements entity.Logic.
-func (a *syncActor) Perform(ctx actor.Context, effect any) {
+// Execute implements entity.Logic.
+func (a *syncActor) Execute(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case syncs.Call:
 		w := a.currentWorker(ctx)
@@ -316,6 +318,8 @@ func (a *syncActor) Perform(ctx actor.Context, effect any) {
 		}
 	case syncs.Warn:
 		a.cfg.warn(a.Scope, a.At.ID, e.Problem, e.Err)
+	default:
+		owner.ReportUnknown(ctx, e)
 	}
 }
 

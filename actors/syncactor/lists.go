@@ -99,7 +99,7 @@ func (a *syncActor) onListsRead(ctx actor.Context, read listsRead) {
 		a.report(read.first)
 	}
 	for _, h := range held {
-		a.OnRequest(ctx, h.Message, h.Sender)
+		a.Dispatch(ctx, h.Message, h.Sender)
 	}
 }
 
@@ -151,7 +151,7 @@ func (a *syncActor) removeList(ctx actor.Context, e removeList) {
 func (a *syncActor) onListsChanged(ctx actor.Context, changed listsChanged) {
 	if changed.err != nil {
 		a.Lose(ctx, changed.err)
-		a.Stopped(ctx)
+		a.OnStop(ctx)
 		ctx.Send(a.Reports, &entity.Lost{At: a.At})
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/requests/groups"
 	"godwit/actors/record"
 	"godwit/internal/panics"
@@ -20,12 +21,13 @@ import (
 
 // A task's actor goes through these steps, which the embedded [entity.Shell] drives:
 //
-//	Restore        decode the record; requests are stashed until then
-//	HandleRequest  OpCreate from a group, transfer or sync; OpGet, OpCancel, OpRedeliver and others from clients
-//	apply          pass an event to the state machine, and queue the effects that it returns
-//	Perform        start the next effect: an attempt, Wait for the backoff, AwaitPermit, or Report the result
-//	HandleResult   deliveryOutcome, taskDue and granted permits from goroutines and timers; events go back to apply
-//	Idle, Stopped  let the shard passivate the actor once the task has finished
+//	Load       decode the record; requests are stashed until then
+//	OnRequest  createTask from a group, transfer or sync; getTask, commands and others from clients
+//	apply      pass an event to the state machine, and queue the effects that it returns
+//	Execute    start the next effect: an attempt, Wait for the backoff, AwaitPermit, or Report the result
+//	OnResult   deliveryOutcome, taskDue and granted permits from goroutines and timers; events go back to apply
+//	OnIdle     let the shard passivate the actor once the task has finished
+//	OnStop     stop the timer
 
 // taskActor runs one background task. Each attempt runs in a goroutine that is canceled when the actor stops.
 type taskActor struct {
@@ -74,8 +76,8 @@ func (t *taskActor) Receive(ctx actor.Context) {
 	}
 }
 
-// Restore decodes the task's record. body is nil if the task does not exist.
-func (t *taskActor) Restore(ctx actor.Context, body []byte) error {
+// Load decodes the task's record. body is nil if the task does not exist.
+func (t *taskActor) Load(ctx actor.Context, body []byte) error {
 	entity.StopTimers(t.timer)
 	t.awaited = nil // the wait ended with the previous scope
 	t.body = &recordpb.Task{}
@@ -101,30 +103,30 @@ func (t *taskActor) Restore(ctx actor.Context, body []byte) error {
 	return nil
 }
 
-// HandleRequest handles a request from a client or from the task's creator.
-func (t *taskActor) HandleRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	if !t.exists && r.Op != message.OpCreate {
+// OnRequest handles a request from a client or from the task's creator.
+func (t *taskActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	decoded, err := decodeRequest(r)
+	if _, creates := decoded.(createTask); !t.exists && !creates {
 		return taskNotFound(t.At.ID)
 	}
-	switch r.Op {
-	case message.OpCreate:
-		return t.create(r, to)
-	case message.OpGet:
+	if err != nil {
+		return err
+	}
+	switch msg := decoded.(type) {
+	case createTask:
+		return t.create(msg.task, to)
+	case getTask:
 		t.Answer(to, t.show)
-	case message.OpRedeliver:
-		return t.answerAfter(to, task.Redeliver{})
-	case message.OpTryAgain:
-		return t.answerAfter(to, task.TryAgain{})
-	case message.OpCancelWaiting:
+	case task.Event:
+		return t.answerAfter(to, msg)
+	case cancelWaiting:
 		if t.state.Attempts > 0 || t.state.Spec.Kind != task.Exec { // a former owner may have sent an unrecorded request
 			return errcode.Errorf(errcode.State, "task may have started")
 		}
-		fallthrough
-	case message.OpCancel:
 		return t.answerAfter(to, task.Cancel{})
-	case message.OpChange:
-		return t.change(r, to)
-	case message.OpDelete:
+	case changeTask:
+		return t.change(msg.task, to)
+	case deleteTask:
 		if !t.state.Phase.Ended() {
 			return taskNotEnded(t.At.ID)
 		}
@@ -132,7 +134,7 @@ func (t *taskActor) HandleRequest(_ actor.Context, r *message.EntityRequest, to 
 		t.Queue(entity.Forget{})
 		t.Answer(to, nil)
 	default:
-		return entity.Unreadable(r.Op)
+		owner.ReportUnknown(ctx, msg)
 	}
 	return nil
 }
@@ -166,8 +168,8 @@ func (t *taskActor) applyWith(ev task.Event, p *permit) *errcode.Error {
 // report applies an internal event, which never fails.
 func (t *taskActor) report(ev task.Event) { _ = t.apply(ev) }
 
-// Perform starts the next queued effect.
-func (t *taskActor) Perform(ctx actor.Context, effect any) {
+// Execute starts the next queued effect.
+func (t *taskActor) Execute(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case taskDue:
 		t.report(task.Due{})
@@ -185,6 +187,8 @@ func (t *taskActor) Perform(ctx actor.Context, effect any) {
 	case task.Report:
 		t.cfg.Reached(groups.PointAttemptRecorded)
 		t.reportEnd()
+	default:
+		owner.ReportUnknown(ctx, e)
 	}
 }
 
@@ -222,8 +226,8 @@ func (t *taskActor) Encode() (proto.Message, error) {
 	return t.body, record.EncodeTask(t.body, &t.state, t.cfg.Records.Sealer)
 }
 
-// HandleResult handles a message from one of the actor's goroutines or timers.
-func (t *taskActor) HandleResult(ctx actor.Context, msg any) {
+// OnResult handles a message from one of the actor's goroutines or timers.
+func (t *taskActor) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *taskDue:
 		t.report(task.Due{})
@@ -234,16 +238,18 @@ func (t *taskActor) HandleResult(ctx actor.Context, msg any) {
 		t.onOutcome(msg)
 	case graceOver:
 		t.interrupt()
+	default:
+		owner.ReportUnknown(ctx, msg)
 	}
 }
 
-// Idle reports whether the actor may be passivated, and when its record expires.
-func (t *taskActor) Idle() (bool, time.Time) {
+// OnIdle reports whether the actor may be passivated, and when its record expires.
+func (t *taskActor) OnIdle() (bool, time.Time) {
 	if !t.exists || !t.state.Phase.Ended() {
 		return !t.exists, time.Time{}
 	}
 	return true, t.ExpiresAt(t.state.Finished)
 }
 
-// Stopped stops the timer.
-func (t *taskActor) Stopped(actor.Context) { entity.StopTimers(t.timer) }
+// OnStop stops the timer.
+func (t *taskActor) OnStop(actor.Context) { entity.StopTimers(t.timer) }

@@ -16,6 +16,40 @@ import (
 	"godwit/transfer/task"
 )
 
+// These are the requests to a task. A command that only changes the state is a [task.Event].
+type (
+	createTask    struct{ task *recordpb.Task }
+	changeTask    struct{ task *recordpb.Task }
+	getTask       struct{}
+	cancelWaiting struct{} // cancels the task only if it is certain that it never started
+	deleteTask    struct{}
+)
+
+// decodeRequest converts a request from the form in which it is sent between nodes.
+func decodeRequest(r *message.EntityRequest) (any, *errcode.Error) {
+	switch r.Op {
+	case message.OpCreate:
+		c := createTask{&recordpb.Task{}}
+		return c, entity.Decode(r, c.task)
+	case message.OpChange:
+		c := changeTask{&recordpb.Task{}}
+		return c, entity.Decode(r, c.task)
+	case message.OpGet:
+		return getTask{}, nil
+	case message.OpCancelWaiting:
+		return cancelWaiting{}, nil
+	case message.OpDelete:
+		return deleteTask{}, nil
+	case message.OpRedeliver:
+		return task.Redeliver{}, nil
+	case message.OpTryAgain:
+		return task.TryAgain{}, nil
+	case message.OpCancel:
+		return task.Cancel{}, nil
+	}
+	return nil, entity.Unreadable(r.Op)
+}
+
 // answerAfter applies an event and responds once the new state is persisted.
 func (t *taskActor) answerAfter(to *actor.PID, ev task.Event) *errcode.Error {
 	if err := t.apply(ev); err != nil {
@@ -26,11 +60,7 @@ func (t *taskActor) answerAfter(to *actor.PID, ev task.Event) *errcode.Error {
 }
 
 // change updates the task's webhook settings.
-func (t *taskActor) change(r *message.EntityRequest, to *actor.PID) *errcode.Error {
-	asked := &recordpb.Task{}
-	if err := entity.Decode(r, asked); err != nil {
-		return err
-	}
+func (t *taskActor) change(asked *recordpb.Task, to *actor.PID) *errcode.Error {
 	spec, err := record.OpenTask(asked.GetSealed(), t.At.Key(), t.cfg.Records.Sealer)
 	if err != nil {
 		return record.Quarantined(t.At, err)
@@ -40,14 +70,10 @@ func (t *taskActor) change(r *message.EntityRequest, to *actor.PID) *errcode.Err
 }
 
 // create creates the task if it does not exist yet.
-func (t *taskActor) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+func (t *taskActor) create(asked *recordpb.Task, to *actor.PID) *errcode.Error {
 	if t.exists {
 		t.Answer(to, nil)
 		return nil
-	}
-	asked := &recordpb.Task{}
-	if err := entity.Decode(r, asked); err != nil {
-		return err
 	}
 	state, err := record.DecodeTask(asked, t.cfg.Records.Sealer)
 	if err != nil {

@@ -104,6 +104,8 @@ func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.
 		t.onBroken(ctx)
 	case *PermitRevoked:
 		t.onPermitRevoked(ctx)
+	default:
+		owner.ReportUnknown(ctx, msg)
 	}
 }
 
@@ -111,20 +113,18 @@ func (t *transferActor) OnRequest(ctx actor.Context, request any, sender *actor.
 func (t *transferActor) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	c := transfer.Context{Now: time.Now(), Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
 	storedBytes := t.state.Gen.Ledger.Bytes()
-	before := pooledCopy(&t.state)
+	before := t.state
 	effects, err := t.state.Apply(ev, c)
 	if t.state.Phase.Terminal() && !before.Phase.Terminal() {
-		t.keepVisible(before)
-	} else {
-		defer recycle(before)
+		t.keepVisible(new(before)) // a copy, so that before stays on the stack
 	}
 	switch ev.(type) {
 	case transfer.Begun, transfer.PartsFound:
 		t.io.partsKnown = true
 	}
-	t.observe(ctx, ev, before, storedBytes)
+	t.observe(ctx, ev, &before, storedBytes)
 	t.queueEffects(effects)
-	if t.reporting.spans.Follow(t.stored.rec, before, &t.state) {
+	if t.reporting.spans.Follow(t.stored.rec, &before, &t.state) {
 		t.Queue(transfer.Persist{}) // persist the trace IDs before any bytes are transferred
 	}
 	t.updateIsolation()
@@ -190,6 +190,8 @@ func (t *transferActor) Execute(ctx actor.Context, e any) {
 		e.isolation.end()
 	case stopSelf:
 		t.release(ctx)
+	default:
+		owner.ReportUnknown(ctx, e)
 	}
 }
 
@@ -227,6 +229,8 @@ func (t *transferActor) OnResult(ctx actor.Context, msg any) {
 		t.onIsolationDue(ctx, msg)
 	case *isolationSurvived:
 		t.onIsolationSurvived(ctx, msg)
+	default:
+		owner.ReportUnknown(ctx, msg)
 	}
 }
 

@@ -1,7 +1,6 @@
 package transferactor
 
 import (
-	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -39,18 +38,6 @@ type reporting struct {
 
 // tick triggers the next publication of progress.
 type tick struct{}
-
-// statePool recycles the 3 KiB state copy that apply makes for each event. Actors must not share state, so the
-// linter forbids package sync here, but no other goroutine sees these copies.
-var statePool = sync.Pool{New: func() any { return new(transfer.State) }} //nolint:forbidigo // the pool only recycles memory
-
-func pooledCopy(s *transfer.State) *transfer.State {
-	c := statePool.Get().(*transfer.State) //nolint:forbidigo // the pool only recycles memory
-	*c = *s
-	return c
-}
-
-func recycle(s *transfer.State) { statePool.Put(s) } //nolint:forbidigo // the pool only recycles memory
 
 // outline has the fields of a transfer's state whose changes the actor reports.
 type outline struct {
@@ -155,8 +142,7 @@ func (t *transferActor) keepsPermit() bool {
 func (t *transferActor) publishRecorded(ctx actor.Context) {
 	t.reporting.spans.Recorded()
 	ended := t.state.Phase.Terminal() && t.stored.phase == t.state.Phase
-	if ended && t.reporting.beforeEnd != nil {
-		recycle(t.reporting.beforeEnd)
+	if ended {
 		t.reporting.beforeEnd = nil
 	}
 	if ended || (!t.state.Phase.Terminal() && t.state.Dormant()) || t.changed() {

@@ -11,6 +11,7 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -82,9 +83,9 @@ func (a *warmActor) fits(s *warm.State, room int) bool {
 	return proto.Size(a.seal(s))+room <= storage.MaxRecordSize
 }
 
-// Restore implements entity.Logic.
-func (a *warmActor) Restore(ctx actor.Context, body []byte) error {
-	a.Stopped(ctx)
+// Load implements entity.Logic.
+func (a *warmActor) Load(ctx actor.Context, body []byte) error {
+	a.OnStop(ctx)
 	a.set = warm.Set{Name: a.At.ID}
 	a.message = &recordpb.WarmState{}
 	a.body = nil
@@ -107,14 +108,14 @@ func (a *warmActor) Restore(ctx actor.Context, body []byte) error {
 // Encode implements entity.Logic.
 func (a *warmActor) Encode() (proto.Message, error) { return a.writing, nil }
 
-// Idle implements entity.Logic.
-func (a *warmActor) Idle() (bool, time.Time) { return a.set.Idle() }
+// OnIdle implements entity.Logic.
+func (a *warmActor) OnIdle() (bool, time.Time) { return a.set.Idle() }
 
-// Stopped implements entity.Logic.
-func (a *warmActor) Stopped(actor.Context) { entity.StopTimers(a.timer, a.checkpoint) }
+// OnStop implements entity.Logic.
+func (a *warmActor) OnStop(actor.Context) { entity.StopTimers(a.timer, a.checkpoint) }
 
-// HandleRequest implements entity.Logic.
-func (a *warmActor) HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+// OnRequest implements entity.Logic.
+func (a *warmActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	ev, err := a.eventOf(r)
 	if err != nil {
 		return err
@@ -147,13 +148,15 @@ func (a *warmActor) eventOf(r *message.EntityRequest) (warm.Event, *errcode.Erro
 	return nil, entity.Unreadable(r.Op)
 }
 
-// HandleResult implements entity.Logic.
-func (a *warmActor) HandleResult(ctx actor.Context, msg any) {
+// OnResult implements entity.Logic.
+func (a *warmActor) OnResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case stopFailed:
 		a.Refuse(ctx, backend.AsError(msg.err))
 		a.Reload(ctx)
 	case warm.Event:
 		a.report(ctx, msg)
+	default:
+		owner.ReportUnknown(ctx, msg)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -49,7 +50,7 @@ func (a *warmActor) dispatch(ctx actor.Context, effect warm.Effect, w *work, req
 		a.body = a.seal(e.State)
 		a.queueWrite()
 	case warm.Remove:
-		a.Stopped(ctx)
+		a.OnStop(ctx)
 		a.body = nil
 		a.lastWrite = nil
 		a.Queue(entity.Forget{})
@@ -129,11 +130,13 @@ func (a *warmActor) dispatch(ctx actor.Context, effect warm.Effect, w *work, req
 	case warm.LogWarning:
 		a.log.Warn("warm set download has a warning",
 			slog.String("transfer", e.Transfer), slog.Any("warning", e.Warning))
+	default:
+		owner.ReportUnknown(ctx, e)
 	}
 }
 
-// Perform implements entity.Logic.
-func (a *warmActor) Perform(ctx actor.Context, effect any) {
+// Execute implements entity.Logic.
+func (a *warmActor) Execute(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case *write:
 		if e == a.lastWrite {
@@ -147,6 +150,8 @@ func (a *warmActor) Perform(ctx actor.Context, effect any) {
 		a.Go(ctx, e.do)
 	case warm.Then:
 		a.report(ctx, e.Event)
+	default:
+		owner.ReportUnknown(ctx, e)
 	}
 }
 

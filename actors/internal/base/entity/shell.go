@@ -18,25 +18,25 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Logic is the behavior of one kind of entity. The actor calls its methods one at a time, so they
-// must not block and need no locks.
+// Logic is the behavior of one kind of entity. It has the steps of [owner.Logic], but the [Shell] reads and writes the
+// record. The actor calls its methods one at a time, so they must not block and need no locks.
 type Logic interface {
-	// Restore loads the record's body, nil if there is none.
-	Restore(ctx actor.Context, body []byte) error
-	// HandleRequest handles a request. Unless it returns an error, it must respond, now or later.
-	HandleRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error
-	// HandleResult handles the result of a goroutine or a timer.
-	HandleResult(ctx actor.Context, msg any)
-	// Perform executes a pending effect.
-	Perform(ctx actor.Context, effect any)
+	// Load decodes the record's body, which is nil if there is none.
+	Load(ctx actor.Context, body []byte) error
+	// OnRequest handles a request. Unless it returns an error, it must respond, now or later.
+	OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error
+	// OnResult handles the result of a goroutine or a timer.
+	OnResult(ctx actor.Context, msg any)
+	// Execute starts the next queued effect.
+	Execute(ctx actor.Context, effect any)
 	// Encode returns the body to write to the record.
 	Encode() (proto.Message, error)
-	// Idle reports whether there is nothing to do before the next request, or before until if that
+	// OnIdle reports whether there is nothing to do before the next request, or before until if that
 	// is not zero.
-	Idle() (yes bool, until time.Time)
-	// Stopped is called when the actor stops or has lost its record, possibly more than once. It
+	OnIdle() (yes bool, until time.Time)
+	// OnStop is called when the actor stops or has lost its record, possibly more than once. It
 	// stops timers, frees resources, and refuses requests that still wait for a response.
-	Stopped(ctx actor.Context)
+	OnStop(ctx actor.Context)
 }
 
 // Shell is the actor of an entity. The type that implements [Logic] embeds it.
@@ -59,10 +59,14 @@ type Shell struct {
 	health   Health
 }
 
+// ownerLogic adapts a [Logic] to [owner.Logic]. It is a separate type, so that a Logic that embeds Shell does not
+// inherit methods with the names of its own.
+type ownerLogic struct{ *Shell }
+
 // New returns the actor that runs a logic.
 func New(cfg *Config, start Start, logic Logic) *Shell {
 	e := &Shell{Start: start, Read: cfg.Records.ReadEntity, cfg: cfg, logic: logic}
-	e.Actor = owner.New(start.At.ID, e, cfg.NewScope)
+	e.Actor = owner.New(start.At.ID, ownerLogic{e}, cfg.NewScope)
 	return e
 }
 
@@ -95,7 +99,7 @@ func (e *Shell) Receive(ctx actor.Context) {
 }
 
 // Load implements owner.Logic.
-func (e *Shell) Load(ctx actor.Context) {
+func (e ownerLogic) Load(ctx actor.Context) {
 	e.Go(ctx, func(c context.Context) any {
 		msg := &recordLoaded{}
 		msg.rec, msg.err = e.Read(c, e.At)
@@ -119,7 +123,7 @@ func (e *Shell) onLoaded(ctx actor.Context, msg *recordLoaded) {
 		return
 	default:
 		e.Record = msg.rec
-		if cause := e.logic.Restore(ctx, msg.rec.Body); cause != nil {
+		if cause := e.logic.Load(ctx, msg.rec.Body); cause != nil {
 			err = record.Unreadable(e.At, cause)
 		}
 	}
@@ -136,9 +140,15 @@ func (e *Shell) onLoaded(ctx actor.Context, msg *recordLoaded) {
 }
 
 // OnRequest implements owner.Logic.
-func (e *Shell) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
+func (e ownerLogic) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
+	e.Dispatch(ctx, request, sender)
+}
+
+// Dispatch passes a request to the logic, and responds with the error if it fails.
+func (e *Shell) Dispatch(ctx actor.Context, request any, sender *actor.PID) {
 	r, ok := request.(*message.EntityRequest)
 	if !ok {
+		owner.ReportUnknown(ctx, request)
 		return
 	}
 	e.lister = nil
@@ -146,7 +156,7 @@ func (e *Shell) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
 	if r.Listed {
 		e.lister = sender
 	}
-	if err := e.logic.HandleRequest(ctx, r, sender); err != nil {
+	if err := e.logic.OnRequest(ctx, r, sender); err != nil {
 		owner.Refuse(ctx, sender, err)
 	}
 }
@@ -165,7 +175,7 @@ func Unreadable(op string) *errcode.Error {
 }
 
 // Execute implements owner.Logic.
-func (e *Shell) Execute(ctx actor.Context, effect any) {
+func (e ownerLogic) Execute(ctx actor.Context, effect any) {
 	e.shown = nil
 	switch effect.(type) {
 	case Save:
@@ -173,12 +183,12 @@ func (e *Shell) Execute(ctx actor.Context, effect any) {
 	case Forget:
 		e.forget(ctx)
 	default:
-		e.logic.Perform(ctx, effect)
+		e.logic.Execute(ctx, effect)
 	}
 }
 
 // OnResult implements owner.Logic.
-func (e *Shell) OnResult(ctx actor.Context, msg any) {
+func (e ownerLogic) OnResult(ctx actor.Context, msg any) {
 	e.shown = nil
 	switch msg := msg.(type) {
 	case *recordLoaded:
@@ -186,13 +196,13 @@ func (e *Shell) OnResult(ctx actor.Context, msg any) {
 	case *recordSaved:
 		e.onSaved(ctx, msg)
 	default:
-		e.logic.HandleResult(ctx, msg)
+		e.logic.OnResult(ctx, msg)
 	}
 }
 
 // OnIdle implements owner.Logic.
-func (e *Shell) OnIdle(ctx actor.Context, lastSeen int) {
-	if idle, until := e.logic.Idle(); idle {
+func (e ownerLogic) OnIdle(ctx actor.Context, lastSeen int) {
+	if idle, until := e.logic.OnIdle(); idle {
 		ctx.Request(e.Reports, &Idle{
 			At:             e.At,
 			LastSeen:       lastSeen,
@@ -206,8 +216,8 @@ func (e *Shell) OnIdle(ctx actor.Context, lastSeen int) {
 }
 
 // OnStop implements owner.Logic.
-func (e *Shell) OnStop(ctx actor.Context) {
-	e.logic.Stopped(ctx)
+func (e ownerLogic) OnStop(ctx actor.Context) {
+	e.logic.OnStop(ctx)
 	e.Refuse(ctx, record.OutcomeUnknown(e.At.ID))
 }
 
@@ -265,7 +275,7 @@ func (e *Shell) onSaved(ctx actor.Context, msg *recordSaved) {
 		// based on a state that is not recorded.
 		e.cfg.Logger.Warn("record was taken over by another process", slog.String("entity", e.At.String()))
 		e.Lose(ctx, record.NotHere(e.At.ID))
-		e.logic.Stopped(ctx)
+		e.logic.OnStop(ctx)
 		ctx.Send(e.Reports, &Lost{At: e.At})
 		return
 	}

@@ -2,17 +2,20 @@ package owner
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/base/message"
+	"godwit/internal/invariants"
 	"godwit/internal/panics"
 	"godwit/transfer/errcode"
 )
 
-// Logic defines the behavior of an actor. Its methods are never called concurrently and must not block.
+// Logic defines the behavior of an actor. Its methods are never called concurrently and must not block. They pass
+// any request, effect or result that they have no case for to [ReportUnknown].
 type Logic interface {
 	// Load starts loading the actor's persisted state. It must eventually call [Actor.Own] on success or [Actor.Lose] on failure.
 	Load(ctx actor.Context)
@@ -92,6 +95,18 @@ func (a *Actor) Receive(ctx actor.Context) {
 		if msg.scope == a.Scope {
 			panic(msg.cause)
 		}
+	case *actor.Stopped, *actor.DeadLetterResponse: // nothing to do
+	default:
+		ReportUnknown(ctx, msg)
+	}
+}
+
+// ReportUnknown logs a message or an effect that an actor has no case for, which is a bug. It also fails tests.
+func ReportUnknown(ctx actor.Context, msg any) {
+	err := fmt.Errorf("%s has no case for %T", ctx.Self().Id, msg)
+	ctx.ActorSystem().Logger().Error("actor received an unknown message", slog.Any("error", err))
+	if failTest := invariants.Report.Load(); failTest != nil {
+		(*failTest)(err)
 	}
 }
 
