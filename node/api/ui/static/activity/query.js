@@ -65,8 +65,8 @@ export function listsOf(query) {
     const own = { ...sections[section]?.filter, topLevel: topLevel && section !== 'attention', ...filter, pageSize, pageToken };
     const page = request(own);
     // The filter of this section lacks completed transfers, so those with a warning join its first page.
-    const doubts = section === 'attention' && !pageToken && !filter.status && request({ ...filter, needsAttention: true, status: 'COMPLETED', pageSize });
-    if (doubts) return { page, doubts, held };
+    const withWarning = section === 'attention' && !pageToken && !filter.status && request({ ...filter, needsAttention: true, status: 'COMPLETED', pageSize });
+    if (withWarning) return { page, withWarning, held };
     return section === 'running' && topLevel ? { active, page, held } : { page, held };
   }
   return {

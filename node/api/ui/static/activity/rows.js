@@ -60,7 +60,7 @@ function selects({ kind, search }, row) {
 // ownTransfers returns the transfers that have a row of their own. One may be in several lists, of which the first is the latest.
 function ownTransfers({ query, lists }) {
   const latest = (t) => lists.active?.transfers.find(({ id }) => id === t.id) ?? t;
-  if (query.paged || query.kind) return [lists.page, lists.doubts].flatMap((list) => list?.transfers.map(latest) ?? []);
+  if (query.paged || query.kind) return [lists.page, lists.withWarning].flatMap((list) => list?.transfers.map(latest) ?? []);
   const { active, running, queued, errors, ended, labeled, held, waiting = held } = lists;
   const topLevel = active.transfers.filter((t) => query.flat || !(t.sync || t.completionGroup));
   const all = [...topLevel, ...[running, queued, errors, ended, waiting, labeled].flatMap((list) => list?.transfers ?? [])];

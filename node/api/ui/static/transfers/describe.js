@@ -9,11 +9,11 @@ export const ended = (t) => ['COMPLETED', 'FAILED', 'CANCELED'].includes(t.statu
 
 // The node decides what needs attention. hasProblem omits what a user holds back, as the node's summary does.
 export const hasProblem = (work) => Boolean(work.attention) && !work.attention.code.startsWith('work.');
-export const hasDoubt = (work) => work.status === 'COMPLETED' && hasProblem(work);
+export const hasWarning = (work) => work.status === 'COMPLETED' && hasProblem(work);
 export const awaitsRepair = (t) => t.status === 'PAUSED' && hasProblem(t);
 
 // hidesProblem reports whether the status of a transfer does not tell that something is wrong.
-export const hidesProblem = (t) => hasDoubt(t) || awaitsRepair(t);
+export const hidesProblem = (t) => hasWarning(t) || awaitsRepair(t);
 
 // isVerified reports that the content was compared with an expected checksum. The API does not tell an expected SHA-256
 // from one that was only computed on request, so a transfer with such a request does not count.
@@ -39,7 +39,7 @@ export function why(t) {
   if (t.waitReason) return t.waitReason; // includes the time at which the transfer resumes
   const reasons = t.status === 'PAUSED' ? t.pauseReasons.filter((r) => r !== 'APPLICATION' && r !== 'RECOVERABLE_ERROR').map(lower) : [];
   if (t.error && t.status !== 'COMPLETED') reasons.push(explainError(t));
-  if (hasDoubt(t)) reasons.push(explain(t.attention));
+  if (hasWarning(t)) reasons.push(explain(t.attention));
   if (t.cancelReason) reasons.push(t.cancelReason);
   if (t.skipped) reasons.push('skipped: the destination exists');
   const wait = t.retryTime && !ended(t) ? secondsBetween(Date.now(), t.retryTime) : 0;
