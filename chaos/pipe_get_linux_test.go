@@ -14,6 +14,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"godwit/chaos/nodes"
 	"godwit/internal/speedtest"
@@ -140,6 +141,40 @@ func TestPipeLargerThanTheDisk(t *testing.T) {
 		}
 		g.leftNothing()
 	})
+}
+
+// Each reader pauses until the others have had their turn, so all downloads read as far ahead as they may.
+func TestPipesShareTheDisk(t *testing.T) {
+	for _, tc := range []struct {
+		disk    string
+		readers int
+	}{{"20m", 1}, {"80m", 4}, {"200m", 4}} {
+		t.Run(fmt.Sprint(tc), func(t *testing.T) {
+			g := newPipedGet(t, webtest.Behavior{})
+			if err := syscall.Mount("", g.data, "", syscall.MS_REMOUNT, "size="+tc.disk); err != nil {
+				t.Fatal(err)
+			}
+			commands := map[*nodes.Process]*os.File{}
+			for range tc.readers {
+				p, out := g.start("--retries", "0")
+				commands[p] = out
+			}
+			for offset := int64(0); offset < pipedSize; offset += 16 * mib {
+				for _, out := range commands {
+					_ = out.SetReadDeadline(time.Now().Add(time.Minute))
+					if got := g.read(out, offset, offset+16*mib); got != offset+16*mib {
+						t.Fatalf("output ended after %d bytes", got)
+					}
+				}
+			}
+			for p, out := range commands {
+				if code := g.finish(p, out, pipedSize); code != 0 {
+					t.Errorf("got exit code %d", code)
+				}
+			}
+			g.leftNothing()
+		})
+	}
 }
 
 // TestKillGetToPipe_Long interrupts the command, its reader or the command that runs its node. The output must be a

@@ -3,7 +3,8 @@ package transfer
 // A download to standard output is an ordinary download to a file, which one client reads from start to end. If the
 // file does not fit into Spec.WindowSize, only a window of it stays on the disk:
 //
-//  1. No space is reserved. Parts are fetched in order, and none begins beyond the window.
+//  1. No space is reserved. Parts are fetched in order, and none begins beyond the window, which shrinks
+//     with the free space.
 //  2. The bytes behind the reader are hashed, and reported by Consumed.
 //  3. Their end is recorded in Gen.Discarded. From then on, a read before that offset fails.
 //  4. Only then does Discard free their space, and the window moves.
@@ -14,6 +15,8 @@ package transfer
 const (
 	// minWindow leaves room for the bytes that are kept behind the reader.
 	minWindow = 32 << 20
+	// minSpace is the disk space for those bytes and for records, without the part that is being fetched.
+	minSpace = 10 << 20
 	// maxResumableWindow keeps the connections near the reader.
 	maxResumableWindow = 1 << 30
 )
@@ -22,10 +25,12 @@ const (
 func (s *State) Window() int64 {
 	spec := &s.Spec
 	size := max(spec.WindowSize, minWindow)
-	fits := !s.Gen.Plan.Growing && s.Gen.Plan.Size <= size
+	fits := !s.Gen.Plan.Growing && s.Gen.Plan.Size <= spec.WindowSize
+	// WindowSize is half of the free space. A download that cannot reserve its size waits without filling the disk.
+	noRoom := spec.WindowSize < (minSpace+s.Gen.Plan.PartSize)/2
 	needsFile := spec.RandomAccess || spec.RemoveSource || !spec.ContinueFrom.IsZero()
 	switch {
-	case spec.WindowSize <= 0, fits, needsFile, !spec.Destination.Scheme().IsLocal():
+	case noRoom, fits, needsFile, !spec.Destination.Scheme().IsLocal():
 		return 0
 	case s.Gen.Resumable:
 		// Such a source may drop an idle connection without harm, so leave space for other downloads.

@@ -28,10 +28,15 @@ func TestWindow(t *testing.T) {
 		change func(*State)
 		want   int64
 	}{
-		"resumable":             {func(*State) {}, 64 << 20},
-		"not resumable":         {func(s *State) { s.Gen.Resumable = false }, 128 << 20},
-		"one byte too large":    {func(s *State) { s.Gen.Plan.Size = 128<<20 + 1 }, 64 << 20},
-		"nearly full disk":      {func(s *State) { s.Spec.WindowSize = 1 }, minWindow},
+		"resumable":          {func(*State) {}, 64 << 20},
+		"not resumable":      {func(s *State) { s.Gen.Resumable = false }, 128 << 20},
+		"one byte too large": {func(s *State) { s.Gen.Plan.Size = 128<<20 + 1 }, 64 << 20},
+		"nearly full disk":   {func(s *State) { s.Spec.WindowSize = 21 << 20 }, minWindow},
+		"no room for a part": {func(s *State) { s.Spec.WindowSize = 20 << 20 }, 0},
+		"small file on a small disk": {func(s *State) {
+			s.Spec.WindowSize = 8 << 20
+			s.Gen.Plan = parts.Plan{Size: 20 << 20, PartSize: 2 << 20}
+		}, minWindow},
 		"large disk":            {func(s *State) { s.Spec.WindowSize = 1 << 39 }, maxResumableWindow},
 		"no size":               {func(s *State) { s.Gen = Generation{Plan: parts.Plan{Size: -1, Growing: true}} }, 128 << 20},
 		"no size until its end": {func(s *State) { s.Gen = Generation{Plan: parts.Plan{Size: 1, Growing: true}} }, 128 << 20},

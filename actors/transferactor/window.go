@@ -17,14 +17,16 @@ const (
 	// keptBehindReader is how many bytes stay behind the reader. If its connection breaks, a client asks again for the
 	// bytes that were in transit.
 	keptBehindReader = 8 << 20
-	// maxDiscardStep limits how many bytes are discarded at a time. Each step costs a write of the record.
+	// minDiscardStep and maxDiscardStep limit how many bytes are discarded at a time. Each step costs a write of the record.
+	minDiscardStep = 1 << 20
 	maxDiscardStep = 64 << 20
 	// readerPollInterval is how often the reader's position is checked.
 	readerPollInterval = 10 * time.Millisecond
 )
 
 // followReader returns the window of the download, or nil if it has none; see [transfer.State.Window]. Until the run
-// ends, it hashes the bytes behind the reader and reports them as consumed.
+// ends, it hashes the bytes behind the reader and reports them as consumed. It also limits the bytes ahead of the
+// reader: all windows together may fill half of the space that is free at that moment.
 func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
 	size := t.state.Window()
 	if size == 0 {
@@ -36,11 +38,22 @@ func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
 	report := t.Reporter(ctx)
 	prefix := newHashedPrefix(&t.state)
 	hashes := len(t.state.Digests()) > 0
-	step := min(size/8, maxDiscardStep) &^ (1<<20 - 1)
+	step := min(size/8, maxDiscardStep) &^ (minDiscardStep - 1)
 	window := fetch.NewWindow(gen.Discarded, size)
 	t.Go(ctx, func(context.Context) any {
+		t.cfg.Readers.Windows.Add(1)
+		defer t.cfg.Readers.Windows.Add(-1)
 		for retry.Sleep(run.Context(), readerPollInterval) == nil {
-			end := (t.cfg.Readers.Position(t.ID) - keptBehindReader) / step * step
+			position := t.cfg.Readers.Position(t.ID)
+			share := size
+			if disk, ok := store.(backend.Discarder); ok {
+				share = disk.FreeSpace(backend.Upload(gen.Upload)) / 2 / t.cfg.Readers.Windows.Load()
+			}
+			window.Limit(position + max(share-gen.Plan.PartSize, 0))
+			end := (position - keptBehindReader) / step * step
+			if share < 2*step || end < prefix.size {
+				end = (position - keptBehindReader) / minDiscardStep * minDiscardStep
+			}
 			if end <= window.Start() || end < prefix.size {
 				continue
 			}

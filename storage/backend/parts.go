@@ -216,6 +216,8 @@ type ConditionChecker interface {
 type Discarder interface {
 	// DiscardStart frees the first size bytes of an upload, which then read as zeros. size is a multiple of 1 MiB.
 	DiscardStart(ctx context.Context, up Upload, size int64) error
+	// FreeSpace returns how many bytes are free on the disk of an upload, or 0 if that is unknown.
+	FreeSpace(up Upload) int64
 }
 
 // LeftoverFinder is a [PartWriter] that can find the partial files of other uploads.

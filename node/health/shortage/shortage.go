@@ -11,6 +11,7 @@ import (
 
 	"godwit/internal/panics"
 	"godwit/node/config"
+	"godwit/storage/disk"
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
@@ -131,6 +132,9 @@ func (s *Watcher) Why(spec *request.Spec) string {
 	}
 	return ""
 }
+
+// Space calls [disk.Space].
+func Space(folder string) (free, size float64, err error) { return disk.Space(folder) }
 
 // FreeSpace returns the first result of [Space].
 func FreeSpace(folder string) (float64, error) {

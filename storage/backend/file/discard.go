@@ -3,6 +3,7 @@ package file
 import (
 	"context"
 	"os"
+	"path/filepath"
 
 	"godwit/storage/backend"
 	"godwit/storage/disk"
@@ -28,4 +29,10 @@ func (o *Backend) DiscardStart(ctx context.Context, up backend.Upload, size int6
 	}
 	defer f.Close()
 	return disk.PunchHole(f, 0, size)
+}
+
+// FreeSpace implements [backend.Discarder].
+func (o *Backend) FreeSpace(up backend.Upload) int64 {
+	free, _, _ := disk.Space(filepath.Dir(up.Name))
+	return int64(free)
 }

@@ -48,7 +48,8 @@ func (f *fetcher) reply(m advance, next int, ok bool) {
 	_, hasReadAhead := f.nextReadAhead()
 	isRest := m.worker.wanted.Load() < 0
 	tooMany := isRest && (f.working() > f.target() || (hasReadAhead && f.working() > 1 && !f.isReadAhead(next)))
-	if ok && (f.ended || f.run.finishing.Load() || m.worker.retired.Load() || tooMany || f.isOffered(next) || f.mustYield(next)) {
+	mayWait := ok && f.isBeyondWindow(next)
+	if ok && (f.ended || f.run.finishing.Load() || m.worker.retired.Load() || tooMany || f.isOffered(next) || (mayWait && f.mustYield(next))) {
 		f.dispatcher.Release(m.worker.id)
 		ok = false
 	}
@@ -57,7 +58,9 @@ func (f *fetcher) reply(m advance, next int, ok bool) {
 		return
 	}
 	f.shortenRun(m.worker.id)
-	m.worker.next <- f.assign(next, f.dispatcher.Last(m.worker.id))
+	work := f.assign(next, f.dispatcher.Last(m.worker.id))
+	work.mayWait = mayWait
+	m.worker.next <- work
 }
 
 // measure notes how long a worker took for the part that it has finished.

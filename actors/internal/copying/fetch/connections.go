@@ -64,7 +64,7 @@ func (f *fetcher) assign(first, last int) assignment {
 			last = begun.Number - 1
 		}
 	}
-	return assignment{part: first, last: last, beginning: backend.Part(f.Gen.Ledger.Beginning(first)), ok: true}
+	return assignment{part: first, last: last, beginning: backend.Part(f.Gen.Ledger.Beginning(first)), ok: true, mayWait: len(f.workers) == 0}
 }
 
 func (f *fetcher) startNext() bool {

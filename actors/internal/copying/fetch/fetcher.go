@@ -185,6 +185,8 @@ type assignment struct {
 	// beginning has the stored bytes of part.
 	beginning backend.Part
 	ok        bool
+	// mayWait means that part may be beyond the window. Other parts are fetched even if the window has shrunk since.
+	mayWait bool
 }
 
 // Fetch fetches the missing parts, starting with the kept response of the run. It returns when all

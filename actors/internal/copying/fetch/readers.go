@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"godwit/transfer"
@@ -17,6 +18,8 @@ type Readers struct {
 	fetchers map[string]*fetcher
 	// positions maps the ID of a download with a window to the offset of its reader, as an *atomic.Int64.
 	positions sync.Map
+	// Windows counts the running downloads with a window, which share the free space.
+	Windows atomic.Int64
 }
 
 // ReadRequest is what a reader needs next.

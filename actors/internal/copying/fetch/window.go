@@ -17,9 +17,11 @@ const windowPollInterval = 5 * time.Millisecond
 type Window struct {
 	size  int64
 	start atomic.Int64
+	// limit is the last offset at which a part may begin. Unlike start, it can decrease.
+	limit atomic.Int64
 }
 
-// NewWindow returns a window of size bytes that begins at start.
+// NewWindow returns a window of size bytes that begins at start. Its limit is 0; see [Window.Limit].
 func NewWindow(start, size int64) *Window {
 	w := &Window{size: size}
 	w.start.Store(start)
@@ -36,13 +38,18 @@ func (w *Window) MoveTo(start int64) {
 	}
 }
 
+// Limit shortens the window so that no part begins after offset, until the next call. The part at the start of the
+// window is always allowed.
+func (w *Window) Limit(offset int64) { w.limit.Store(offset) }
+
 // isBeyondWindow reports whether a part begins beyond the window.
 func (f *fetcher) isBeyondWindow(part int) bool {
 	if f.Window == nil {
 		return false
 	}
 	offset, _ := f.Gen.Plan.Part(part)
-	return offset-f.Window.start.Load() >= f.Window.size
+	start := f.Window.Start()
+	return offset-start >= f.Window.size || offset > max(start, f.Window.limit.Load())
 }
 
 // shortenRun frees the end of a worker's run, so that all connections fit into the window.
@@ -70,9 +77,6 @@ func (f *fetcher) startInWindow(id int) bool {
 
 // mustYield reports whether a worker must exit instead of waiting for the window to reach a part.
 func (f *fetcher) mustYield(part int) bool {
-	if !f.isBeyondWindow(part) {
-		return false
-	}
 	_, earlier := f.dispatcher.Missing(1, part-1)
 	return earlier || len(f.workers) > 1
 }

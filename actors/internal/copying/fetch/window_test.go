@@ -20,6 +20,7 @@ func TestWindowBoundsAnySource(t *testing.T) {
 		count := rapid.IntRange(1, 16).Draw(rt, "parts")
 		size := rapid.Int64Range(1, 8).Draw(rt, "window") * partSize
 		connections := rapid.IntRange(0, 4).Draw(rt, "connections")
+		limits := rapid.SliceOfN(rapid.Int64Range(0, 8), 1, 4).Draw(rt, "parts ahead of the start")
 		var problem error
 		synctest.Test(t, func(*testing.T) {
 			r := newRig(t, count, false)
@@ -28,7 +29,10 @@ func TestWindowBoundsAnySource(t *testing.T) {
 			window := NewWindow(0, size)
 			r.cfg.Window = window
 			stored := map[int]bool{}
+			checks := 0
 			check := func() {
+				checks++
+				window.Limit(window.Start() + limits[checks%len(limits)]*partSize)
 				for _, ev := range r.take() {
 					if p, ok := ev.(transfer.PartStored); ok {
 						stored[p.Part.Number] = true

@@ -142,7 +142,7 @@ func (w *worker) closeAnswer() {
 // fetchPart fetches one part, or a step of it, and reports whether there is more to do.
 func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 	ctx := w.run.ctx
-	if !w.awaitLeader() || !w.awaitWindow() {
+	if !w.awaitLeader() || (w.mayWait && !w.awaitWindow()) {
 		return false, nil, nil
 	}
 	offset, size := w.Gen.Plan.Part(w.part)

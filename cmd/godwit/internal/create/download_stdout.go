@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -14,6 +15,9 @@ import (
 	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
+
+// minShare is the size in bytes below which a window would save no space.
+const minShare = 16 << 20
 
 // stdoutTarget is standard output as the destination of a download.
 type stdoutTarget struct {
@@ -63,7 +67,10 @@ func (o *stdoutTarget) file(url string) (string, error) {
 		return "", err
 	}
 	if free, err := shortage.FreeSpace(dir); err == nil {
-		o.transfer.WindowSize = new(max(int64(free/2), 1))
+		// Commands that start together see the same free space, so each takes a share.
+		locks, _ := fs.Glob(os.DirFS(filepath.Dir(file)), "*.lock")
+		half := int64(free / 2)
+		o.transfer.WindowSize = new(max(half/int64(max(len(locks), 1)), min(half, minShare), 1))
 	}
 	return file, nil
 }

@@ -1,6 +1,6 @@
 //go:build !linux && !darwin
 
-package shortage
+package disk
 
 import "errors"
 
