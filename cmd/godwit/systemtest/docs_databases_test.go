@@ -35,7 +35,7 @@ func TestManualRestoresADatabase(t *testing.T) {
 	page = strings.ReplaceAll(page, "$(date +%F)", "$DAY") // the test may run at midnight
 	var blocks []string
 	for i, part := range strings.Split(page, "```") {
-		if i%2 == 1 {
+		if i%2 == 1 && !strings.HasPrefix(part, "console") { // TestManualExamples runs those
 			_, code, _ := strings.Cut(part, "\n")
 			blocks = append(blocks, code)
 		}

@@ -42,6 +42,7 @@ mkdir -p example.com/uploads files.example.com/in gpu1 gpu2 gpu3
 create s3/data/2026/orders.csv 48210
 create s3/data/2026/prices.csv 9120
 create s3/data/2026/logs/jan.gz 310455
+create s3/backup/dumps/shop-2026-03-01.dump 482133
 create hub/config.json 662
 create hub/model.safetensors 1200000
 
