@@ -21,7 +21,7 @@ func (m *machine) onCancel(taskExists bool) *errcode.Error {
 	case m.Phase.Ended(), decided && m.outcome().Ended():
 		return m.refuse(errcode.State, "cancel", "group has already finished")
 	case m.Phase == PhaseTriggered, decided, taskExists:
-		return m.refuse(errcode.State, "cancel", "task has already started; to stop it: godwit task cancel "+TaskID(m.Spec.ID, m.Run))
+		return m.refuse(errcode.State, "cancel", "task is already queued or running; to stop it: godwit task cancel "+TaskID(m.Spec.ID, m.Run))
 	case m.MembersUnread, len(m.Adopting) > 0:
 		return m.refuse(errcode.Overloaded, "cancel", "members are still being loaded; try again")
 	}
