@@ -190,6 +190,15 @@ func TestStreamedPut(t *testing.T) {
 			}
 			w.wantObject(nil)
 		},
+		"advice": func(w *streamWorld) {
+			if got := w.shell(9, `"$0" put - s3://bucket/dump --checksum md5:`+strings.Repeat("1", 32)+` <"$1"`); strings.Contains(got.stderr, "is kept") {
+				w.Errorf("got %q, although streamed input is not kept", got.stderr)
+			}
+			w.shell(1, `"$0" put - s3://bucket/dump -- sh -c 'cat "$0"; exit 3' "$1"`)
+			if got := w.shell(0, `"$0" status`); strings.Contains(got.stdout, "transfer retry") {
+				w.Errorf("status advises a retry of a stream: %s", got.stdout)
+			}
+		},
 		"object exists": func(w *streamWorld) {
 			putObject(w, w.s3, "bucket/dump", []byte("old"))
 			w.shell(5, `"$0" put - s3://bucket/dump -- cat "$1"`)

@@ -44,7 +44,7 @@ func TestPutUploadsOnlyIfCommandSucceeds(t *testing.T) {
 		{"no output", []string{"false"}, 1, "[source.command_failed]", "old"},
 		{"late failure", []string{"sh", "-c", "head -c 1000000 /dev/zero; exec >&-; exit 3"}, 1, "exit status 3", "old"},
 		{"killed", []string{"sh", "-c", "echo half; kill -9 $$"}, 1, "[source.command_failed]", "old"},
-		{"missing", []string{"no-such-program"}, 1, "[source.command_failed]", "old"},
+		{"missing", []string{"no-such-program"}, 1, "with its arguments [source.command_failed]", "old"},
 		{"no shell", []string{"echo", "$HOME", "--detach", "--"}, 0, "", "$HOME --detach --\n"},
 		{"inherited input", []string{"cat"}, 0, "", "input"},
 		{"empty output", []string{"true"}, 0, "", ""},
@@ -95,6 +95,32 @@ func TestPutKeepsOtherUsesOfDoubleDash(t *testing.T) {
 		}
 	}
 	w.put(t, 2, "", "a", "s3://bucket/x", "--", "true")
+	w.put(t, 2, "", "-", "s3://bucket/empty", "--")
+	if _, ok := w.s3.Objects()["bucket/empty"]; ok {
+		t.Error("a missing command uploaded an empty object")
+	}
+	w.put(t, 0, "", "-", "s3://bucket/empty")
+}
+
+func TestPutLeavesNoInputUnmentioned(t *testing.T) {
+	speedtest.Slow(t)
+	if speedtest.Fork(t) {
+		return
+	}
+	w := newCopyWorld(t)
+	placetest.PutObject(t, w.s3, "bucket/dump", []byte("old"))
+	w.put(t, 5, "new", "-", "s3://bucket/dump")
+	if left := w.spooled(); len(left) > 0 {
+		t.Errorf("a rejected input was kept: %v", left)
+	}
+	failed := w.put(t, 9, "new", "-", "s3://bucket/other", "--checksum=md5:"+strings.Repeat("1", 32))
+	_, command, ok := strings.Cut(failed, "To delete it: godwit ")
+	if !ok {
+		t.Fatal("the error does not say how to delete the input")
+	}
+	if code := run(t.Context(), strings.Fields(command), strings.NewReader(""), io.Discard, io.Discard); code != 0 || len(w.spooled()) > 0 {
+		t.Errorf("%s: exit code %d; the spool has %v", command, code, w.spooled())
+	}
 }
 
 // cancelingWriter cancels a context when it is written to.

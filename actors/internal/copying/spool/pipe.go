@@ -80,7 +80,7 @@ func (r *pipeReader) Read(b []byte) (int, error) {
 	case r.ctx.Err() != nil:
 		return n, context.Cause(r.ctx)
 	}
-	return n, errcode.Errorf(errcode.InputLost, "input was interrupted before its end")
+	return n, errcode.Errorf(errcode.InputLost, "input is incomplete: its command failed or was interrupted")
 }
 
 func (r *pipeReader) read(b []byte) (int, error) {

@@ -22,7 +22,7 @@ import (
 type uploader struct {
 	*invocation
 	requests *requestBuilder
-	// producer is the command whose output replaces standard input, if any.
+	// producer is the command whose output replaces standard input. It is empty but not nil if nothing follows "--".
 	producer []string
 }
 

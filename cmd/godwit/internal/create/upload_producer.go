@@ -45,7 +45,7 @@ func startProducer(ctx context.Context, a *cli.App, argv []string) (*producer, e
 	cmd.WaitDelay = producerGrace
 	if err := cmd.Start(); err != nil {
 		cancel()
-		return nil, commandFailed(argv[0], errors.Join(err, output.Close()))
+		return nil, errcode.Errorf(errcode.SourceCommand, "nothing was uploaded: %v; check the program's name, and do not quote it with its arguments", errors.Join(err, output.Close()))
 	}
 	wait := sync.OnceValue(func() error { return commandFailed(argv[0], cmd.Wait()) })
 	return &producer{output: output, cancel: cancel, wait: wait}, nil

@@ -65,6 +65,9 @@ func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer
 		}
 		return err
 	}
+	if size == 0 && u.producer != nil && len(u.producer) == 0 {
+		return cli.Usagef("no command follows -- and standard input is empty; to upload an empty file, omit --")
+	}
 	if size == 0 && len(u.producer) > 0 && t.ExpectedSize == nil {
 		t.ExpectedSize = &size // the producer succeeded, so its empty output is not suspicious
 	}

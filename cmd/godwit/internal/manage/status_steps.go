@@ -11,6 +11,7 @@ import (
 	"godwit/cmd/godwit/internal/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 )
 
 // This file has the advice for work that needs attention. Only the node decides whether it does.
@@ -70,7 +71,7 @@ func transferSteps(t *pb.Transfer) steps {
 		return steps{"show", "ack"}
 	case t.GetDestination() == nil: // the record cannot be read, and so cannot be acknowledged
 		return steps{"explain", "rm"}
-	case notForRetry[errcode.Code(t.GetAttention().GetCode())]:
+	case notForRetry[errcode.Code(t.GetAttention().GetCode())], strings.HasSuffix(t.GetSource().GetUrl(), request.PipeSuffix):
 		return steps{"explain", "ack"}
 	}
 	return steps{"retry", "ack"}

@@ -16,6 +16,7 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/outgoing"
 	"godwit/transfer/place"
+	"godwit/transfer/request"
 )
 
 // explain adds the affected URL or path and a hint to the error of a failed or rejected transfer. Errors
@@ -28,7 +29,12 @@ func (r *Runner) explain(t *pb.Transfer, err error) error {
 	named := *refusal
 	named.Message = withSubject(subjectOf(t, cli.Describe(err)), refusal.Message)
 	err = &named
-	if advice := r.adviceFor(t, refusal); advice != "" {
+	advice := r.adviceFor(t, refusal)
+	if t.GetStatus() == pb.Transfer_FAILED && t.GetUpload().GetSpooled() && !strings.HasSuffix(t.GetSource().GetUrl(), request.PipeSuffix) {
+		advice = cmp.Or(advice, errcode.Code(refusal.Code).AdviceFor(refusal.Message))
+		advice = strings.TrimSpace(advice + "\n  The input is kept in the data folder. To delete it: " + cli.QuoteAll(r.command("rm", t.GetId())))
+	}
+	if advice != "" {
 		err = cli.WithAdvice(err, advice)
 	}
 	if progress.CodeMisleads(t) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -14,11 +15,13 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/client"
 	"godwit/cmd/godwit/internal/cli"
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/place"
 )
 
 // Runner holds the flags and logic shared by all commands that create transfers and wait for them.
@@ -102,6 +105,11 @@ func (r *Runner) RunOne(ctx context.Context, s *session.Session, want *pb.Transf
 	started := time.Now()
 	found, err := q.acquire(ctx, want)
 	if err != nil {
+		// No transfer owns a rejected input, so the user has no command to delete it.
+		spooled, isLocal := place.FilePath(want.GetSource().GetUrl())
+		if s.Embedded() && want.GetUpload().GetSpooled() && isLocal && client.CodeOf(err) == string(errcode.DestExists) {
+			_ = os.Remove(spooled) // the rejection is the error to report
+		}
 		r.printNextSteps(s, want, err)
 		return r.explain(want, err)
 	}
