@@ -198,6 +198,13 @@ func TestStreamedPut(t *testing.T) {
 			if got := w.shell(0, `"$0" status`); strings.Contains(got.stdout, "transfer retry") {
 				w.Errorf("status advises a retry of a stream: %s", got.stdout)
 			}
+			if got := w.shell(1, `"$0" put --detach - s3://bucket/dump <"$1"`); !strings.Contains(got.stderr, "space in the data folder") {
+				w.Errorf("got %q, want advice about the data folder", got.stderr)
+			}
+			putObject(w, w.s3, "bucket/small", []byte("x"))
+			if got := w.shell(1, `"$0" cp s3://bucket/small - >/dev/full`); !strings.Contains(got.stderr, "standard output [store.full]") {
+				w.Errorf("got %q, want store.full", got.stderr)
+			}
 		},
 		"object exists": func(w *streamWorld) {
 			putObject(w, w.s3, "bucket/dump", []byte("old"))

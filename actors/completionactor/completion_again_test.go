@@ -140,6 +140,9 @@ func TestCompletionAgainWithUndeliveredEvent(t *testing.T) {
 					if replaced != test.replaced || (!replaced && systemtest.CodeOf(err) != errcode.State) {
 						t.Fatalf("replaced: %t, %v", replaced, err)
 					}
+					if explained := strings.Contains(fmt.Sprint(err), "another attempt"); explained != (test.later == down) {
+						t.Errorf("got %v", err)
+					}
 				}
 				if waited := time.Since(began); waited > 10*time.Second {
 					t.Errorf("waited %v, although no attempt was in progress", waited)

@@ -109,6 +109,12 @@ func TestPutLeavesNoInputUnmentioned(t *testing.T) {
 	}
 	w := newCopyWorld(t)
 	placetest.PutObject(t, w.s3, "bucket/dump", []byte("old"))
+	if out := w.put(t, 0, "old", "-", "s3://bucket/dump"); !strings.Contains(out, "same content") {
+		t.Errorf("an identical input printed %q", out)
+	}
+	if out := w.put(t, 0, "new", "-", "s3://bucket/dump", "--if-exists=skip"); strings.Contains(out, "same content") {
+		t.Errorf("a skipped input printed %q", out)
+	}
 	w.put(t, 5, "new", "-", "s3://bucket/dump")
 	if left := w.spooled(); len(left) > 0 {
 		t.Errorf("a rejected input was kept: %v", left)

@@ -27,8 +27,15 @@ func (s *Requests) CreateCompletion(ctx context.Context, spec completion.Spec) (
 // failing task, that task first gets an extra attempt.
 func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
 	c, created, err := s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
-	if errcode.Has(err, errcode.State) && s.attemptFailingTask(ctx, spec.ID) {
+	if !errcode.Has(err, errcode.State) {
+		return c, created, err
+	}
+	switch after, failed := s.attemptFailingTask(ctx, spec.ID); {
+	case after.State.Phase == completion.PhaseDone:
 		return s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
+	case failed:
+		err = errcode.Errorf(errcode.State, "another attempt at the group's task failed: %s; to discard the task: godwit task cancel %s",
+			after.Task.State.Err.Message, after.State.TaskID)
 	}
 	return c, created, err
 }
@@ -36,21 +43,21 @@ func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec)
 // attemptWait is how long RecreateCompletion waits for an extra attempt. It is less than the timeout of a client's call.
 const attemptWait = 20 * time.Second
 
-// attemptFailingTask makes an extra attempt at a group's task if the last one failed, and reports whether the group is
-// then done. The attempt continues if it takes longer than attemptWait.
-func (s *Requests) attemptFailingTask(ctx context.Context, id string) bool {
+// attemptFailingTask makes an extra attempt at a group's task if the last one failed, and returns the group afterward
+// and whether that attempt failed. The attempt continues if it takes longer than attemptWait.
+func (s *Requests) attemptFailingTask(ctx context.Context, id string) (Completion, bool) {
 	ctx, cancel := context.WithTimeout(ctx, attemptWait)
 	defer cancel()
 	c, err := s.askCompletion(ctx, id, message.OpGet)
 	if err != nil || c.Task == nil || c.Task.State.Err == nil || TryTaskAgain(ctx, s.cluster, c.State.TaskID) != nil {
-		return false
+		return Completion{}, false
 	}
 	attempts := c.Task.State.Attempts
 	for failed := false; !failed && c.State.Phase == completion.PhaseTriggered && retry.Sleep(ctx, groupPoll) == nil; {
 		c, _ = s.askCompletion(ctx, id, message.OpGet) // the caller reports that the group has not finished
 		failed = c.Task != nil && c.Task.State.Phase == task.PhasePending && (c.Task.State.Attempts > attempts || !c.Task.State.MayTryAgain(time.Now()))
 	}
-	return c.State.Phase == completion.PhaseDone
+	return c, c.Task != nil && c.Task.State.Phase == task.PhasePending && c.Task.State.Attempts > attempts && c.Task.State.Err != nil
 }
 
 func (s *Requests) createCompletion(ctx context.Context, op string, state completion.State) (Completion, bool, error) {

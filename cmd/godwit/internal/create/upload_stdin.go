@@ -11,6 +11,7 @@ import (
 	"godwit/cmd/godwit/internal/progress"
 	"godwit/cmd/godwit/internal/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 	"godwit/transfer/place"
 )
 
@@ -62,6 +63,9 @@ func (u *uploader) spool(ctx context.Context, s *session.Session, t *pb.Transfer
 	if err != nil {
 		if cli.StoppedWaiting(err) && !u.Quiet.Quiet && u.App.Format != cli.JSON {
 			fmt.Fprintln(u.App.Stderr, "Interrupted while reading standard input. Nothing was uploaded.")
+		}
+		if cli.Describe(err).GetCode() == string(errcode.StoreFull) {
+			return cli.WithAdvice(err, "Free up space in the data folder, which stores the input before it is uploaded.")
 		}
 		return err
 	}

@@ -14,6 +14,9 @@ import (
 func Summary(first, t *pb.Transfer, elapsed time.Duration) string {
 	size := t.GetProgress().GetBytesDone()
 	words := []string{ShortSummary(t)}
+	if t.GetSkipped() && t.GetKeepIdentical() {
+		return strings.Join(append(words, "skipped: already exists with the same content"), "  ")
+	}
 	if t.GetSkipped() {
 		return strings.Join(append(words, "skipped: already exists"), "  ")
 	}

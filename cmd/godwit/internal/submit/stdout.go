@@ -30,6 +30,9 @@ func (p *pipeWriter) Write(data []byte) (int, error) {
 	n, err := p.w.Write(data)
 	p.used = true
 	p.closed = errors.Is(err, syscall.EPIPE)
+	if errors.Is(err, syscall.ENOSPC) {
+		return n, errcode.Errorf(errcode.StoreFull, "no space left for standard output")
+	}
 	return n, err
 }
 
