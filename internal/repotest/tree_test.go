@@ -11,14 +11,15 @@ import (
 // summarized matches the packages that share the line of a folder above them in the tree.
 var summarized = regexp.MustCompile(`^(\.$|(client|embedded|examples|protos|docs|deploy|internal/network|actors/internal/\w+|storage/backend/\w+)/)`)
 
-// foldersOfTree returns the paths in the tree with which the page on the architecture begins.
+// foldersOfTree returns the paths in the source tree on the architecture page.
 func foldersOfTree(t *testing.T) map[string]bool {
 	t.Helper()
 	page, err := os.ReadFile("docs/dev/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, tree, _ := strings.Cut(string(page), "```\n")
+	_, section, _ := strings.Cut(string(page), "\n## Source tree\n")
+	_, tree, _ := strings.Cut(section, "```\n")
 	tree, _, _ = strings.Cut(tree, "```")
 
 	folders := map[string]bool{}
