@@ -58,15 +58,17 @@ func TestLabelsAreLinksAndCanBeSearched(t *testing.T) {
 	p.shows("main", "Nothing matches")
 }
 
-func TestBytesInFlightToABucket(t *testing.T) {
+func TestBytesInFlight(t *testing.T) {
 	t.Parallel()
 	p := visit(t, sharedServer(t), "")
 	const done = `import('./transfers/describe.js').then(({ done }) => done({
-		status: %q, direction: 'DOWNLOAD', destination: { url: 's3://bucket/key' }, progress: { bytesDone: '0', bytesInFlight: '7' },
+		status: %q, direction: 'DOWNLOAD', destination: { url: %q }, progress: { bytesDone: '0', bytesInFlight: '7' },
 	}))`
-	for status, want := range map[string]int{"RUNNING": 7, "PAUSED": 0} {
-		if got := value[int](p, done, status); got != want {
-			t.Errorf("%s: the page counts %d bytes, want %d", status, got, want)
+	for _, destination := range []string{"s3://bucket/key", "file:///files/name"} {
+		for status, want := range map[string]int{"RUNNING": 7, "PAUSED": 0} {
+			if got := value[int](p, done, status, destination); got != want {
+				t.Errorf("%s to %s: the page counts %d bytes, want %d", status, destination, got, want)
+			}
 		}
 	}
 }

@@ -55,12 +55,14 @@ export function name(t) {
 
 export const destination = (t) => t.destinationFile ?? t.destination?.url;
 
-// A server confirms a plain PUT, and a bucket a part, only at its end. So a running transfer to a server counts what it has sent.
+// sending reports whether a transfer is running and its destination is a server.
 export const sending = (t) => t.status === 'RUNNING' && (t.direction === 'UPLOAD' || !destination(t)?.startsWith('file:'));
-const sent = (t) => (sending(t) ? Number(t.progress?.bytesInFlight ?? 0) : 0);
+
+// bytesDone can stay 0 until a whole part is stored, so a running transfer also counts its bytes in flight.
+const inFlight = (t) => (t.status === 'RUNNING' ? Number(t.progress?.bytesInFlight ?? 0) : 0);
 
 // done and total are in bytes. total is undefined while the size is unknown.
-export const done = (t) => Math.max(t.reached ?? Number(t.progress?.bytesDone ?? 0), sent(t));
+export const done = (t) => Math.max(t.reached ?? Number(t.progress?.bytesDone ?? 0), inFlight(t));
 export const total = (t) => (t.progress?.bytesTotal == null ? undefined : Number(t.progress.bytesTotal));
 export const percent = (t) => (total(t) === 0 ? 100 : Math.min(100, Math.floor((done(t) / total(t)) * 100)));
 
