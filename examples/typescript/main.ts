@@ -1,4 +1,4 @@
-// Downloads URLs into a folder as one completion group, and prints a signed link for each file.
+// Downloads URLs into subfolders as one completion group, and prints a signed link for each file.
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Transfer_Status as Status, Webhook_Format as Format } from './gen/godwit/v1/transfer_pb'
 import { connect, watch } from './godwit'
@@ -26,7 +26,8 @@ const { results } = await transfers.createTransfers({
     id: `${id}-${String(index)}`,
     completionGroup: id,
     source: { url },
-    destination: { url: folder },
+    // Different URLs often end in the same name, so each transfer gets its own folder.
+    destination: { url: `${folder}${id}/${String(index)}/` },
   })),
 })
 await groups.enableCompletionGroup({ id })

@@ -79,7 +79,7 @@ async function reportsFailedDownload(t: TestContext) {
 }
 
 async function survivesKilledNode(t: TestContext) {
-  const names = ['a.bin', 'b.bin', 'c.bin']
+  const names = ['media.mp3?id=1', 'media.mp3?id=2', 'media.mp3?id=3']
   let killed = false
   const source = await serve(t, (request, response) => {
     const content = contentOf(request.url?.slice(1) ?? '')
@@ -120,10 +120,11 @@ async function survivesKilledNode(t: TestContext) {
   const group = [...running][0]?.replace(/-\d+$/, '')
   const members = { total: 3, completed: 3, failed: 0, canceled: 0, waitingOn: [] }
   assert.deepEqual(events, [{ type: 'godwit.completion_group.finished', group, members }])
-  assert.deepEqual(readdirSync(`${home}/files/in`).filter((name) => !name.startsWith('.')), names)
   assert.equal(links.length, names.length)
   for (const [index, name] of names.entries()) {
-    assert.ok(readFileSync(`${home}/files/in/${name}`).equals(contentOf(name)), `${name} has the wrong content`)
+    const folder = `${home}/files/in/${group ?? ''}/${String(index)}`
+    assert.deepEqual(readdirSync(folder).filter((name) => !name.startsWith('.')), ['media.mp3'])
+    assert.ok(readFileSync(`${folder}/media.mp3`).equals(contentOf(name)), `${name} has the wrong content`)
     const link = links.find((link) => link.includes(`${group ?? ''}-${String(index)}`))
     assert.ok(link, `${name} has no link`)
     const response = await fetch(link)
