@@ -56,6 +56,30 @@ func TestExtraValues(t *testing.T) {
 	}
 }
 
+func TestPodLabelsKeepTheSelector(t *testing.T) {
+	const set = `podLabels.app\.kubernetes\.io/name=x,podLabels.app\.kubernetes\.io/instance=x,podLabels.app\.kubernetes\.io/component=x`
+	spec := at(t, renderMinimal(t, set)[statefulSet], "spec")
+	got := at(t, spec, "template", "metadata", "labels")
+	want := at(t, spec, "selector", "matchLabels")
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("pods have the labels %v, want %v", got, want)
+	}
+}
+
+func TestNumericNamesAreStrings(t *testing.T) {
+	objects := render(t, "--values", "godwit/ci/minimal-values.yaml", "--set-string", "nameOverride=1,fullnameOverride=2,serviceAccount.name=3")
+	set := objects["StatefulSet/2"]
+	for want, got := range map[string]any{
+		"1": at(t, set, "metadata", "labels", "app.kubernetes.io/name"),
+		"2": at(t, set, "metadata", "name"),
+		"3": at(t, set, "spec", "template", "spec", "serviceAccountName"),
+	} {
+		if got != want {
+			t.Errorf("got %#v, want %q", got, want)
+		}
+	}
+}
+
 // An upgrade fails if one of these fields differs from that of the installed chart.
 func TestImmutableFieldsAreThoseOfEarlierCharts(t *testing.T) {
 	const labels = "map[app.kubernetes.io/component:node app.kubernetes.io/instance:trial app.kubernetes.io/name:godwit]"

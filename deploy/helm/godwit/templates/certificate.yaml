@@ -2,11 +2,11 @@
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  name: {{ include "godwit.fullname" . }}
+  name: {{ include "godwit.fullname" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "godwit.labels" . | nindent 4 }}
 spec:
-  secretName: {{ include "godwit.tlsSecret" . }}
+  secretName: {{ include "godwit.tlsSecret" . | quote }}
   duration: {{ .Values.tls.certManager.duration }}
   renewBefore: {{ .Values.tls.certManager.renewBefore }}
   privateKey:

@@ -2,7 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "godwit.fullname" . }}
+  name: {{ include "godwit.fullname" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- mergeOverwrite (include "godwit.labels" . | fromYaml) (.Values.serviceMonitor.labels | default dict) | toYaml | nindent 4 }}
 spec:
@@ -20,10 +20,10 @@ spec:
       authorization:
         credentials:
           {{- with .Values.serviceMonitor.tokenSecret }}
-          name: {{ . }}
+          name: {{ . | quote }}
           key: token
           {{- else }}
-          name: {{ .Values.keys.existingSecret }}
+          name: {{ .Values.keys.existingSecret | quote }}
           key: {{ .Values.keys.token }}
           {{- end }}
       {{- if .Values.tls.enabled }}
@@ -31,23 +31,23 @@ spec:
         serverName: {{ include "godwit.fullname" . }}.{{ .Release.Namespace }}.svc
         ca:
           secret:
-            name: {{ include "godwit.tlsSecret" . }}
+            name: {{ include "godwit.tlsSecret" . | quote }}
             key: {{ .Values.tls.ca }}
         {{- if .Values.serviceMonitor.clientSecret }}
         cert:
           secret:
-            name: {{ .Values.serviceMonitor.clientSecret }}
+            name: {{ .Values.serviceMonitor.clientSecret | quote }}
             key: {{ .Values.serviceMonitor.clientCert }}
         keySecret:
-          name: {{ .Values.serviceMonitor.clientSecret }}
+          name: {{ .Values.serviceMonitor.clientSecret | quote }}
           key: {{ .Values.serviceMonitor.clientKey }}
         {{- else }}
         cert:
           secret:
-            name: {{ include "godwit.tlsSecret" . }}
+            name: {{ include "godwit.tlsSecret" . | quote }}
             key: {{ .Values.tls.cert }}
         keySecret:
-          name: {{ include "godwit.tlsSecret" . }}
+          name: {{ include "godwit.tlsSecret" . | quote }}
           key: {{ .Values.tls.key }}
         {{- end }}
       {{- end }}
@@ -57,7 +57,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "godwit.fullname" . }}
+  name: {{ include "godwit.fullname" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- mergeOverwrite (include "godwit.labels" . | fromYaml) (.Values.prometheusRule.labels | default dict) | toYaml | nindent 4 }}
 spec:

@@ -2,7 +2,7 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "godwit.fullname" . }}
+  name: {{ include "godwit.fullname" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "godwit.labels" . | nindent 4 }}
   {{- with .Values.annotations }}
@@ -22,7 +22,8 @@ spec:
     metadata:
       labels:
         {{- include "godwit.nodes" . | nindent 8 }}
-        {{- with mergeOverwrite (include "godwit.commonLabels" . | fromYaml) (.Values.podLabels | default dict) }}
+        {{- $labels := mergeOverwrite (include "godwit.commonLabels" . | fromYaml) (.Values.podLabels | default dict) }}
+        {{- with omit $labels "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
@@ -31,7 +32,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      serviceAccountName: {{ include "godwit.serviceAccount" . }}
+      serviceAccountName: {{ include "godwit.serviceAccount" . | quote }}
       automountServiceAccountToken: false
       # A Service named godwit would become GODWIT_… variables, which are flags.
       enableServiceLinks: false
@@ -41,7 +42,7 @@ spec:
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
+      priorityClassName: {{ . | quote }}
       {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
@@ -124,7 +125,7 @@ spec:
           envFrom:
             {{- with .Values.s3.existingSecret }}
             - secretRef:
-                name: {{ . }}
+                name: {{ . | quote }}
             {{- end }}
             {{- with .Values.extraEnvFrom }}
             {{- toYaml . | nindent 12 }}
@@ -185,10 +186,10 @@ spec:
       volumes:
         - name: config
           configMap:
-            name: {{ include "godwit.fullname" . }}
+            name: {{ include "godwit.fullname" . | quote }}
         - name: keys
           secret:
-            secretName: {{ .Values.keys.existingSecret }}
+            secretName: {{ .Values.keys.existingSecret | quote }}
             defaultMode: 0440
             items:
               - {key: {{ .Values.keys.secretsKey }}, path: {{ .Values.keys.secretsKey }}}
@@ -197,13 +198,13 @@ spec:
         {{- if .Values.tls.enabled }}
         - name: tls
           secret:
-            secretName: {{ include "godwit.tlsSecret" . }}
+            secretName: {{ include "godwit.tlsSecret" . | quote }}
             defaultMode: 0440
         {{- end }}
         {{- if .Values.files.existingClaim }}
         - name: files
           persistentVolumeClaim:
-            claimName: {{ .Values.files.existingClaim }}
+            claimName: {{ .Values.files.existingClaim | quote }}
         {{- end }}
         {{- if and .Values.serviceAccountTokens.enabled .Values.serviceAccountTokens.fromAPIServer }}
         - name: kubernetes
@@ -251,7 +252,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClassName }}
-        storageClassName: {{ . }}
+        storageClassName: {{ . | quote }}
         {{- end }}
         resources:
           requests:

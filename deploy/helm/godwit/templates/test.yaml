@@ -13,7 +13,7 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   restartPolicy: Never
-  serviceAccountName: {{ include "godwit.serviceAccount" . }}
+  serviceAccountName: {{ include "godwit.serviceAccount" . | quote }}
   automountServiceAccountToken: false
   enableServiceLinks: false
   securityContext: {{- include "godwit.podSecurityContext" . | nindent 4 }}
@@ -46,14 +46,14 @@ spec:
   volumes:
     - name: keys
       secret:
-        secretName: {{ .Values.keys.existingSecret }}
+        secretName: {{ .Values.keys.existingSecret | quote }}
         defaultMode: 0440
         items:
           - {key: {{ .Values.keys.token }}, path: {{ .Values.keys.token }}}
     {{- if .Values.tls.enabled }}
     - name: tls
       secret:
-        secretName: {{ include "godwit.tlsSecret" . }}
+        secretName: {{ include "godwit.tlsSecret" . | quote }}
         defaultMode: 0440
     {{- end }}
 {{- end }}
