@@ -565,6 +565,7 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 			n.lastSeen.load(clusterID, n.cfg.Name)
 			n.teams.Remember(n.lastSeen.get().Revoked)
 			_ = n.rollbacks.Refresh(ctx) // the next status reads it again
+			n.warnOfRollback()
 			err = n.teams.Open(ctx, n.remotes.Records)
 		}
 		return err

@@ -66,7 +66,6 @@ func TestRollbackMarksOnlyOpenGroups(t *testing.T) {
 				s.Kills[ip]()
 				time.Sleep(23 * time.Hour)
 				c = s.Client(s.Start(ip, expectingRollbacks(s.TempDir())))
-				time.Sleep(warningInterval)
 				wantInStatus("with a new data folder", "open")
 				s.Kills[ip]()
 				time.Sleep(59 * time.Minute)

@@ -40,8 +40,8 @@ func (c *Client) LastFailure() (storage.Kind, string) {
 	if last == nil || time.Since(last.at) > failureLifetime {
 		return "", ""
 	}
-	if database, ok := c.store.(interface{ Blocker() string }); ok && database.Blocker() != "" {
-		return last.kind, database.Blocker() + ": " + last.text
+	if database, ok := c.store.(interface{ Blocker() string }); ok && database.Blocker() != "" && last.kind != storage.ErrFull {
+		return last.kind, database.Blocker() // last may be from an earlier fault, because a caller's timeout is not noted
 	}
 	return last.kind, last.text
 }

@@ -35,6 +35,7 @@ func completionDetails(w io.Writer, g *pb.CompletionGroup, withIDs bool) {
 	rows := [][2]string{
 		{"id", g.GetId()},
 		{"status", progress.CompletionStatusLine(g)},
+		{"attention", progress.ErrorText(g.GetAttention())},
 		{"waiting on", waitingOn},
 		{"policy", policyText(g)},
 		{"triggers", progress.TaskText(g)},

@@ -196,6 +196,8 @@ func (r *Runner) alreadyDone(s *session.Session, found acquired, want *pb.Transf
 		}
 		return r.printID(printed)
 	}
+	// The partial file may have been deleted since the download completed.
+	t.Warnings = slices.DeleteFunc(t.Warnings, func(w *pb.Error) bool { return w.GetCode() == string(errcode.PartialLeft) })
 	r.printWarnings(progress.Name(t), t)
 	return r.App.Print(printed, func(w io.Writer) {
 		if !r.Quiet.Quiet {
