@@ -166,6 +166,9 @@ func TestFailoverWithLostCommits_Long(t *testing.T) {
 	c.failOver()
 	c.add("open", "c")
 	c.awaitStatus("members may be missing")
+	if shown := c.succeed("completion", "show", "open"); !strings.Contains(shown, "members may be missing") {
+		t.Errorf("completion show has no warning: %s", shown)
+	}
 	c.finish("open", true, "a", "c")
 	c.finish("before", false)
 
@@ -181,27 +184,49 @@ func TestFailoverWithLostCommits_Long(t *testing.T) {
 	c.finish("after", false, "a")
 }
 
+// contents returns a hash of all records on a server.
+func (c *failoverCluster) contents(db *postgrestest.Server) string {
+	return string(c.sql(db, "SELECT md5(string_agg(key || version, '' ORDER BY key)) FROM godwit.godwit_records")[0][0])
+}
+
 func TestFormerPrimaryReturns_Long(t *testing.T) {
-	const contents = "SELECT md5(string_agg(key || version, '' ORDER BY key)) FROM godwit.godwit_records"
 	c := newFailoverCluster(t, 3)
 	c.replicateSynchronously()
 	c.create("open")
 	c.sql(c.first, "ALTER SYSTEM RESET synchronous_standby_names") // applies after the restart
 	c.failOver()
+	c.add("open", "b") // until a node uses the new primary, the failover looks like a promotion by mistake
 	postgrestest.Check(t, c.first.Start())
-	before := string(c.sql(c.first, contents)[0][0])
-	c.add("open", "b")
+	before := c.contents(c.first)
+	c.add("open", "c")
 	c.nodes[0].Kill()
 	c.nodes[0].run(client.Config{})
-	c.finish("open", false, "a", "b")
+	c.finish("open", false, "a", "b", "c")
 
 	c.second.Crash()
 	c.awaitStatus("former primary")
 	postgrestest.Check(t, c.second.Start())
 	c.create("after")
 	c.finish("after", false, "a")
-	if string(c.sql(c.first, contents)[0][0]) != before {
+	if c.contents(c.first) != before {
 		t.Error("nodes wrote to the former primary")
+	}
+}
+
+func TestStandbyIsPromotedByMistake_Long(t *testing.T) {
+	c := newFailoverCluster(t, 3)
+	c.create("open")
+	c.await(c.second, "SELECT 1 FROM pg_tables WHERE tablename = 'godwit_records'")
+	c.sql(c.second, "SELECT pg_promote()")
+	before := c.contents(c.second)
+	c.add("open", "b")
+	c.nodes[0].Kill()
+	c.nodes[0].run(client.Config{})
+	c.add("open", "c")
+	c.sql(c.first, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'godwit'")
+	c.finish("open", false, "a", "b", "c")
+	if c.contents(c.second) != before {
+		t.Error("nodes wrote to the promoted standby")
 	}
 }
 

@@ -24,7 +24,7 @@ const keepAlive = `SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 2
 // connecting marks the context of a new connection.
 type connecting struct{}
 
-// connect opens a connection to the first host that accepts writes and is not a former primary. It reads the password
+// connect opens a connection to the first host that accepts writes and has the cluster's timeline. It reads the password
 // file and the certificates each time, so they can be replaced while a node runs.
 func (c *Config) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	cfg, err := c.resolve()
@@ -36,7 +36,7 @@ func (c *Config) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	cfg.DialFunc = dial
 	blocker := ""
 	cfg.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-		if err := c.timelines.check(ctx, conn); err != nil {
+		if err := c.timelines.check(ctx, conn, nil); err != nil {
 			return err
 		}
 		blocker = findBlocker(ctx, conn)
@@ -44,7 +44,9 @@ func (c *Config) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	}
 	ctx = context.WithValue(ctx, connecting{}, true)
 	if strings.Contains(c.address, ",") && !c.timelines.current.Load() {
-		c.timelines.survey(ctx, cfg)
+		if err := c.timelines.survey(ctx, cfg); err != nil {
+			return nil, err
+		}
 	}
 	conn, err := pgconn.ConnectConfig(ctx, cfg)
 	c.timelines.current.Store(err == nil)

@@ -18,6 +18,14 @@ func failOver(t *testing.T, primary *postgrestest.Server) *postgrestest.Server {
 	return standby
 }
 
+// disconnectAll ends the sessions of all stores on a server.
+func disconnectAll(t *testing.T, server *postgrestest.Server) {
+	t.Helper()
+	const sessions = "FROM pg_stat_activity WHERE application_name = 'godwit'"
+	execute(t, server, "SELECT pg_terminate_backend(pid) "+sessions)
+	await(t, server, "SELECT 1 WHERE NOT EXISTS (SELECT "+sessions+")")
+}
+
 func urlOf(schema string, servers ...*postgrestest.Server) string {
 	var hosts []string
 	for _, server := range servers {
@@ -53,7 +61,36 @@ func TestFormerPrimaryIsRefused_Long(t *testing.T) {
 	// A restart returns to the older timeline.
 	check(t, get(t.Context(), open(t, urlOf(schema, first, second)), "before"))
 	check(t, second.Start())
+	wantError(t, get(t.Context(), open(t, urlOf(schema, first, second, third)), "last"), storage.ErrUnavailable, "are primaries")
+	disconnectAll(t, first)
 	check(t, get(t.Context(), open(t, urlOf(schema, first, second, third)), "last"))
+}
+
+func TestPromotedStandbyIsNotUsed_Long(t *testing.T) {
+	speedtest.Long(t)
+	t.Parallel()
+	schema := uniqueName()
+	primary := postgrestest.New(t)
+	standby := primary.Standby(t)
+	urls := []string{urlOf(schema, primary, standby), urlOf(schema, standby, primary)}
+	running := []*Store{open(t, urls[0]), open(t, urls[1])}
+	for _, s := range running {
+		wantError(t, get(t.Context(), s, "after"), storage.ErrNotFound, "")
+	}
+	execute(t, standby, "SELECT pg_promote()")
+	check(t, create(t.Context(), running[0], "after"))
+
+	for i, s := range running {
+		check(t, get(storage.WithPriority(t.Context(), storage.PriorityLease), s, "after")) // opens another connection
+		check(t, get(t.Context(), open(t, urls[i]), "after"))
+	}
+	for i, s := range running {
+		disconnectAll(t, primary)
+		err := get(t.Context(), open(t, urls[i]), "after")
+		wantError(t, err, storage.ErrUnavailable, primary.Addr)
+		wantError(t, err, storage.ErrUnavailable, "are primaries")
+		wantRecovery(t, s, "after")
+	}
 }
 
 func TestServersThatAreNotRefused_Long(t *testing.T) {
