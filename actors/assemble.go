@@ -41,7 +41,7 @@ import (
 	"godwit/transfer/task"
 )
 
-// newSystem creates the parts of a node, each from those before it. The actors are not spawned yet.
+// newSystem creates a node's components in dependency order. It does not spawn the actors.
 func newSystem(cfg Config) *System {
 	s := &System{
 		actors:  local.New(cfg.Logger),
@@ -57,7 +57,7 @@ func newSystem(cfg Config) *System {
 		cfg.Records = s.recovery.Detector
 	}
 
-	// Only leases and restored checkpoints are written without the guard.
+	// The guard blocks writes while the lease is expired. Only leases and restored checkpoints bypass it.
 	guard := &ownership.Guard{Limit: cfg.LeaseTimeout}
 	s.lease = s.leaseConfig(&cfg, guard)
 	s.leases = &ownership.Nodes{
@@ -203,7 +203,7 @@ func newSystem(cfg Config) *System {
 	return s
 }
 
-// allNodes reaches and lists the records of all nodes.
+// allNodes routes requests to records on any node, and lists records across the cluster.
 type allNodes struct {
 	*router.Router
 	*lists.Lister
@@ -226,7 +226,7 @@ func (s *System) spawn() error {
 	return spawn(s.actors.Lease, ownership.NewLeaseHolder(s.lease, s.actors.Registry.PID))
 }
 
-// leaseConfig returns the configuration of the node's lease. The records of cfg must be unguarded.
+// leaseConfig returns the configuration for the node's lease. cfg.Records must not be wrapped in the guard yet.
 func (s *System) leaseConfig(cfg *Config, guard *ownership.Guard) ownership.LeaseConfig {
 	lease := &recordpb.Lease{
 		Node:        cfg.Node,
@@ -256,12 +256,12 @@ func (s *System) leaseConfig(cfg *Config, guard *ownership.Guard) ownership.Leas
 	}
 }
 
-// impairment returns the function that reports whether this node has an impairment.
+// impairment returns a function that marks this node as degraded in the given way, or clears the mark.
 func (s *System) impairment(i placement.Impairment) func(bool) {
 	return func(impaired bool) { s.actors.Lease.Send(&ownership.SetImpaired{Impairment: i, Impaired: impaired}) }
 }
 
-// admissionConfig returns the configuration of admission.
+// admissionConfig returns the configuration for the admission actor.
 func (s *System) admissionConfig() admission.Config {
 	return admission.Config{
 		Node:            s.cfg.Node,
@@ -304,8 +304,7 @@ func (s *System) registryConfig() *shardactor.RegistryConfig {
 	}
 }
 
-// shardConfig returns the configuration for the shards of an incarnation, and for their transfers,
-// groups and tasks.
+// shardConfig returns the configuration for an incarnation's shards and their transfers, groups and tasks.
 func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shardactor.Config {
 	cfg := &s.cfg
 	alone := cfg.Peers == nil

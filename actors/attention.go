@@ -9,12 +9,12 @@ import (
 	"godwit/actors/shardactor"
 )
 
-// WithoutCalm returns a context in which the lists of completion groups and tasks may omit those that need no
-// attention. Such a list does not read them.
+// WithoutCalm returns a context that lets list requests skip healthy completion groups and tasks without reading their
+// records.
 func WithoutCalm(ctx context.Context) context.Context { return entity.WithoutHealthy(ctx) }
 
-// TroubledHere counts the transfers, completion groups and tasks of this node that need attention, except those
-// that a user holds back.
+// TroubledHere counts this node's transfers, completion groups and tasks that need attention, except those held back by
+// a user.
 func (s *System) TroubledHere(ctx context.Context) (map[record.Kind]int, error) {
 	return message.Ask[map[record.Kind]int](ctx, s.actors.Registry, &shardactor.CountUnhealthy{})
 }

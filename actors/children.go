@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Batches and warm sets create, follow and compare transfers from below the shards. They cannot import
-// the packages that do so, which import the shards, and reach them through these types.
+// Batches and warm sets need to create, watch and compare transfers. The packages that do so import shardactor, so
+// these adapters avoid an import cycle.
 
 // childEngine implements [children.Engine].
 type childEngine struct{ *System }
@@ -29,7 +29,7 @@ func (l childEngine) WithPrefix(ctx context.Context, prefix string) ([]string, e
 // warmNode implements warmactor.Node.
 type warmNode struct{ *System }
 
-// DeleteCompletion leaves an unreadable group alone, because no user has named it.
+// DeleteCompletion deletes a completion group. It keeps an unreadable group, because no user asked to delete it.
 func (w warmNode) DeleteCompletion(ctx context.Context, id string) error {
 	return w.Requests.DeleteCompletion(ctx, id, false)
 }

@@ -30,15 +30,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// defaultSlots is how many transfers a node runs at a time. syncingFiles is how many additional
-// small files may wait for the disk.
+// defaultSlots is the default number of concurrent transfers on a node. syncingFiles is the number of additional small
+// files that may wait for a disk flush.
 const (
 	defaultSlots = 32
 	syncingFiles = 96
 )
 
-// Config is the configuration of a System. Node, Incarnation, Records, Backends and Sealer
-// are required; the rest has defaults.
+// Config configures a System. Node, Incarnation, Records, Backends and Sealer are required; the other fields have
+// defaults.
 type Config struct {
 	// Node is the stable name of this node; Incarnation is unique to this process.
 	Node, Incarnation string
@@ -46,24 +46,23 @@ type Config struct {
 	Version string
 	// Records is the state store.
 	Records storage.RecordStore
-	// Formats keeps the record format of the cluster; it may be nil.
+	// Formats tracks the cluster's record format. It may be nil.
 	Formats *record.Formats
-	// Rollbacks has the rollbacks of the state store; it may be nil.
+	// Rollbacks tracks state store rollbacks. It may be nil.
 	Rollbacks *record.Rollbacks
-	// Pages holds the pages of syncs; Records by default.
+	// Pages stores the plan and result pages of syncs. It defaults to Records.
 	Pages pages.Objects
-	// StoreOverNetwork indicates that each request to the state store takes time and costs money. The
-	// node then writes summaries of ended records in fewer requests, and records progress less often.
+	// StoreOverNetwork indicates that state store requests are slow and cost money. The node then batches its summaries
+	// of finished records, and saves progress less often.
 	StoreOverNetwork bool
 	// Backends read and write the sources and destinations of transfers.
 	Backends *backend.Resolver
-	// Buffers is the memory for content in flight, which the backends use too; 64 MiB by
-	// default.
+	// Buffers is the pool for content in flight, shared with the backends. The default size is 64 MiB.
 	Buffers *backend.BufferPool
 	Sealer  record.Sealer
-	// Access has the rules for what transfers and tasks may name; nil allows everything.
+	// Access restricts which locations transfers and tasks may use. If it is nil, everything is allowed.
 	Access Access
-	// Namespaces has the settings of namespaces; nil if there is only the default namespace.
+	// Namespaces provides per-namespace settings. It is nil if only the default namespace exists.
 	Namespaces namespace.Directory
 	// Scopes provides separate access rules and backends for each namespace, overriding Access and
 	// Backends. It is nil if all namespaces share Access and Backends.
@@ -82,112 +81,108 @@ type Config struct {
 	Logger   *slog.Logger
 	// SyncMeter may be nil.
 	SyncMeter syncactor.Meter
-	// SyncDeleted, unless it is nil, is called for each ended run of a sync that has deleted files.
+	// SyncDeleted, if not nil, is called after each sync run that deleted files.
 	SyncDeleted func(*syncs.RunEnd)
-	// Tracer creates spans for transfers and syncs; nil for none. Its provider must use
-	// [SpanIDs].
+	// Tracer creates spans for transfers and syncs. It may be nil. Its provider must use [SpanIDs].
 	Tracer trace.Tracer
-	// Slots is how many transfers run at a time; 32 by default.
+	// Slots is the maximum number of concurrent transfers. The default is 32.
 	Slots int
-	// SlotsOf, if not nil, returns the command that works on a job, and how many jobs that command may run at a time.
+	// SlotsOf, if not nil, returns the command that is running a job, and that command's concurrency limit.
 	SlotsOf func(id, group string) (command string, slots int)
-	// FixedSlots means that small files need a slot too. That is always so with fewer than 32 slots.
+	// FixedSlots makes small files require a slot too. It is implied if Slots is less than 32.
 	FixedSlots bool
-	// Links have the limits that transfers share; nil for none.
+	// Links holds the network link limits that transfers share. It may be nil.
 	Links *admission.Links
-	// Shortage returns the resource that this node lacks for a transfer, or "". It may be nil.
-	// Links must be notified of changes.
+	// Shortage returns the resource that a transfer needs and this node is low on, or "". It may be nil. Links must be
+	// notified of changes.
 	Shortage func(spec *request.Spec) string
-	// Warnings returns the descriptions of the node's warnings by name; it may be nil.
+	// Warnings returns the node's warning messages, keyed by name. It may be nil.
 	Warnings func() map[string]string
-	// Constrained reports whether Shortage holds back any transfers; it may be nil. Other nodes
-	// take the shards of such a node if they have no shortage.
+	// Constrained reports whether Shortage is blocking any transfers. It may be nil. Nodes without a shortage take over
+	// a constrained node's shards.
 	Constrained func() bool
-	// Congested reports whether requests wait for a state store that throttles; it may be nil. No
-	// work moves then, because the new owner's claims would wait too.
+	// Congested reports whether the state store is throttling requests. It may be nil. No jobs migrate during
+	// congestion, because the new owner's claims would be delayed too.
 	Congested func() bool
-	// Gossip exchanges loads with the other nodes. Without it, the hash alone places transfers.
+	// Gossip exchanges load reports with other nodes. If it is nil, transfers are placed by hash alone.
 	Gossip admission.Gossip
-	// HostRules returns the current limits of hosts. It must not block, and may be nil.
+	// HostRules returns the current per-host limits. It must not block, and may be nil.
 	HostRules func() *hostlimit.Rules
-	// OpenFiles is how many files the process may have open, or 0 if that is unknown.
+	// OpenFiles is the process's open file limit, or 0 if unknown.
 	OpenFiles int64
-	// Gates are those that the requests of the backends pass. It may be nil.
+	// Gates holds the host limiters that backend requests pass through. It may be nil.
 	Gates *hostgate.Gates
-	// Peers sends requests to the other nodes of a cluster; nil without a cluster. OnSelfChanged is
-	// called with the identity and the role of the node after the start and after each change; it
-	// must not block.
+	// Peers sends requests to other nodes. It is nil on a standalone node. OnSelfChanged is called with the node's
+	// identity and role at startup and after each change; it must not block.
 	Peers         Peers
 	OnSelfChanged func(ownership.Self)
 	// MinEpoch is the lowest epoch that the first lease may have.
 	MinEpoch uint64
-	// RolledBack means that the state store has lost writes of the previous process of this node.
+	// RolledBack indicates that the state store lost writes made by this node's previous process.
 	RolledBack bool
-	// OnRenewed is called after each write of the lease. OnRollback is called with the key of a record that shows that
-	// the state store has gone back in time. Both may be nil. OnRenewed must not block.
+	// OnRenewed is called after each lease write and must not block. OnRollback is called with the key of a record that
+	// reveals a state store rollback. Both may be nil.
 	OnRenewed  func(LeasePosition)
 	OnRollback func(key string)
 	// CheckpointFiles is used only with StoreOverNetwork. It may be nil.
 	CheckpointFiles CheckpointFiles
-	// Addresses of the node, as others reach them.
+	// The addresses that the node advertises.
 	APIAddr, RemoteAddr, GossipAddr string
-	// HandoverGrace is how long a transfer that moves to another node may take to finish the parts
-	// in flight; 0 by default. Unfinished parts are fetched again.
+	// HandoverGrace is how long a migrating transfer may take to finish its in-flight parts. The default is 0.
+	// Unfinished parts are fetched again.
 	//
-	// RebalanceGrace applies instead if the old node keeps running. It defaults to 6 s, which is
-	// less than the time that requests wait for a moving transfer (RouteTimeout).
+	// RebalanceGrace applies instead if the old node keeps running. It defaults to 6 s, which is shorter than the time
+	// that requests wait for a migrating transfer (RouteTimeout).
 	HandoverGrace, RebalanceGrace time.Duration
-	// Frozen reports whether workers may hang in a file root. It may be nil.
+	// Frozen reports whether workers may be blocked on an unresponsive file root. It may be nil.
 	Frozen func() bool
-	// RouteTimeout is how long a request waits for a transfer that is moving, 10 s by default;
-	// CallTimeout is the timeout of one call to another node, 3 s by default.
+	// RouteTimeout is how long a request waits for a migrating transfer (default 10 s). CallTimeout is the timeout for
+	// one call to another node (default 3 s).
 	RouteTimeout, CallTimeout time.Duration
-	// LeaseRenewal is how often the node's lease is written, 2 s by default; LeaseTimeout is how
-	// long that may fail before the node suspends its transfers, 5 s by default. Other nodes may
-	// revoke the lease after one and a half times LeaseTimeout.
+	// LeaseRenewal is the interval between lease renewals (default 2 s). LeaseTimeout is how long renewals may fail
+	// before the node suspends its transfers (default 5 s). Other nodes may revoke the lease after 1.5 times
+	// LeaseTimeout.
 	LeaseRenewal, LeaseTimeout time.Duration
 	// TaskActions are the functions that background tasks need.
 	TaskActions TaskActions
-	// Reached is a test hook, called at each step between a transfer's end and the delivery of its
-	// group's task.
+	// Reached is a test hook, called at each step between a transfer finishing and its group's task being delivered.
 	Reached func(point string)
 	// SpoolURL is the folder for spooled content: "file:///spool/" or "s3://bucket/spool/"; "" if
 	// this node stores none.
 	SpoolURL string
-	// Retention is how long ended transfers are kept, 7 days by default.
+	// Retention is how long finished transfers are kept. The default is 7 days.
 	Retention time.Duration
-	// ResultKeys returns the secrets with which the nodes recognize the results of their transfers. New
-	// results get the first one.
+	// ResultKeys returns the secret keys that nodes use to recognize objects written by their own transfers. New
+	// objects use the first key.
 	ResultKeys func() [][]byte
-	// SealingKey returns the id of the key with which Sealer seals, for the lease.
+	// SealingKey returns the ID of Sealer's current encryption key, which is published in the lease.
 	SealingKey func() string
-	// OnUnreadable is told why a record of this node cannot be read, and "" when that has ended.
+	// OnUnreadable is called with the reason when one of this node's records cannot be read, and with "" once the
+	// problem is resolved.
 	OnUnreadable func(record.Address, record.Reason)
-	// Brief is set for a node that runs only for minutes. Such a node deletes records that are
-	// already expired at its start without delay. Other nodes keep those records for some hours,
-	// because the clock may be wrong.
+	// Brief is set for a node that runs for only a few minutes. Such a node immediately deletes records that are
+	// already expired at startup. Other nodes keep those records for a few hours, because the clock may be wrong.
 	Brief bool
-	// OnDemand is set for a node that runs only for the duration of command-line invocations. Such
-	// a node pauses the transfers of an earlier process until a command resumes them. Other nodes
-	// do that only with the work that such a node has left.
+	// OnDemand is set for a node that runs only while command-line invocations use it. Such a node keeps an earlier
+	// process's transfers paused until a command resumes them. Other nodes do so only for jobs left behind by an
+	// OnDemand node.
 	OnDemand bool
-	// Crashed is the last incarnation of an OnDemand node that is known to have crashed, "" for
-	// none.
+	// Crashed is the last incarnation of an OnDemand node that is known to have crashed, or "".
 	Crashed string
-	// Random is uniform in [0,1), for jitter; math/rand/v2 by default.
+	// Random returns a uniform value in [0,1) for jitter. The default uses math/rand/v2.
 	Random func() float64
 }
 
 // Scopes provides the current access rules and backends of each namespace. Its methods must be safe
 // for concurrent use and must not block.
 type Scopes interface {
-	// Access returns the rules of a namespace.
+	// Access returns a namespace's access rules.
 	Access(ns string) Access
-	// Backends returns backends that are restricted by the rules of a namespace.
+	// Backends returns backends that enforce a namespace's rules.
 	Backends(ns string) *backend.Resolver
 }
 
-// rules returns the access rules of a namespace.
+// rules returns a namespace's access rules.
 func (c *Config) rules(ns string) Access {
 	if c.Scopes == nil {
 		return c.Access
@@ -195,12 +190,10 @@ func (c *Config) rules(ns string) Access {
 	return c.Scopes.Access(ns)
 }
 
-// remoteCheckpoint is the minimum interval between two writes of a transfer's progress to a remote
-// state store.
+// remoteCheckpoint is the minimum interval between a transfer's checkpoints when the state store is remote.
 const remoteCheckpoint = 10 * time.Second
 
-// checkpoint returns the minimum interval between two writes of a transfer's progress to the state
-// store.
+// checkpoint returns the minimum interval between a transfer's checkpoints.
 func (c *Config) checkpoint() time.Duration {
 	if c.StoreOverNetwork {
 		return remoteCheckpoint
@@ -299,7 +292,7 @@ func (c *Config) role() recordpb.Owner_Role {
 	return recordpb.Owner_SERVICE
 }
 
-// stores returns the stores of transfers.
+// stores returns the source and destination stores for transfers.
 func (c *Config) stores() ends.Stores {
 	stores := ends.Stores{Backends: c.Backends, Callers: c.Callers, Spool: c.SpoolURL, Lease: c.lease}
 	if c.Scopes != nil {
@@ -308,8 +301,8 @@ func (c *Config) stores() ends.Stores {
 	return stores
 }
 
-// retention returns how long records are kept. A brief node deletes expired records immediately,
-// because it would not run until a later deadline.
+// retention returns how long records are kept. A brief node deletes expired records immediately, because it would exit
+// before a grace period elapsed.
 func (c *Config) retention() record.Retention {
 	if c.Brief {
 		return record.Retention{Period: c.Retention, Overdue: 0}
@@ -317,7 +310,7 @@ func (c *Config) retention() record.Retention {
 	return record.Retention{Period: c.Retention, Overdue: record.OverdueGrace}
 }
 
-// restriction returns why files of a sync with this template must not be copied now, "" if they may.
+// restriction returns the reason why a sync with this template must not copy files now, or "" if it may.
 func (c *Config) restriction(t *request.Spec) string {
 	if c.Shortage != nil {
 		if why := c.Shortage(t); why != "" {
@@ -333,7 +326,7 @@ func (c *Config) restriction(t *request.Spec) string {
 	return ""
 }
 
-// gateLimit names the limit of a host for which the requests of a transfer or a sync wait, or returns "".
+// gateLimit describes the host limit that is delaying a transfer's or sync's requests, or returns "".
 func (c *Config) gateLimit(t *request.Spec) string {
 	for _, end := range []*place.End{&t.Source, &t.Destination} {
 		limit := admission.DescribeLimiter(c.Gates, c.HostRules(), hostlimit.KeyOf(end.Place), namespace.Of(t.ID))
@@ -344,11 +337,12 @@ func (c *Config) gateLimit(t *request.Spec) string {
 	return ""
 }
 
-// elastic reports whether small files may run without a slot. The purpose of fewer slots is to limit the load.
+// elastic reports whether small files may run without a slot. They may not if the slot count was lowered, since the
+// user then wants to limit the load.
 func (c *Config) elastic() bool { return !c.FixedSlots && c.Slots >= defaultSlots }
 
-// maxSyncing returns how many small files may wait for the disk without a slot. It returns 0 if the
-// number of slots was reduced, because the purpose of fewer slots is to limit the load.
+// maxSyncing returns how many small files may wait for a disk flush without a slot. It returns 0 if the slot count was
+// lowered, since the user then wants to limit the load.
 func (c *Config) maxSyncing() int {
 	if c.Slots < defaultSlots {
 		return 0

@@ -8,9 +8,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// guardian supervises the top-level actors. A node cannot work without its registry or its
-// lease, so a failure of either actor stops the node. Any other actor is restarted together with
-// all work that depends on it, just as when the node loses its lease.
+// guardian supervises the top-level actors. A node cannot run without its registry or lease actor, so it stops if
+// either fails. Any other actor is restarted along with all jobs that depend on it, as if the node had lost its lease.
 type guardian struct{ *System }
 
 // HandleFailure implements [actor.SupervisorStrategy].

@@ -7,7 +7,7 @@ import (
 	"godwit/actors/internal/sharding/router"
 )
 
-// Internals are the parts of a [System] that package systemtest inspects or crashes.
+// Internals exposes the parts of a [System] that package systemtest inspects or crashes.
 type Internals struct {
 	Actors *local.Actors
 	Router *router.Router
@@ -15,7 +15,7 @@ type Internals struct {
 	Lister *lists.Lister
 }
 
-// Internals is for tests only.
+// Internals returns the system's components. It is for tests only.
 func (s *System) Internals() Internals {
 	return Internals{Actors: s.actors, Router: s.router, Intake: s.intake, Lister: s.lists}
 }

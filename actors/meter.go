@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Meter counts events. Implementations must be safe for concurrent use and must not block.
+// Meter records metrics. Implementations must be safe for concurrent use and must not block.
 type Meter interface {
 	transferactor.Meter
 	completionactor.Meter
@@ -42,7 +42,7 @@ func (m throughputMeter) Sent(ns, host string, n int64) {
 	m.Meter.Sent(ns, host, n)
 }
 
-// nopMeter counts nothing.
+// nopMeter is a Meter that does nothing.
 type nopMeter struct{}
 
 func (nopMeter) Received(string, string, int64)                 {}

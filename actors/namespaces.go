@@ -7,8 +7,8 @@ import (
 	"godwit/internal/caller"
 )
 
-// Owned returns the kinds of records that exist in a namespace, such as "transfers". Ended records
-// are included. The drafts that dry runs have left are in no list, so Owned removes them.
+// Owned returns the kinds of records that exist in a namespace, such as "transfers". Finished records are included. It
+// also deletes drafts left by dry runs, since they appear in no list.
 func (s *System) Owned(ctx context.Context, ns string) (kinds []string, _ error) {
 	ctx = caller.WithNamespace(ctx, ns)
 	if err := s.syncs.RemoveDrafts(ctx); err != nil {

@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// SetTopology sets the members of the cluster. On a node with peers, it must be called before the
-// first request and after each change.
+// SetTopology sets the cluster's members. On a node with peers, it must be called before the first request and after
+// each change.
 func (s *System) SetTopology(t Topology) {
 	uncordoned := s.router.SetTopology(t, false)
 	s.announce(&t)
@@ -23,7 +23,7 @@ func (s *System) SetTopology(t Topology) {
 	}
 }
 
-// SetAlone sets a topology of only this node.
+// SetAlone sets a topology that contains only this node.
 func (s *System) SetAlone() {
 	self := Member{
 		Name:        s.cfg.Node,
@@ -37,31 +37,30 @@ func (s *System) SetAlone() {
 	s.announce(&t)
 }
 
-// SetImpaired reports that this node has an impairment, or that the impairment has ended if cause is "".
-// The cause is a short sentence for operators. SetImpaired does not block.
+// SetImpaired marks this node as degraded, or clears the mark if cause is "". The cause is a short sentence for
+// operators. SetImpaired does not block.
 func (s *System) SetImpaired(i placement.Impairment, cause string) {
 	s.actors.Lease.Send(&ownership.SetImpaired{Impairment: i, Impaired: cause != "", Cause: cause})
 }
 
-// Stuck is work that waits for a server which only another node reaches.
+// Stuck describes a job that is waiting for a server that only another node can reach.
 type Stuck = admission.Stuck
 
-// Reroute moves the shards of stuck work to the nodes that it names, except for shards whose other work would have
-// to start over. It must be called again while the work is stuck, and does not block.
+// Reroute moves the shards of stuck jobs to the given nodes, except for shards whose other jobs would have to start
+// over. It must be called repeatedly while the jobs are stuck. It does not block.
 func (s *System) Reroute(work []Stuck) { s.actors.Slots.Send(admission.Reroute(work)) }
 
-// announce passes a topology to the parts that keep their own copy.
+// announce sends a topology to the components that keep their own copy.
 func (s *System) announce(t *Topology) {
 	s.actors.Slots.Send(t)
 	s.actors.Registry.Send(t)
 	s.hub.SetNodes(t.Others(s.cfg.Node))
 }
 
-// wakePaused tells the transfers that wait for a link, or for the node, that they may be able to run.
+// wakePaused notifies transfers that are waiting for a network link or for this node that they may be able to run.
 func (s *System) wakePaused() { s.actors.Registry.Send(&message.LinksChanged{}) }
 
-// Alive returns once the actors of this node respond, whether or not the node can reach the state
-// store and other nodes.
+// Alive returns once this node's actors respond, whether or not the node can reach the state store or other nodes.
 func (s *System) Alive(ctx context.Context) error {
 	_, err := s.lists.ServeStatus(ctx, &clusterpb.StatusCall{})
 	return err
@@ -71,14 +70,13 @@ func (s *System) Alive(ctx context.Context) error {
 // does not respond.
 func (s *System) Nodes(ctx context.Context) ([]NodeStatus, error) { return s.nodes.List(ctx) }
 
-// Cordon moves all work from a node to other nodes and assigns it no new work. If cordoned is
-// false, Cordon ends a cordon or a drain.
+// Cordon moves all jobs off a node and stops assigning new ones to it. If cordoned is false, it undoes a cordon or a
+// drain.
 func (s *System) Cordon(ctx context.Context, name string, cordoned bool) (NodeStatus, error) {
 	return s.nodes.Cordon(ctx, name, cordoned)
 }
 
-// Drain moves everything from a node to others, and returns when that is done. If ctx ends before,
-// the drain continues.
+// Drain moves all jobs off a node and waits until that is done. The drain continues if ctx is canceled.
 func (s *System) Drain(ctx context.Context, name string) (NodeStatus, error) {
 	return s.nodes.Drain(ctx, name)
 }
@@ -86,22 +84,23 @@ func (s *System) Drain(ctx context.Context, name string) (NodeStatus, error) {
 // RemoveNode marks the lease of a dead or stopped node as removed. It fails for a running node.
 func (s *System) RemoveNode(ctx context.Context, name string) error { return s.nodes.Remove(ctx, name) }
 
-// Hosts returns the hosts that the cluster uses, in order. It leaves out the nodes that do not respond.
+// Hosts returns a sorted list of the hosts that the cluster uses. Unresponsive nodes are omitted.
 func (s *System) Hosts(ctx context.Context) ([]hostlimit.Status, error) { return s.hosts.List(ctx) }
 
-// HostsHere is like [System.Hosts], with only this node's share and use of each host.
+// HostsHere is like [System.Hosts], but reports only this node's share and usage of each host.
 func (s *System) HostsHere(ctx context.Context) ([]hostlimit.Status, error) { return s.hosts.Here(ctx) }
 
-// FitRetention tells whether this node has nearly most ended transfers, and which retention would then fit.
-// Such a node also deletes expired transfers without the usual delay after a start.
+// FitRetention reports whether the number of finished transfers on this node is close to the limit most, and which
+// retention period would stay within it. If so, the node also deletes expired transfers without the usual delay after
+// startup.
 func (s *System) FitRetention(ctx context.Context, most int) (shardactor.Crowding, error) {
 	return message.Ask[shardactor.Crowding](ctx, s.actors.Registry, &shardactor.FitRetention{Most: most})
 }
 
-// Links returns the network links of this node.
+// Links returns this node's network links.
 func (s *System) Links() []LinkStatus { return s.cfg.Links.List() }
 
-// OpenLink opens a link on all nodes; a duration of 0 closes it.
+// OpenLink opens a network link on all nodes for the duration d. A duration of 0 closes it.
 func (s *System) OpenLink(ctx context.Context, name string, d time.Duration, by string) (LinkStatus, error) {
 	return s.links.Open(ctx, name, d, by)
 }

@@ -22,22 +22,22 @@ const recoveryTime = time.Minute
 // restoreTimeout is how long restoring checkpoints and pages may delay the new incarnation.
 const restoreTimeout = 10 * time.Second
 
-// CheckpointFiles keeps the state of inboxes outside the state store.
+// CheckpointFiles stores inbox state outside the state store.
 type CheckpointFiles = rollback.Files
 
 // recovery implements [ownership.Recovery].
 type recovery struct {
 	*rollback.Detector
-	// journal and checkpoints are nil if the state is in a folder. report may be nil.
+	// journal and checkpoints are nil if the state store is a folder. report may be nil.
 	journal     *rollback.Journal
 	checkpoints *rollback.Checkpoints
 	report      func(key string)
-	// began is when the last rollback was found, or nil.
+	// began is the time when the last rollback was detected, or nil.
 	began atomic.Pointer[time.Time]
 }
 
-// newRecovery returns the recovery of a node. cfg.Records must not be wrapped in the [ownership.Guard] yet: the
-// recovery writes while the node is fenced, when that guard refuses all writes.
+// newRecovery returns a node's rollback recovery. cfg.Records must not be wrapped in the [ownership.Guard] yet:
+// recovery writes while the node is fenced, when the guard rejects all writes.
 func (s *System) newRecovery(cfg *Config) *recovery {
 	found := func(key string) { s.actors.Lease.Send(&ownership.RolledBack{Key: key}) }
 	r := &recovery{Detector: &rollback.Detector{RecordStore: cfg.Records, Found: found}, report: cfg.OnRollback}
@@ -66,7 +66,7 @@ func (r *recovery) Restore(ctx context.Context, key string) error {
 	return errors.Join(r.checkpoints.Restore(ctx), r.journal.Restore(ctx))
 }
 
-// loadCheckpoints restores the inboxes whose state the store has lost while this node was stopped.
+// loadCheckpoints restores inboxes whose state the store lost while this node was stopped.
 func (r *recovery) loadCheckpoints(ctx context.Context, log *slog.Logger) {
 	if r.checkpoints == nil {
 		return
@@ -82,14 +82,14 @@ func (r *recovery) isRecent() bool {
 	return began != nil && time.Since(*began) < recoveryTime
 }
 
-// reportLostPage tells the other nodes about a missing page, because its writer may have noticed no rollback.
+// reportLostPage notifies the other nodes of a missing page, because its writer may not have detected the rollback.
 func (s *System) reportLostPage(ctx context.Context, key string) {
 	topology := s.router.Topology()
 	if topology == nil {
 		return
 	}
 	panics.ForEach(ctx, entity.ParallelRequests, topology.Others(s.cfg.Node), func(_ int, to Member) {
-		_ = s.router.Call(ctx, to, router.KindLostPage, &clusterpb.GetCall{Id: key}, &clusterpb.Empty{}) // the reader asks again
+		_ = s.router.Call(ctx, to, router.KindLostPage, &clusterpb.GetCall{Id: key}, &clusterpb.Empty{}) // the reader retries
 	})
 }
 
@@ -100,7 +100,7 @@ func (r *recovery) serveLostPage(ctx context.Context, c *clusterpb.GetCall) (*cl
 	return &clusterpb.Empty{}, nil
 }
 
-// pagesOfRuns returns the store through which syncs and batches use pages.
+// pagesOfRuns returns the page store for syncs and batches.
 func (s *System) pagesOfRuns() pages.Objects {
 	if s.recovery.journal == nil {
 		return s.cfg.Pages
@@ -108,7 +108,8 @@ func (s *System) pagesOfRuns() pages.Objects {
 	return s.recovery.journal
 }
 
-// onRenewed also refreshes the table of owners, so that an idle node wakes up only once for both.
+// onRenewed is called after each lease renewal. It also refreshes the owner table, so that an idle node wakes up only
+// once for both.
 func (s *System) onRenewed(lease LeasePosition) {
 	s.owners.Refresh()
 	if s.cfg.OnRenewed != nil {

@@ -9,13 +9,13 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// usersPage is how many records are examined at a time for the users of a remote.
+// usersPage is the page size when searching for records that use a remote.
 const usersPage = 500
 
 const unreadableUser = " (possibly: its record is unreadable)"
 
-// UsersOfRemote returns the syncs, the warm sets and some of the unfinished transfers that use a remote in
-// the namespace of ctx, as in "sync nightly".
+// UsersOfRemote returns the syncs, the warm sets and some of the unfinished transfers in ctx's namespace that use a
+// remote. Each result has the form "sync nightly".
 func (s *System) UsersOfRemote(ctx context.Context, remote string) (users []string, _ error) {
 	syncs, unreadable, err := s.syncs.UsersOf(ctx, remote)
 	if err != nil {
@@ -27,7 +27,7 @@ func (s *System) UsersOfRemote(ctx context.Context, remote string) (users []stri
 	for _, name := range unreadable {
 		users = append(users, "sync "+namespace.Plain(name)+unreadableUser)
 	}
-	sets, _, err := s.WarmSets(ctx, "", usersPage) // a namespace has fewer
+	sets, _, err := s.WarmSets(ctx, "", usersPage) // a namespace never has this many
 	if err != nil {
 		return nil, err
 	}

@@ -13,8 +13,8 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Serve handles a request from another member. It returns an error if the request is invalid or of
-// an unknown kind; other errors are part of the response.
+// Serve handles a request from another node. It returns an error if the request is invalid or of an unknown kind; other
+// errors are part of the response.
 func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
 	switch kind {
 	case router.KindCreate:

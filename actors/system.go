@@ -32,22 +32,21 @@ import (
 // System is the supervision tree of one node. Its methods are safe for
 // concurrent use; their errors are *errcode.Error.
 type System struct {
-	// Requests has the methods for groups, completion groups and tasks.
+	// Requests provides the methods for transfer groups, completion groups and tasks.
 	*groups.Requests
 
 	cfg    Config
 	actors *local.Actors
-	// pool runs all actors and their work.
+	// pool runs all actors and their goroutines.
 	pool    *owner.Pool
 	records *record.Store
-	// lease is the lease of this node, leases are those of the other nodes, and owners has the owners
-	// of shards.
+	// lease configures this node's lease, leases tracks the other nodes' leases, and owners tracks each shard's owner.
 	lease  ownership.LeaseConfig
 	leases *ownership.Nodes
 	owners *ownership.Directory
-	// recovery is for a state store that goes back in time.
+	// recovery handles state store rollbacks.
 	recovery *recovery
-	// flushed means that flushSummaries was called.
+	// flushed is set once flushSummaries is called.
 	flushed atomic.Bool
 
 	router     *router.Router
@@ -69,15 +68,14 @@ type System struct {
 	hosts      *capacity.Hosts
 
 	failed chan error
-	// stopRates ends the reports of rates.
+	// stopRates stops rate reporting.
 	stopRates context.CancelFunc
-	// closing guards against a second Stop, which would panic in the library.
+	// closing guards against a second Stop, which would panic in the actor library.
 	closing sync.Once
 }
 
-// Start starts the actors and returns once the node has its lease. The store must have passed its
-// probe. When Start returns, a node without peers knows all its transfers; a node with peers waits
-// for SetTopology.
+// Start starts the actors and returns once the node holds its lease. The store must have passed its probe. When Start
+// returns, a standalone node has loaded all its transfers; a node with peers waits for SetTopology.
 func Start(ctx context.Context, cfg Config) (*System, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -113,7 +111,7 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 	return s, nil
 }
 
-// startRates makes the node record its rates and report them to the other nodes.
+// startRates starts recording the node's transfer rates and reporting them to the other nodes.
 func (s *System) startRates() {
 	ctx, cancel := context.WithCancel(panics.WithLogger(context.Background(), s.cfg.Logger))
 	s.stopRates = cancel
@@ -121,13 +119,13 @@ func (s *System) startRates() {
 	panics.Go(ctx, func() { s.lists.ForwardRates(ctx) })
 }
 
-// AwaitLoaded returns when this node has loaded all its transfers.
+// AwaitLoaded blocks until this node has loaded all its transfers.
 func (s *System) AwaitLoaded(ctx context.Context) error {
 	return s.await(ctx, s.actors.Registry, &shardactor.AwaitLoaded{})
 }
 
-// await asks an actor of a node that is starting. If the node fails meanwhile, await returns the
-// reason.
+// await sends a request to an actor during startup and waits for the response. If the node fails in the meantime, await
+// returns the cause.
 func (s *System) await(ctx context.Context, to *local.Actor, request any) error {
 	answered := panics.Start(ctx, func() error {
 		_, err := to.Ask(ctx, request)
@@ -141,24 +139,24 @@ func (s *System) await(ctx context.Context, to *local.Actor, request any) error 
 	}
 }
 
-// KeysChanged makes the node publish its sealing key, and read the records again that it could not read.
+// KeysChanged makes the node publish its current encryption key's ID and retry any unreadable records.
 func (s *System) KeysChanged() {
 	s.lease.Guard.Wake()
 	s.actors.Registry.Send(&message.KeysChanged{})
 }
 
-// IsWork reports whether a context belongs to the work of a shard, and ends when that shard moves. Other contexts
-// belong to requests.
+// IsWork reports whether ctx belongs to a shard's background job, and is thus canceled when the shard moves. All other
+// contexts belong to requests.
 func IsWork(ctx context.Context) bool { return ownership.HasIncarnation(ctx) }
 
-// WorkOf returns the id of the record to whose work a context belongs, and a context that ends with the actor of
-// that record. For any other context it returns that context and "".
+// WorkOf returns a context that is canceled when the actor that ctx belongs to stops, and the ID of that actor's
+// record. For any other context it returns ctx and "".
 func WorkOf(ctx context.Context) (context.Context, string) { return owner.WorkOf(ctx) }
 
-// Syncs returns the methods for syncs.
+// Syncs returns the API for syncs.
 func (s *System) Syncs() *Syncs { return s.syncs }
 
-// fail reports an error that stops the node. Only the first one is kept.
+// fail reports a fatal error for the node. Only the first error is kept.
 func (s *System) fail(err error) {
 	select {
 	case s.failed <- err:
@@ -166,19 +164,19 @@ func (s *System) fail(err error) {
 	}
 }
 
-// Failed receives the reason when the node must stop: another process uses its name, or a shard
-// has failed.
+// Failed returns a channel that receives an error when the node must stop, because another process is using its name or
+// a shard failed.
 func (s *System) Failed() <-chan error { return s.failed }
 
-// Finish prepares Stop. It hands over the jobs that can resume, starts no new ones, and returns when the others have
-// finished or ctx ends.
+// Finish prepares for Stop. It hands off resumable jobs, starts no new ones, and returns when the remaining jobs finish
+// or ctx is done.
 func (s *System) Finish(ctx context.Context) {
 	s.flushSummaries(ctx)
-	_, _ = s.actors.Registry.Ask(ctx, &shardactor.Leave{}) // Stop interrupts what is left
+	_, _ = s.actors.Registry.Ask(ctx, &shardactor.Leave{}) // Stop interrupts any remaining jobs
 }
 
-// Stop stops all transfers gracefully. Running transfers are halted and recorded, so that the next
-// owner can resume them immediately. The lease is released last.
+// Stop stops all transfers gracefully. Running transfers are halted and persisted, so that the next owner can resume
+// them immediately. The lease is released last.
 func (s *System) Stop(ctx context.Context) error {
 	if s.cfg.Brief {
 		shardactor.DeleteExpired(ctx, s.actors.Registry, s.router, s.cfg.stores(), s.cfg.Retention)
@@ -194,17 +192,17 @@ func (s *System) Stop(ctx context.Context) error {
 	return err
 }
 
-// Abandon stops a system as kill -9 would: nothing is recorded or finished.
+// Abandon stops the system as kill -9 would, without saving or finishing anything.
 func (s *System) Abandon() {
 	s.actors.Registry.Send(&ownership.LeaseLost{})
 	s.shutdown()
 }
 
-// flushTimeout bounds the wait for a slow store when summaries are written at a stop.
+// flushTimeout limits how long shutdown waits for a slow store while writing summaries.
 const flushTimeout = time.Second
 
-// flushSummaries writes summaries if many records have just ended, so that the next owners need not
-// read those records. Only the first call does so, because shards are released after it.
+// flushSummaries writes summaries if many records finished recently, so that the next owners need not read those
+// records. Only the first call has any effect, because shards are released after it.
 func (s *System) flushSummaries(ctx context.Context) {
 	if s.flushed.Swap(true) {
 		return

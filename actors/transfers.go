@@ -13,13 +13,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// NewID returns a plain id for a new transfer in the namespace of ctx. In a cluster, the id's shard
-// belongs to the node with the most free capacity.
+// NewID returns an unqualified ID for a new transfer in ctx's namespace. In a cluster, the ID hashes to a shard on the
+// node with the most free capacity.
 func (s *System) NewID(ctx context.Context) string { return s.balancer.NewID(ctx) }
 
-// Create records a new transfer and, if start is set, starts it. The spec must come from
-// request.Normalize. If a transfer with the same id and spec exists, Create returns that transfer
-// and created is false.
+// Create creates a transfer and, if start is set, starts it. The spec must come from request.Normalize. If a transfer
+// with the same ID and spec exists, Create returns that transfer and created is false.
 func (s *System) Create(ctx context.Context, spec request.Spec, start bool) (_ *record.View, created bool, _ error) {
 	return s.intake.Create(ctx, spec, start)
 }
@@ -29,31 +28,30 @@ func (s *System) Replace(ctx context.Context, spec request.Spec, start bool) (*r
 	return s.intake.Replace(ctx, spec, start)
 }
 
-// AskName returns the name that the server of the source gives to its file, or "" if there is none.
+// AskName returns the file name that the source server suggests, or "" if there is none.
 func (s *System) AskName(ctx context.Context, spec request.Spec) (string, error) {
 	return s.intake.AskName(ctx, spec)
 }
 
-// LockName locks a destination while it is checked and taken.
+// LockName locks a destination while it is being checked and claimed.
 func (s *System) LockName(destination string) (unlock func()) { return s.intake.LockName(destination) }
 
-// CheckName fails with name.collision if the destination of spec is the file of another source.
+// CheckName fails with name.collision if spec's destination belongs to a different source.
 func (s *System) CheckName(ctx context.Context, spec request.Spec) error {
 	return s.intake.CheckName(ctx, spec)
 }
 
-// FindResult finds the completed transfer whose result is what spec would copy now. See
-// [intake.Intake.FindResult].
+// FindResult finds a completed transfer whose result matches what spec would copy now. See [intake.Intake.FindResult].
 func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) (FoundResult, error) {
 	return s.intake.FindResult(ctx, spec, adopt)
 }
 
-// FindIntact is like FindResult, but does not ask the source. See [intake.Intake.FindIntact].
+// FindIntact is like FindResult, but does not contact the source. See [intake.Intake.FindIntact].
 func (s *System) FindIntact(ctx context.Context, spec request.Spec) (FoundResult, error) {
 	return s.intake.FindIntact(ctx, spec)
 }
 
-// CheckResult fails with id.conflict if the result of a completed transfer is gone or has changed. See
+// CheckResult fails with id.conflict if a completed transfer's result is missing or modified. See
 // [inspect.Inspector.CheckResult].
 func (s *System) CheckResult(ctx context.Context, spec request.Spec, done *record.View, readUntil time.Time) error {
 	spec.Site = done.State.Spec.Site
@@ -67,12 +65,12 @@ func (s *System) Spool(ctx context.Context, r io.Reader) (url string, size int64
 	return s.spool.Keep(ctx, r)
 }
 
-// AddPipe continues spooled content with the rest of an input. See [spool.Spool.AddPipe].
+// AddPipe appends the rest of an input stream to spooled content. See [spool.Spool.AddPipe].
 func (s *System) AddPipe(start string, rest io.Reader, interrupt func()) (remove func(), err error) {
 	return s.spool.AddPipe(start, rest, interrupt)
 }
 
-// NewSpoolURL returns the source for a new stream. See [spool.Spool.NewURL].
+// NewSpoolURL returns the source URL for a new stream. See [spool.Spool.NewURL].
 func (s *System) NewSpoolURL(ctx context.Context) (string, *errcode.Error) {
 	return s.spool.NewURL(ctx)
 }
@@ -88,40 +86,38 @@ func (s *System) Command(ctx context.Context, id string, ev transfer.Event, etag
 	return s.intake.Command(ctx, id, ev, etag)
 }
 
-// Get returns a transfer as it is now.
+// Get returns a transfer's current state.
 func (s *System) Get(ctx context.Context, id string) (*record.View, error) {
 	return s.router.Get(ctx, id)
 }
 
-// Explain returns the reasons why a transfer does not run, the most important first. For a running
-// transfer, it returns the speed and the limiting factor.
+// Explain returns the reasons why a transfer is not running, most important first. For a running transfer, it returns
+// the speed and the limiting factor.
 func (s *System) Explain(ctx context.Context, id string) (*record.View, []string, error) {
 	return s.explainer.Explain(ctx, id)
 }
 
-// List returns transfers of all nodes, in the order that the query names. Its limit must be at
-// least 1.
+// List returns transfers from all nodes, in the order that q specifies. q.Limit must be at least 1.
 func (s *System) List(ctx context.Context, q Query) (Page, error) { return s.lists.List(ctx, q) }
 
-// Summary returns the sum of the numbers of all nodes for the namespace of ctx.
+// Summary returns cluster-wide statistics for ctx's namespace.
 func (s *System) Summary(ctx context.Context) (Summary, error) { return s.lists.Summary(ctx) }
 
-// Inspect describes the source of a download. known is the validator of the caller's copy, and read
-// is the number of content bytes to return.
+// Inspect describes a download's source. known is the validator for the caller's copy, and read is the number of
+// content bytes to return.
 func (s *System) Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
 	return s.inspector.Inspect(ctx, spec, known, read)
 }
 
-// Watch follows the named transfers, or all transfers if ids is empty, indefinitely. The caller
-// must close the Watch.
+// Watch watches the given transfers indefinitely, or all transfers if ids is empty. The caller must close the Watch.
 func (s *System) Watch(ids []string) *watch.Watch { return s.hub.Watch(ids) }
 
-// Read streams the result of a transfer, see [watch.Hub.Read].
+// Read streams a transfer's result; see [watch.Hub.Read].
 func (s *System) Read(ctx context.Context, id string, r watch.ReadOptions) (io.ReadCloser, error) {
 	return s.hub.Read(ctx, id, r)
 }
 
-// Describe describes the content of a download; see [watch.Hub.Describe].
+// Describe describes a download's content; see [watch.Hub.Describe].
 func (s *System) Describe(ctx context.Context, id string, pausedTimeout time.Duration) (watch.Content, error) {
 	return s.hub.Describe(ctx, id, pausedTimeout)
 }

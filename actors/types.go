@@ -26,8 +26,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// The types of the methods and the configuration of a System are declared by the internal packages
-// that use them. This file makes them available to a node.
+// The types in System's methods and configuration are declared in internal packages. This file re-exports them.
 
 type (
 	// Query selects transfers for List.
@@ -36,25 +35,25 @@ type (
 	Page = index.Page
 	// Summary holds cluster-wide statistics for one namespace.
 	Summary = lists.Summary
-	// RateHistory has the rates of the last minutes.
+	// RateHistory holds the transfer rates for the last few minutes.
 	RateHistory = lists.RateHistory
-	// Inspected describes the content at the source of a download.
+	// Inspected describes a download's source.
 	Inspected = inspect.Inspected
 	// FoundResult is the result of [System.FindResult].
 	FoundResult = intake.Result
-	// NodeStatus describes a member and its work.
+	// NodeStatus describes a cluster member and its jobs.
 	NodeStatus = admin.NodeStatus
-	// Access has the rules for the files, objects and servers that transfers and tasks may name.
+	// Access holds the rules for which files, objects and servers transfers and tasks may use.
 	Access = access.Rules
 	// Peers sends requests to other nodes.
 	Peers = router.Peers
 	// Cursor is a position in a list.
 	Cursor = index.Cursor
-	// Order is the order of a list.
+	// Order is a list's sort order.
 	Order = index.Order
-	// End describes the end of a transfer for the Meter.
+	// End describes a transfer's outcome for the Meter.
 	End = transferactor.Outcome
-	// Syncs has the methods for the syncs of all nodes.
+	// Syncs sends requests to syncs on any node.
 	Syncs = syncactor.Requests
 	// Completion is a completion group as users see it.
 	Completion = groups.Completion
@@ -64,27 +63,27 @@ type (
 	Task = groups.Task
 	// TaskActions provides the operations that tasks execute.
 	TaskActions = taskactor.Actions
-	// Command is one run of the command of a task.
+	// Command is one run of a task's command.
 	Command = taskactor.Command
-	// CommandResult is how a command of a task ended.
+	// CommandResult is the result of a task's command.
 	CommandResult = taskactor.CommandResult
 	// Links enforces the limits of a node's network links.
 	Links = admission.Links
-	// LinksConfig is the configuration of Links.
+	// LinksConfig configures Links.
 	LinksConfig = admission.LinksConfig
 	// LinkStatus is the state of a network link.
 	LinkStatus = admission.LinkStatus
-	// Stores finds the backends for the URLs of a transfer.
+	// Stores resolves a transfer's URLs to backends.
 	Stores = ends.Stores
-	// Content describes the result of a transfer for readers.
+	// Content describes a transfer's result for readers.
 	Content = watch.Content
-	// ReadOptions select a range of a result.
+	// ReadOptions selects a byte range of a transfer's result.
 	ReadOptions = watch.ReadOptions
-	// Self is the identity and the role of this node.
+	// Self is this node's identity and role.
 	Self = ownership.Self
-	// LeasePosition orders the leases of one node.
+	// LeasePosition orders the successive versions of a node's lease.
 	LeasePosition = ownership.Position
-	// SpanIDs generates the ids of spans.
+	// SpanIDs generates span IDs.
 	SpanIDs = tracing.IDs
 )
 
@@ -97,7 +96,7 @@ type (
 	MemberState = placement.State
 )
 
-// The states of members.
+// Member states.
 const (
 	MemberAlive    = placement.Alive
 	MemberDraining = placement.Draining
@@ -105,11 +104,11 @@ const (
 	MemberDead     = placement.Dead
 )
 
-// ErrNotCarriedOut is wrapped by errors of Peers when a request did not reach the member, or was
-// refused before anything was done.
+// ErrNotCarriedOut is wrapped by errors from Peers when a request did not reach the member, or was rejected before it
+// had any effect.
 var ErrNotCarriedOut = router.ErrNotCarriedOut
 
-// The orders of a list.
+// Sort orders for lists.
 const (
 	ByID       = index.ByID
 	ByCreation = index.ByCreation
@@ -118,9 +117,9 @@ const (
 )
 
 const (
-	// NoTimeout makes a reader wait for a paused transfer without a limit.
+	// NoTimeout makes a reader wait indefinitely for a paused transfer.
 	NoTimeout = watch.NoTimeout
-	// LeasePrefix begins the keys of leases in the state store.
+	// LeasePrefix is the key prefix for leases in the state store.
 	LeasePrefix = ownership.LeasePrefix
 	// OwnersKey is the key of the record that assigns shards to nodes.
 	OwnersKey = ownership.Key
@@ -128,7 +127,7 @@ const (
 	KindRevoked = router.KindRevoked
 )
 
-// NewLinks returns Links without any link.
+// NewLinks returns Links with no network links configured.
 func NewLinks() *Links { return admission.NewLinks() }
 
 // StoredLease returns a node's lease in the store and its position, or zero values if there is none.
@@ -137,7 +136,7 @@ func StoredLease(ctx context.Context, store storage.RecordStore, node string) (*
 	return lease, ownership.PositionOf(lease), err
 }
 
-// LeaseIsHeld reports whether a running process renews a lease. It may take as long as a takeover.
+// LeaseIsHeld reports whether a running process is renewing a lease. It may block for as long as a takeover takes.
 func LeaseIsHeld(ctx context.Context, store storage.RecordStore, lease *recordpb.Lease) (bool, error) {
 	return ownership.IsHeld(ctx, store, lease)
 }
@@ -145,7 +144,7 @@ func LeaseIsHeld(ctx context.Context, store storage.RecordStore, lease *recordpb
 // WokenLease returns a copy of an idle lease that prompts a live node to renew the lease.
 func WokenLease(lease *recordpb.Lease) *recordpb.Lease { return ownership.Woken(lease) }
 
-// NormalizeTraceparent returns the canonical form of a traceparent header, "" if it is invalid.
+// NormalizeTraceparent returns the canonical form of a traceparent header, or "" if it is invalid.
 func NormalizeTraceparent(header string) string { return tracing.Normalize(header) }
 
 // Uses reports whether has returns true for the scheme of a URL that the transfer reads from or

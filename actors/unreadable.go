@@ -7,8 +7,8 @@ import (
 	"godwit/actors/record"
 )
 
-// These methods remove a record that a user has named, even if it is unreadable. The methods of
-// [groups.Requests] that they hide never do that.
+// These methods remove a record that a user explicitly specified, even if it is unreadable. They shadow the
+// [groups.Requests] methods, which never remove unreadable records.
 
 // DeleteCompletion is like [groups.Requests.DeleteCompletion], and also removes an unreadable group.
 func (s *System) DeleteCompletion(ctx context.Context, id string, force bool) error {
@@ -22,7 +22,7 @@ func (s *System) DeleteGroup(ctx context.Context, name string) error {
 	return s.remove(ctx, record.Address{Kind: record.KindGroup, ID: name}, s.Requests.DeleteGroup)
 }
 
-// DeleteTask removes a task that has ended or is unreadable.
+// DeleteTask removes a task that is finished or unreadable.
 func (s *System) DeleteTask(ctx context.Context, id string) error {
 	return s.remove(ctx, record.Address{Kind: record.KindTask, ID: id}, s.Requests.DeleteTask)
 }

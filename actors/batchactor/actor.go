@@ -19,34 +19,35 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// batchActor is the actor of a batch. Besides the state, it has only the handles of running effects.
+// batchActor runs one batch. It holds only the batch's state and the handles of running effects.
 type batchActor struct {
 	*entity.Shell
 	cfg   *Config
 	state batch.State
-	// body is the stored form of the state, with the fields that only the actor needs and those of
-	// later versions.
+	// body is the persisted form of the state. It includes fields that only the actor needs, and fields written by
+	// newer versions.
 	body *recordpb.Batch
-	// deleters are the senders that wait for the deletion.
+	// deleters are the senders of pending delete requests.
 	deleters []*actor.PID
-	// explainers are the senders that wait for an explanation from admission.
+	// explainers are the senders waiting for an explanation from the admission actor.
 	explainers []*actor.PID
 
 	timer *time.Timer
-	// interrupt interrupts the last step.
+	// interrupt cancels the most recently started step.
 	interrupt context.CancelFunc
 	// slot is nil unless a slot was requested.
 	slot *slot
-	// stopLarge has the function that stops each large file, by index.
+	// stopLarge maps each large file's index to the function that stops its copy.
 	stopLarge map[int]context.CancelFunc
-	// hold is set while no small file may begin because the batch is about to move. Its channel is closed if it stays.
+	// hold is set to block new small files while the batch is about to migrate. The channel is closed if the migration
+	// is called off.
 	hold atomic.Pointer[chan struct{}]
 }
 
-// tickDue is the message of the timer.
+// tickDue is sent when the timer fires.
 type tickDue struct{}
 
-// New returns the actor of a batch.
+// New returns the actor for a batch.
 func New(cfg *Config, start entity.Start) actor.Actor {
 	a := &batchActor{cfg: cfg, stopLarge: map[int]context.CancelFunc{}}
 	a.Shell = entity.New(cfg.Config, start, a)
@@ -79,7 +80,7 @@ func (a *batchActor) Receive(ctx actor.Context) {
 			a.onAdmission(ctx, msg)
 			a.Step(ctx)
 		}
-	case *admission.HostAbandoned: // only transfers act on it
+	case *admission.HostAbandoned: // only relevant to transfers
 	case *admission.Explanation:
 		if len(a.explainers) > 0 && a.Owns() {
 			a.onExplanation(msg)
@@ -91,7 +92,7 @@ func (a *batchActor) Receive(ctx actor.Context) {
 		} else if hold := a.hold.Swap(nil); hold != nil {
 			close(*hold)
 		}
-		// Until the shard closes, new files keep beginning, so there is nothing to wait for.
+		// New files keep starting until the shard is closed, so there is no point in waiting before then.
 		msg.Respond(ctx, msg.Closed && a.slot.copies())
 	case *message.StopAll:
 		a.leave(ctx)
@@ -100,7 +101,7 @@ func (a *batchActor) Receive(ctx actor.Context) {
 	}
 }
 
-// leave prepares the stop of the node, or the move to another node.
+// leave prepares the batch for node shutdown or for migration to another node.
 func (a *batchActor) leave(ctx actor.Context) {
 	if !a.Owns() || !a.state.Exists() {
 		a.release(ctx)
@@ -126,8 +127,8 @@ func (a *batchActor) Load(ctx actor.Context, body []byte) error {
 		return err
 	}
 	inherited := a.Record.Envelope.GetOwner().GetIncarnation() != a.cfg.Self.Incarnation
-	byCommand := record.LeftByCommand(a.Record.Envelope, a.cfg.Self.Node, true) // a sync that runs resumes its batches
-	// After a rollback, the sync may have recorded a result that the batch has forgotten.
+	byCommand := record.LeftByCommand(a.Record.Envelope, a.cfg.Self.Node, true) // a running sync resumes its own batches
+	// After a rollback, the sync may have recorded a result that the batch's record lost.
 	held := a.cfg.RolledBack() || (inherited && (a.cfg.OnDemand || byCommand))
 	a.report(batch.Recovered{Record: rec, Held: held})
 	return nil
@@ -172,15 +173,14 @@ func (a *batchActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *
 		a.explainers = append(a.explainers, to) // onExplanation responds
 		ctx.Request(a.cfg.Admission, &admission.Explain{ID: a.At.ID})
 	default:
-		// Capture the status now, so that it does not show an end whose write is queued behind the
-		// response.
+		// Capture the status now, so that the response does not report a final state that is not persisted yet.
 		status := encodeStatus(a.status())
 		a.Answer(to, func() proto.Message { return status })
 	}
 	return nil
 }
 
-// eventOf decodes a request. It keeps the body of the request that creates the batch.
+// eventOf decodes a request into an event. If the request creates the batch, its body is saved in a.body.
 func (a *batchActor) eventOf(r *message.EntityRequest) (batch.Event, *errcode.Error) {
 	switch r.Op {
 	case message.OpGet, message.OpExplain:
@@ -230,7 +230,7 @@ func (a *batchActor) OnResult(ctx actor.Context, msg any) {
 	}
 }
 
-// report applies an event that is never refused.
+// report applies an event that cannot be rejected.
 func (a *batchActor) report(ev batch.Event) { _ = a.apply(ev) }
 
 func (a *batchActor) restriction() string { return a.cfg.Restriction(&a.state.Spec.Template) }

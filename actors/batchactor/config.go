@@ -21,43 +21,42 @@ import (
 	"godwit/transfer/request"
 )
 
-// Config is the configuration that the batches of a node share, also with their syncs.
+// Config is the configuration shared by a node's batches and their syncs.
 type Config struct {
 	*entity.Config
-	// RolledBack reports whether this node has recently found a rollback of the state store.
+	// RolledBack reports whether this node recently detected a state store rollback.
 	RolledBack func() bool
 	Cluster    entity.Requester
-	// OnDemand means that syncs and batches of an earlier incarnation wait until a user resumes
-	// them.
+	// OnDemand makes syncs and batches from an earlier incarnation wait until a user resumes them.
 	OnDemand bool
-	// Stores has the backends of syncs, and Pages their pages.
+	// Stores provides the backends for syncs. Pages stores their plan and result pages.
 	Stores ends.Stores
 	Pages  pages.Objects
 	// Admission is the actor that grants slots.
 	Admission *actor.PID
 	Links     *admission.Links
 	Memory    *admission.Memory
-	// Restriction returns why files of a sync with this template must not be copied now, "" if they may.
+	// Restriction returns the reason why a sync with this template must not copy files now, or "" if it may.
 	Restriction func(template *request.Spec) string
-	// HostRules returns the current limits of hosts. It may be nil.
+	// HostRules returns the current per-host limits. It may be nil.
 	HostRules func() *hostlimit.Rules
-	// GateLimit names the limit of a host for which the requests of some work wait, or returns "". It may be nil.
+	// GateLimit describes the host limit that is delaying a job's requests, or returns "". It may be nil.
 	GateLimit func(template *request.Spec) string
-	// Transfers runs the transfers of large files.
+	// Transfers runs the transfers that copy large files.
 	Transfers *children.Transfers
 	Traffic   TrafficMeter
-	// Transferred counts bytes for the rates that users see. It may be nil.
+	// Transferred counts bytes for the transfer rates shown to users. It may be nil.
 	Transferred func(namespace string, kind request.Kind, n int64)
 }
 
-// TrafficMeter counts the bytes and failures of small files, as for transfers.
+// TrafficMeter records byte and failure metrics for small files, in the same way as for transfers.
 type TrafficMeter interface {
 	Received(namespace, host string, n int64)
 	Sent(namespace, host string, n int64)
 	HostFailed(host string, wait time.Duration)
 }
 
-// NewSyncer connects the ends of a run.
+// NewSyncer returns a Syncer for a run's source and destination.
 func (c *Config) NewSyncer(spec *plan.Spec, rules *plan.Rules) (*syncio.Syncer, error) {
 	syncer, err := syncio.New(c.Stores.BackendsOf(&spec.Template), spec, rules)
 	if err != nil {
@@ -70,7 +69,8 @@ func (c *Config) NewSyncer(spec *plan.Spec, rules *plan.Rules) (*syncio.Syncer, 
 	return syncer, nil
 }
 
-// Guard returns an error while other nodes may have taken over the syncs and batches of this node.
+// Guard returns an error if the lease has lapsed, since other nodes may then have taken over this node's syncs and
+// batches.
 func (c *Config) Guard(ctx context.Context) error {
 	if lease := c.Stores.Lease; lease != nil {
 		return lease(ctx, "sync", "")
@@ -78,7 +78,7 @@ func (c *Config) Guard(ctx context.Context) error {
 	return nil
 }
 
-// UsePages calls use until it succeeds, fails permanently, or ctx ends.
+// UsePages retries use until it succeeds or fails permanently, or ctx is done.
 func (c *Config) UsePages(ctx context.Context, use func() error) *errcode.Error {
 	transient := func(err error) bool {
 		return !pages.IsLost(err) && backend.StoreError(err).Code.Class() == errcode.Transient

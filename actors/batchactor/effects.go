@@ -19,7 +19,7 @@ import (
 	"godwit/syncs/syncio"
 )
 
-// recordRemoved is the effect that follows the deletion of the record.
+// recordRemoved is the effect that runs after the record is deleted.
 type recordRemoved struct{}
 
 // Execute implements entity.Logic.
@@ -81,8 +81,8 @@ func (a *batchActor) Execute(ctx actor.Context, effect any) {
 	}
 }
 
-// start runs work in a goroutine, and returns the function that cancels its context. The result of
-// work is applied even then.
+// start runs work in a goroutine and returns a function that cancels its context. The resulting event is applied even
+// after cancellation.
 func (a *batchActor) start(ctx actor.Context, work func(context.Context) batch.Event) context.CancelFunc {
 	c, cancel := context.WithCancel(a.Scope)
 	a.Go(ctx, func(context.Context) any {
@@ -92,7 +92,7 @@ func (a *batchActor) start(ctx actor.Context, work func(context.Context) batch.E
 	return cancel
 }
 
-// syncRequest returns a function that sends the id of the batch to its sync.
+// syncRequest returns a function that sends op, with the batch's ID, to the parent sync.
 func (a *batchActor) syncRequest(op string) func(context.Context) error {
 	to := record.Address{Kind: record.KindSync, ID: a.body.GetSync()}
 	return func(ctx context.Context) error {
@@ -153,7 +153,7 @@ func (a *batchActor) cleanUp(ctx actor.Context, e batch.CleanUp) {
 	})
 }
 
-// syncerOpener returns a function that goroutines call to reach the source and the destination.
+// syncerOpener returns a function that creates a Syncer for the source and destination. Goroutines may call it.
 func (a *batchActor) syncerOpener() func() (*syncio.Syncer, error) {
 	spec := a.state.Spec
 	run := a.state.Run
@@ -161,8 +161,8 @@ func (a *batchActor) syncerOpener() func() (*syncio.Syncer, error) {
 	return func() (*syncio.Syncer, error) { return a.cfg.NewSyncer(spec, spec.Rules(run, started)) }
 }
 
-// boundOpener is like syncerOpener, for work on some entries. The syncer knows what the preview of a bound run
-// has shown for them.
+// boundOpener is like syncerOpener, but for specific entries. If the run is bound to a preview, the syncer is also
+// given the previewed state of those entries.
 func (a *batchActor) boundOpener(entries ...plan.Entry) func(context.Context) (*syncio.Syncer, error) {
 	open := a.syncerOpener()
 	binding := a.state.Spec.Binding
@@ -183,7 +183,7 @@ func (a *batchActor) boundOpener(entries ...plan.Entry) func(context.Context) (*
 	}
 }
 
-// discard removes the leftovers of interrupted attempts from the destination.
+// discard removes temporary files that interrupted attempts left at the destination.
 func (c *Config) discard(ctx context.Context, open func() (*syncio.Syncer, error), entries []plan.Entry) {
 	if len(entries) == 0 {
 		return
@@ -191,6 +191,6 @@ func (c *Config) discard(ctx context.Context, open func() (*syncio.Syncer, error
 	ctx, cancel := context.WithTimeout(ctx, entity.AskTimeout)
 	defer cancel()
 	if syncer, err := open(); err == nil && c.Guard(ctx) == nil {
-		_ = syncer.Discard(ctx, entries) // listings ignore a temporary file that stays
+		_ = syncer.Discard(ctx, entries) // listings ignore leftover temporary files
 	}
 }

@@ -18,8 +18,8 @@ func (a *batchActor) onExplanation(why *admission.Explanation) {
 	a.explainers = nil
 }
 
-// limits returns what holds back the small files, given why the batch would wait for a slot. The
-// settings of the sync itself, and whatever is in the status of the batch, are left out.
+// limits describes what is slowing down the small files. whyNoSlot is the admission actor's reason for not granting a
+// slot. The sync's own settings and anything already in the batch status are omitted.
 func (a *batchActor) limits(whyNoSlot string) (limits []string) {
 	s := a.slot
 	switch {

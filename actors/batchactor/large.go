@@ -20,7 +20,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// copyLarge copies an entry with a transfer.
+// copyLarge starts a transfer to copy a large file.
 func (a *batchActor) copyLarge(ctx actor.Context, e batch.CopyLarge) {
 	large := &largeCopy{CopyLarge: e, cfg: a.cfg, spec: a.state.Spec, report: a.Reporter(ctx)}
 	if e.Begun {
@@ -42,22 +42,22 @@ func (a *batchActor) copyLarge(ctx actor.Context, e batch.CopyLarge) {
 	})
 }
 
-// largeCopy copies one entry with a transfer. It runs outside the actor.
+// largeCopy copies one large file using a transfer. It runs outside the actor.
 type largeCopy struct {
 	batch.CopyLarge
 	cfg    *Config
 	spec   *plan.Spec
 	report func(any)
-	// since is when the batch was created if it may have started the transfer, and otherwise zero.
+	// since is the batch's creation time if the transfer may already have been started, or zero otherwise.
 	since time.Time
-	// exhausted means that the transfer has failed after all its retries.
+	// exhausted is set if the transfer failed after using all its retries.
 	exhausted bool
-	// internal means that the transfer cannot be reached, although both places respond.
+	// internal is set if the transfer is unreachable even though the source and destination both respond.
 	internal bool
 }
 
-// run copies the file and sets the entry's outcome, or returns an error that affects the whole sync
-// run. The context scope ends with the actor, and ctx also when the file is stopped.
+// run copies the file and sets the entry's outcome, or returns an error that affects the whole sync run. scope is
+// canceled when the actor stops; ctx is also canceled when this copy is stopped.
 func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error {
 	for replans := 0; ; replans++ {
 		err := c.attempt(scope, ctx, syncer)
@@ -74,12 +74,12 @@ func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error
 	}
 }
 
-// errOvertaken means that a transfer has not found the version that it was to replace.
+// errOvertaken indicates that the destination is not the version that the transfer expected to replace.
 var errOvertaken = errors.New("destination was modified by another writer")
 
 // attempt is like run, but may return errOvertaken.
 func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) error {
-	if refusal := syncer.Previewed.Check(&c.Entry, &c.spec.Options); refusal != nil { // the run was bound when it resumed
+	if refusal := syncer.Previewed.Check(&c.Entry, &c.spec.Options); refusal != nil { // the run was bound to a preview on resume
 		c.Entry.Fail(refusal)
 		return nil
 	}
@@ -97,8 +97,8 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 	defer stopWatching()
 	var outage *errcode.Error
 	var opened bool
-	earlier := math.MaxInt // the outages of the transfer in earlier runs
-	// The checks of the new transfer use the backends of the command that runs the sync.
+	earlier := math.MaxInt // outage count from earlier runs
+	// Validate the new transfer with the backends of the command that is running the sync.
 	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), watching, &spec, c.since, func(view *record.View) {
 		s := &view.State
 		c.report(batch.LargeProgress{
@@ -108,13 +108,13 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 			Failing: s.Stalled && s.Err != nil,
 			Delayed: s.Delayed,
 		})
-		opened = s.SourceOpened() // a request counts only until it is refused
+		opened = s.SourceOpened() // reset if the request is rejected
 		earlier = min(earlier, s.Outages)
 		e := batch.Outage(s)
 		if e != nil && (syncer.AwaitsRoom(e) || !errcode.Retry(e.Code.Class(), s.Outages-earlier, spec.Retries)) {
 			outage = e
 			stopWatching()
-		} else if s.Overdue && s.Err != nil { // the run waits in its place, so that it has the attention and the deadline
+		} else if s.Overdue && s.Err != nil { // the sync run waits instead, with its own attention state and deadline
 			outage = s.Err
 			stopWatching()
 		}

@@ -10,10 +10,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// minRateBurst is the smallest number of bytes that a rate limit lets pass at once.
+// minRateBurst is the rate limiter's minimum burst size, in bytes.
 const minRateBurst = 4 << 10
 
-// RunLimit applies the rate limit of a sync to its small files. It is safe for concurrent use.
+// RunLimit applies a sync's rate limit to its small files. It is safe for concurrent use.
 type RunLimit struct {
 	template *request.Spec
 	now      func() time.Time
@@ -22,7 +22,7 @@ type RunLimit struct {
 	review rate.Sometimes
 }
 
-// NewRunLimit returns the limit of a sync. The function now returns the time of day for its schedule.
+// NewRunLimit returns the rate limiter for a sync. now provides the time of day for the rate schedule.
 func NewRunLimit(template *request.Spec, now func() time.Time) *RunLimit {
 	l := &RunLimit{
 		template: template,
@@ -31,7 +31,7 @@ func NewRunLimit(template *request.Spec, now func() time.Time) *RunLimit {
 		review:   rate.Sometimes{Interval: time.Second},
 	}
 	l.update()
-	l.limiter.AllowN(time.Now(), int(l.limiter.Tokens())) // or each batch would add a burst to the run's rate
+	l.limiter.AllowN(time.Now(), int(l.limiter.Tokens())) // start empty, or each batch would add a burst
 	return l
 }
 
@@ -45,7 +45,7 @@ func (l *RunLimit) update() {
 	l.limiter.SetBurst(int(max(minRateBurst, min(bytesPerSecond/10, 1<<20))))
 }
 
-// Wait returns when n more bytes are within the limit.
+// Wait blocks until the rate limit allows n more bytes.
 func (l *RunLimit) Wait(ctx context.Context, n int) error {
 	if !l.template.HasOwnRate() {
 		return nil

@@ -12,8 +12,7 @@ import (
 	"godwit/transfer/chars"
 )
 
-// decodeRecord decodes the body of a record, or of a request that creates it. After an error, the
-// result has no Spec.
+// decodeRecord decodes the body of a record or a create request. On error, the result has no Spec.
 func decodeRecord(at record.Address, m *recordpb.Batch, sealer record.Sealer) (batch.Record, error) {
 	spec, err := record.OpenSync(m.GetSealed(), at.Key(), sealer)
 	if err != nil {
@@ -43,7 +42,7 @@ func decodeRecord(at record.Address, m *recordpb.Batch, sealer record.Sealer) (b
 	return r, nil
 }
 
-// updateRecord sets the fields of m that a batch changes.
+// updateRecord copies the batch's mutable fields into m.
 func updateRecord(m *recordpb.Batch, r *batch.Record) {
 	m.Sealed = r.Sealed
 	m.MinFormat = record.SyncFormat(r.Spec)

@@ -14,50 +14,50 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxConnections bounds the connections of one batch, whatever admission allows.
+// maxConnections caps a batch's connections, even if the admission actor allows more.
 const maxConnections = hostlimit.BucketConnections
 
-// slot is the slot of the node in which small files are copied, with the connections that admission
-// grants.
+// slot tracks the node slot and the connections that the admission actor granted for copying small files.
 type slot struct {
-	// stop and path are nil until the files are being copied.
+	// stop and path are nil until copying starts.
 	stop context.CancelFunc
 	path *admission.Path
-	// read counts the bytes that were read, and blocked the files that wait for a connection.
+	// read counts the bytes read. blocked counts the files waiting for a connection.
 	read, blocked atomic.Int64
-	// outflow has the meters of the unfinished entries by index. It is nil unless local files are sent.
+	// outflow holds a meter for each unfinished entry, by index. It is nil unless local files are being sent.
 	outflow map[int]*outflow.Meter
-	// unshared means that each file needs a session of its own, because an SFTP server is not recognized.
+	// unshared is set if each file needs its own session because the SFTP server is not recognized.
 	unshared atomic.Bool
-	// hold is that of the actor. open counts the connections of files, and used is set when a file has closed one.
+	// hold points to batchActor.hold. open counts the connections in use, and used is set whenever a file releases one.
 	hold *atomic.Pointer[chan struct{}]
 	open atomic.Int64
 	used atomic.Bool
 
-	// connections has a token for each connection that may be opened now. allowed is the connection
-	// limit: those tokens plus the open connections.
+	// connections is a semaphore with one token per available connection. allowed is the connection limit: the
+	// available tokens plus the open connections.
 	connections chan struct{}
 	allowed     int
-	// granted means that admission has granted the slot.
+	// granted is set once the admission actor grants the slot.
 	granted bool
-	// change is the latest connection limit that has not been applied yet. reducing means that a
-	// goroutine waits for connections to close, to meet a lower limit.
+	// change is the latest connection limit that is not applied yet. reducing is set while a goroutine waits for
+	// connections to close so that a lower limit is met.
 	change   *admission.ConnectionsChanged
 	reducing bool
-	// excess counts the open connections above the limit. The file that closes the last one sends to reduced.
+	// excess counts the open connections above the limit. The file that closes the last of them signals reduced.
 	excess  atomic.Int64
 	reduced chan struct{}
-	// unfinished counts the files of the attempt, and usable is how many connections admission assumes they can use.
+	// unfinished counts the files remaining in this attempt. usable is the number of connections that the admission
+	// actor assumes they can use.
 	unfinished, usable int
 }
 
-// connectionsTaken reports that the connections above a limit are closed.
+// connectionsTaken reports that all connections above a lowered limit are closed.
 type connectionsTaken struct {
 	of     *slot
 	change *admission.ConnectionsChanged
 }
 
-// bytesRead returns 0 for a nil slot.
+// bytesRead returns the number of bytes read, or 0 if s is nil.
 func (s *slot) bytesRead() int64 {
 	if s == nil {
 		return 0
@@ -67,7 +67,7 @@ func (s *slot) bytesRead() int64 {
 
 func (s *slot) noteUnshared() { s.unshared.Store(true) }
 
-// connect waits until another connection may be used.
+// connect blocks until a connection is available.
 func (s *slot) connect(ctx context.Context) (release func(), err error) {
 	s.blocked.Add(1)
 	defer s.blocked.Add(-1)
@@ -77,7 +77,7 @@ func (s *slot) connect(ctx context.Context) (release func(), err error) {
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
-		s.open.Add(1) // before the check, so that copies cannot miss a file that begins
+		s.open.Add(1) // before the check, so that s.copies cannot miss this file
 		hold := s.hold.Load()
 		if hold == nil {
 			return s.endFile, nil
@@ -98,13 +98,14 @@ func (s *slot) endFile() {
 	s.disconnect()
 }
 
-// copies reports whether small files, which cannot resume, have been in flight since the last call. A file that has
-// just closed its connection may still be waiting for the disk. The slot may be nil.
+// copies reports whether any small files, which cannot resume, were in flight since the last call. A file that just
+// closed its connection may still be waiting for the disk. s may be nil.
 func (s *slot) copies() bool { return s != nil && (s.open.Load() > 0 || s.used.Swap(false)) }
 
-// disconnect frees a connection. A lowered limit takes precedence over waiting files.
+// disconnect releases a connection. If the limit was lowered, the connection is retired instead of being passed to a
+// waiting file.
 func (s *slot) disconnect() {
-	left := s.excess.Add(-1) // it is set anew for each change, so it may fall below 0
+	left := s.excess.Add(-1) // reset on each limit change, so it may go negative
 	switch {
 	case left == 0:
 		s.reduced <- struct{}{}
@@ -113,7 +114,7 @@ func (s *slot) disconnect() {
 	}
 }
 
-// host returns the host whose links the batch uses, and for which its traffic is counted.
+// host returns the host that determines the batch's network links and labels its traffic metrics.
 func (a *batchActor) host() string { return a.state.Spec.Template.Server().Host() }
 
 func (a *batchActor) requestSlot(ctx actor.Context, e batch.RequestSlot) {
@@ -136,7 +137,8 @@ func (a *batchActor) requestSlot(ctx actor.Context, e batch.RequestSlot) {
 	})
 }
 
-// onSmallDone leaves to other jobs the connections that the last files cannot use. It reports them in steps of an eighth.
+// onSmallDone releases connections that the remaining files cannot use, so that other jobs can have them. It notifies
+// the admission actor each time the number drops by an eighth.
 func (a *batchActor) onSmallDone(ctx actor.Context, index int) {
 	s := a.slot
 	if s == nil {
@@ -150,7 +152,7 @@ func (a *batchActor) onSmallDone(ctx actor.Context, index int) {
 	}
 }
 
-// releaseSlot frees the slot, or withdraws the request for one.
+// releaseSlot releases the slot or withdraws the pending request.
 func (a *batchActor) releaseSlot(ctx actor.Context) {
 	if a.slot != nil {
 		a.slot = nil

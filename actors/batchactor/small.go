@@ -71,7 +71,7 @@ func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
 	}
 }
 
-// measureOutflow returns a meter for each of the entries, or nil if their progress counts received bytes.
+// measureOutflow returns a meter for each entry, or nil if progress is measured in received bytes.
 func (a *batchActor) measureOutflow(indexes []int) []outflow.Meter {
 	if !a.state.Spec.Template.SendsLocalFiles() {
 		return nil
@@ -84,8 +84,8 @@ func (a *batchActor) measureOutflow(indexes []int) []outflow.Meter {
 	return meters
 }
 
-// status returns the status of the batch. Its progress counts only the sent bytes of local files, unless a rate limit
-// slows their reads: loading a file may then take minutes, in which nothing is sent.
+// status returns the batch's status. For local files, progress counts bytes sent rather than bytes read. The exception
+// is when reads are rate-limited, because loading a file may then take minutes before anything is sent.
 func (a *batchActor) status() batch.Status {
 	s := a.slot
 	if s == nil || s.outflow == nil || s.path.Limited() || link.OwnRate(&a.state.Spec.Template, a.cfg.Links.Now()) > 0 {
@@ -98,7 +98,7 @@ func (a *batchActor) status() batch.Status {
 	return a.state.Status(s.bytesRead(), sent)
 }
 
-// pacer returns the function that counts the bytes of a slot and applies all rate limits.
+// pacer returns a function that counts a slot's bytes and applies all rate limits.
 func (a *batchActor) pacer(s *slot) func(context.Context, int) error {
 	t := &a.state.Spec.Template
 	ns := namespace.Of(a.At.ID)

@@ -49,7 +49,7 @@ type (
 	completionEvent struct{ event completion.Event } // an event from a goroutine or a timer
 	checkAgain      struct{}                         // the next member check is due
 	adoptionEnded   struct{}
-	phaseRecorded   struct{ phase completion.Phase } // the effect that follows the first write of a phase
+	phaseRecorded   struct{ phase completion.Phase } // queued after a phase is first persisted
 )
 
 // New returns the actor for a completion group.
@@ -85,7 +85,7 @@ func (a *aggregator) Load(ctx actor.Context, body []byte) error {
 		recent:    a.body.GetMembers(),
 		inMarkers: !a.body.GetSealedMembers(),
 	}
-	if a.state.Phase == completion.PhaseEnabled { // the outcome is computed again
+	if a.state.Phase == completion.PhaseEnabled { // the outcome is recomputed
 		a.state.Unsuccessful = nil
 	}
 	a.report(completion.Recovered{})

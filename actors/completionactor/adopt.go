@@ -13,11 +13,11 @@ import (
 	"godwit/transfer/completion"
 )
 
-// parallelAdoptions is how many members are moved at a time. Each takes a read and a write of its record.
+// parallelAdoptions is the number of members moved concurrently. Each move reads and writes the member's record.
 const parallelAdoptions = 64
 
-// adopt moves members to this group from the group that it retries. Completed members move last, so
-// that their number does not delay the retry of the others.
+// adopt moves members into this group from the group being retried. Completed members move last, so that they do not
+// delay the retry of the others.
 func (a *aggregator) adopt(ctx actor.Context, ids []string) {
 	if a.adopting {
 		return
@@ -38,8 +38,8 @@ func (a *aggregator) adopt(ctx actor.Context, ids []string) {
 	})
 }
 
-// adoptMember moves one member, and reports that to the actor. A transfer that cannot be moved still
-// becomes a member, and the next check finds its state.
+// adoptMember moves one member and reports the result to the actor. A transfer that cannot be moved still becomes a
+// member, and the next check determines its state.
 func (a *aggregator) adoptMember(ctx context.Context, parent, id string, report func(any)) {
 	var phase transfer.Phase
 	err := retryTransient(ctx, func() error {

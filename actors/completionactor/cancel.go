@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// cancellation is a request to cancel the group. It is first a pending effect, and then the result of that effect.
+// cancellation is a request to cancel the group. It is used both as a queued effect and as that effect's result.
 type cancellation struct {
 	taskExists bool
 	err        *errcode.Error
@@ -24,8 +24,8 @@ func (a *aggregator) cancel(to *actor.PID) {
 	a.Queue(c, owner.Reply{To: to, Make: func() *message.Result { return &message.Result{Err: c.err} }})
 }
 
-// findTask reads the record of the group's task, which a former owner may have created. Pending responses wait, so a
-// task that is created after this read cannot see the group before it is canceled.
+// findTask reads the record of the group's task, which a previous owner may have created. It blocks pending responses,
+// so a task created after this read cannot see the group before it is canceled.
 func (a *aggregator) findTask(ctx actor.Context, c *cancellation) {
 	at := record.Address{Kind: record.KindTask, ID: completion.TaskID(a.At.ID, a.state.Run)}
 	a.Await(ctx, func(ctx context.Context) any {
@@ -36,7 +36,7 @@ func (a *aggregator) findTask(ctx actor.Context, c *cancellation) {
 	})
 }
 
-// finishCancellation cancels the group, and queues the write ahead of the pending responses.
+// finishCancellation cancels the group and queues the write ahead of the pending responses.
 func (a *aggregator) finishCancellation(c *cancellation) {
 	if !a.exists {
 		c.err = completionNotFound(a.At.ID)

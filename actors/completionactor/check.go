@@ -31,9 +31,8 @@ type membersFound struct {
 	incomplete bool     // some shards were migrating, or some records could not be read
 }
 
-// checkMembers reads the phases of members that are not known to have ended, or may have been
-// retried. A node's response is not proof that a member has ended; only the record is
-// authoritative. With startIdle, members that are still idle are started.
+// checkMembers reads the phases of members that may be unfinished or may have been retried. A node's response does not
+// prove that a member finished; only the record is authoritative. If startIdle is set, idle members are started.
 func (a *aggregator) checkMembers(ctx actor.Context, startIdle bool) {
 	if a.checking || !a.exists || !a.state.Phase.Undecided() {
 		return
@@ -100,7 +99,7 @@ func (a *aggregator) checkLater(ctx actor.Context, after time.Duration) {
 	}
 }
 
-// readEnds reads the records of members that seem to have ended, or that no node knows.
+// readEnds reads the records of members that appear to be finished or are unknown to all nodes.
 func (a *aggregator) readEnds(ctx context.Context, ids map[string]bool, out *membersFound) {
 	type end struct {
 		id            string
@@ -116,7 +115,7 @@ func (a *aggregator) readEnds(ctx context.Context, ids map[string]bool, out *mem
 			e.phase = transfer.Phase(rec.Body.GetPhase())
 		case err.Code == errcode.NotFound:
 			e.gone = true
-		case record.IsIntact(err): // the member may still complete, and a decision is final
+		case record.IsIntact(err): // the member may still complete, and the outcome is final
 		case err.Code == errcode.Quarantined:
 			e.phase = transfer.PhaseFailed
 		default:

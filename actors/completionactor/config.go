@@ -5,17 +5,17 @@ import (
 	"godwit/actors/internal/requests/groups"
 )
 
-// Config is the configuration that the completion groups of a node share.
+// Config is the configuration shared by a node's completion groups.
 type Config struct {
 	*entity.Config
 	Cluster groups.Cluster
 	Meter   Meter
-	// Reached is a test hook that is called with steps such as [groups.PointGroupDecided].
+	// Reached is a test hook that is called at points such as [groups.PointGroupDecided].
 	Reached func(point string)
 }
 
-// Meter counts the decisions of completion groups: "fired" or "failed". Implementations must be safe
-// for concurrent use and must not block.
+// Meter counts completion group outcomes: "fired" or "failed". Implementations must be safe for concurrent use and must
+// not block.
 type Meter interface {
 	GroupTrigger(result string)
 }

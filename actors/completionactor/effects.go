@@ -23,10 +23,10 @@ import (
 	"godwit/transfer/task"
 )
 
-// onPhaseRecorded updates the meter and the log once the group's decision is recorded.
+// onPhaseRecorded updates the metrics and the log once the group's outcome is persisted.
 func (a *aggregator) onPhaseRecorded(phase completion.Phase) {
 	switch {
-	case a.state.WasCanceled(): // neither a decision nor a failure
+	case a.state.WasCanceled(): // counts as neither fired nor failed
 	case phase == completion.PhaseTriggered:
 		a.cfg.Reached(groups.PointGroupTriggered)
 		a.cfg.Meter.GroupTrigger("fired")
@@ -61,13 +61,14 @@ func (a *aggregator) startMembers(ctx actor.Context, ids []string) {
 			if err == nil && ok && phase != transfer.PhaseIdle {
 				return
 			}
-			// The node of a command does not know its ended transfers. A request for each would load all of them.
+			// A node embedded in a command does not track finished transfers. Read the record directly, since sending a
+			// request to each member would load all of them.
 			if !ok {
 				if rec, err := a.cfg.Records.Read(c, id); err == nil && transfer.Phase(rec.Body.GetPhase()).Terminal() {
 					return
 				}
 			}
-			_ = a.cfg.command(c, id, transfer.Start{}) // the next check of members shows the result
+			_ = a.cfg.command(c, id, transfer.Start{}) // the next member check sees the result
 		})
 		return nil
 	})
@@ -85,7 +86,7 @@ func (a *aggregator) cancelMembers(ctx actor.Context, ids []string) {
 	})
 }
 
-// submitTask creates the record of a task, and retries until it exists.
+// submitTask creates the task's record, retrying until it exists.
 func (a *aggregator) submitTask(ctx actor.Context, id string, spec task.Spec, then completion.Event) {
 	state := task.State{ID: id, Spec: spec, CompletionGroup: a.At.ID}
 	tasks := groups.TaskCreator{Config: a.cfg.Config, Cluster: a.cfg.Cluster}
@@ -104,7 +105,7 @@ func (a *aggregator) submitTask(ctx actor.Context, id string, spec task.Spec, th
 	})
 }
 
-// askTask asks whether the task has ended, in case its report was lost.
+// askTask polls the task's state, in case its completion report was lost.
 func (a *aggregator) askTask(ctx actor.Context, id string) {
 	a.Go(ctx, func(c context.Context) any {
 		var res clusterpb.TaskState
@@ -123,7 +124,7 @@ func (a *aggregator) askTask(ctx actor.Context, id string) {
 // maxWaitingShown is the maximum number of members in WaitingOn.
 const maxWaitingShown = 100
 
-// show returns the group for users.
+// show returns the user-visible state of the group.
 func (a *aggregator) show() proto.Message { return a.shown() }
 
 func (a *aggregator) shown() *clusterpb.CompletionState {
@@ -141,7 +142,7 @@ func (a *aggregator) shown() *clusterpb.CompletionState {
 	}
 }
 
-// command sends a command to a transfer, and retries until it is executed or refused.
+// command sends a command to a transfer, retrying until it is executed or rejected.
 func (c *Config) command(ctx context.Context, id string, ev transfer.Event) error {
 	return retryTransient(ctx, func() error {
 		_, err := c.Cluster.Request(ctx, &message.Command{ID: id, Event: ev})
@@ -149,7 +150,7 @@ func (c *Config) command(ctx context.Context, id string, ev transfer.Event) erro
 	})
 }
 
-// retryTransient calls request until it succeeds or fails permanently, or ctx ends.
+// retryTransient retries request until it succeeds or fails permanently, or ctx is done.
 func retryTransient(ctx context.Context, request func() error) error {
 	for {
 		err := request()

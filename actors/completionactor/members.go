@@ -9,33 +9,35 @@ import (
 	"godwit/transfer/completion"
 )
 
-// pageMembers is how many members the record of an open group holds before they are moved to a
-// separate record, called a page.
+// pageMembers is the number of members that an open group's record holds before they are moved to a separate record,
+// called a page.
 const pageMembers = 1000
 
-// joinedMembers has the members of an open group, organized by where they are recorded.
+// joinedMembers tracks where an open group's members are stored.
 type joinedMembers struct {
-	// pages are the names of the pages.
+	// pages lists the page names.
 	pages []string
-	// recent are members that are in no page, in the order of joining.
+	// recent lists the members that are not in a page yet, in join order.
 	recent []string
-	// inMarkers means that the group's record was written by an older version and lists no members.
-	// Each member has a separate marker record instead.
+	// inMarkers is set if the group's record was written by an older version and lists no members. Each member has a
+	// separate marker record instead.
 	inMarkers bool
 }
 
 type (
-	// savePage writes a page if there are enough members for one.
+	// savePage writes a page if there are enough members to fill it.
 	savePage struct{}
-	// pageSaved reports that the first recent members are in a page.
+	// pageSaved reports that the oldest members in recent were saved to a page.
 	pageSaved struct {
 		joined  *joinedMembers
 		name    string
 		members int
 	}
-	// pageWritten reports a page that a rollback may have lost, and is then the effect that looks for it.
+	// pageWritten reports that a page was written but could be lost in a rollback. It is then queued as the effect that
+	// verifies the page.
 	pageWritten struct{ page *pageSaved }
-	// pageLost leaves the members in the record, until the next one joins.
+	// pageLost reports that a page could not be read back. Its members stay in the group's record until the next member
+	// joins.
 	pageLost    struct{}
 	membersRead struct{ ids []string }
 	// removePages deletes all pages and markers.
@@ -43,7 +45,7 @@ type (
 	pagesRemoved struct{}
 )
 
-// savePage writes the recent members to a page; pending effects wait.
+// savePage writes the recent members to a page. Pending effects wait for the write.
 func (a *aggregator) savePage(ctx actor.Context) {
 	joined := a.joined
 	ids := a.joined.recent
@@ -63,7 +65,7 @@ func (a *aggregator) savePage(ctx actor.Context) {
 	})
 }
 
-// confirmPage reads a page back after a write of the group's record, as groups.TaskCreator does for a task.
+// confirmPage reads a page back after the group's record is written, as groups.TaskCreator does for a task.
 func (a *aggregator) confirmPage(ctx actor.Context, page *pageSaved) {
 	a.Await(ctx, func(c context.Context) any {
 		if _, err := a.cfg.Records.ReadPages(c, a.At.ID, []string{page.name}); err != nil {
@@ -92,7 +94,7 @@ func (a *aggregator) readMembers(ctx actor.Context) {
 		}
 		ids, err := a.cfg.Records.ReadPages(c, a.At.ID, pages)
 		if err != nil {
-			return nil // they are asked for again
+			return nil // the read is retried later
 		}
 		return &membersRead{ids}
 	})
@@ -106,7 +108,7 @@ func (a *aggregator) onMembersRead(msg *membersRead) {
 	a.report(completion.MembersRead{IDs: msg.ids})
 }
 
-// removePages deletes all pages and markers, and retries until it succeeds; pending effects wait.
+// removePages deletes all pages and markers, retrying until it succeeds. Pending effects wait for it.
 func (a *aggregator) removePages(ctx actor.Context) {
 	a.Await(ctx, func(c context.Context) any {
 		remove := func() error { return a.cfg.Records.RemoveMembers(c, a.At.ID) }

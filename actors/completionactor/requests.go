@@ -42,7 +42,7 @@ type (
 	}
 )
 
-// decodeRequest converts a request from the form in which it is sent between nodes.
+// decodeRequest converts a request from its wire format.
 func decodeRequest(r *message.EntityRequest) (any, *errcode.Error) {
 	switch r.Op {
 	case message.OpCreate, message.OpCreateAgain:
@@ -80,7 +80,8 @@ func decodeRequest(r *message.EntityRequest) (any, *errcode.Error) {
 	return nil, entity.Unreadable(r.Op)
 }
 
-// answerPhase responds with the phase and whether the given transfer is a member. Every member asks, so the others are omitted.
+// answerPhase responds with the phase and whether the given transfer is a member. Every member sends this request, so
+// the response omits the full member list.
 func (a *aggregator) answerPhase(c getPhase, to *actor.PID) *errcode.Error {
 	if c.member != "" && a.state.MembersUnread {
 		return errcode.Errorf(errcode.Overloaded, "completion group %s is still loading its members; try again", a.At.ID)

@@ -26,71 +26,69 @@ const (
 	recountRetryDelay = 500 * time.Millisecond
 )
 
-// Config is the configuration that the transfer groups of a node share.
+// Config is the configuration shared by a node's transfer groups.
 type Config struct {
 	*entity.Config
 	Cluster groups.Cluster
 }
 
-// groupActor grants permits to the members of one transfer group; see package group. Turns are not
-// recorded, because each member knows its own permit. A new owner therefore asks all nodes before it
-// grants any permit.
+// groupActor grants permits to the members of one transfer group; see package group. Permits are not persisted, because
+// each member knows whether it holds one. A new owner therefore queries all nodes before granting any.
 type groupActor struct {
 	*entity.Shell
 	cfg    *Config
 	body   *recordpb.Group
 	state  group.State
 	exists bool
-	// members has the members that have not ended. complete means that all members are known.
+	// members holds the unfinished members. complete is set once all members are known.
 	members  *group.Members
 	complete bool
-	// reports has the last report of each member. step is a sequence number that increases with
-	// each report.
+	// reports holds each member's last report. step is a sequence number that increases with each report.
 	reports map[string]memberReport
 	step    uint64
-	// revoking has the members with a pending request to give up their permit.
+	// revoking holds the members that were asked to give up their permit and have not responded yet.
 	revoking map[string]bool
-	// counting means that members are being counted. waitingReplies get their responses afterwards.
+	// counting is set while members are being counted. waitingReplies are sent once the count finishes.
 	counting       bool
 	waitingReplies []countedReply
-	// timer is for the next count, nil if there is none; due is its time.
+	// timer triggers the next count at time due. It is nil if no count is scheduled.
 	timer *time.Timer
 	due   time.Time
-	// nextPlan is the earliest time at which reports may cause the permits to be planned again.
-	// planScheduled means that this planning is scheduled for that time.
+	// nextPlan is the earliest time at which a report may trigger reassignment of permits. planScheduled is set if a
+	// reassignment is scheduled for that time.
 	nextPlan      time.Time
 	planScheduled bool
 }
 
-// New returns the actor of a transfer group.
+// New returns the actor for a transfer group.
 func New(cfg *Config, start entity.Start) actor.Actor {
 	g := &groupActor{cfg: cfg}
 	g.Shell = entity.New(cfg.Config, start, g)
 	return g
 }
 
-// memberReport describes the last report of a member. Reports may arrive out of order. A member is
-// considered to have its permit as soon as the permit is granted, even before the member confirms it.
+// memberReport describes a member's last report. Reports may arrive out of order. A member is considered to hold a
+// permit as soon as it is granted, even before the member confirms it.
 type memberReport struct {
 	source   string
 	sequence uint64
 	step     uint64
-	// granted means that the member was granted a permit and has not reported it yet. confirmed means
-	// that the member's owner has responded.
+	// granted is set if the member was granted a permit but has not reported it yet. confirmed is set once the member's
+	// owner acknowledges the grant.
 	granted, confirmed bool
-	// finished means that a count found that the member has finished or left the group.
+	// finished is set if a count found that the member finished or left the group.
 	finished bool
 }
 
-// countedReply is a reply that waits until the members are counted.
+// countedReply is a reply that is deferred until the members are counted.
 type countedReply struct {
 	to *actor.PID
-	// remove means that the group is to be removed if it has no members.
+	// remove requests that the group be removed if it has no members.
 	remove bool
 	// move is a request to move a member within the group's order, which depends on the other
 	// members. It is nil for other requests.
 	move *message.EntityRequest
-	// early means that the request arrived during a count, which may have missed some members.
+	// early is set if the request arrived during a count, which may have missed some members.
 	early bool
 }
 
@@ -102,10 +100,10 @@ type (
 		err  *errcode.Error
 	}
 	recount struct{}
-	// permitConfirmed reports that a member knows of its permit, permitRejected that the message failed.
+	// permitConfirmed reports that a member received its permit. permitRejected reports that the request failed.
 	permitConfirmed struct{ id string }
 	permitRejected  struct{ id string }
-	// revokeSent reports that a member was asked to give its permit back.
+	// revokeSent reports that a member was asked to release its permit.
 	revokeSent struct{ id string }
 )
 
@@ -136,8 +134,7 @@ func (g *groupActor) Encode() (proto.Message, error) {
 	return g.body, nil
 }
 
-// OnIdle reports whether the actor may stop. The actor of a group with members keeps running to grant
-// permits.
+// OnIdle reports whether the actor may be passivated. A group with members stays active to grant permits.
 func (g *groupActor) OnIdle() (bool, time.Time) {
 	return !g.exists || (g.complete && g.members.Len() == 0 && len(g.waitingReplies) == 0 && !g.counting), time.Time{}
 }
@@ -195,15 +192,14 @@ func (g *groupActor) begin(ctx actor.Context, spec group.Spec) {
 	g.count(ctx)
 }
 
-// onMemberReport handles a report of a member. A transfer may be in a group that does not exist
-// yet.
+// onMemberReport handles a member's report. The group is created if it does not exist yet.
 func (g *groupActor) onMemberReport(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	m := &clusterpb.Member{}
 	if err := entity.Decode(r, m); err != nil {
 		return err
 	}
 	if now := message.DecodeMember(m); !g.exists && !g.isMember(&now) {
-		g.Answer(to, nil) // it was the last one of a group that was removed since
+		g.Answer(to, nil) // the group was removed after its last member left
 		return nil
 	}
 	if !g.exists {
@@ -216,7 +212,7 @@ func (g *groupActor) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 	}
 	g.countLater(ctx, g.recountDelay())
 	if last.finished && m.GetTurn() {
-		return nil // a stale report, which would take the turn away from the next member
+		return nil // a stale report would take the permit from the next member
 	}
 	now := g.newReport(m.GetId())
 	now.source = m.GetSource()
@@ -232,7 +228,7 @@ func (g *groupActor) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 	return nil
 }
 
-// newReport returns the last report of a member with a new step.
+// newReport returns a member's last report, updated with the next sequence number.
 func (g *groupActor) newReport(id string) memberReport {
 	g.step++
 	h := g.reports[id]
@@ -240,13 +236,13 @@ func (g *groupActor) newReport(id string) memberReport {
 	return h
 }
 
-// isMember reports whether a transfer has neither ended nor left the group.
+// isMember reports whether a transfer is unfinished and still in the group.
 func (g *groupActor) isMember(m *message.Member) bool {
 	return !m.Phase.Terminal() && m.Group == g.At.ID
 }
 
-// put sets the state of a member. The report of a member that has ended or left is kept until the
-// next count, since older reports may still arrive.
+// put updates a member's state. If the member finished or left, its report is kept until the next count, since older
+// reports may still arrive.
 func (g *groupActor) put(m message.Member, h memberReport) {
 	if !g.isMember(&m) {
 		g.members.Remove(m.ID)
@@ -255,7 +251,7 @@ func (g *groupActor) put(m message.Member, h memberReport) {
 	}
 	known := groupMember(&m)
 	if h.granted && known.Status == group.Waiting {
-		// The permit was granted, and is not reported yet.
+		// The permit was granted, but the member has not reported it yet.
 		known.HasPermit = true
 	}
 	g.members.Put(known)
@@ -281,7 +277,7 @@ func groupMember(m *message.Member) group.Member {
 			out.Status = group.Delayed
 		}
 	default:
-		// The member may be running on a node that cannot be reached.
+		// The member may be running on an unreachable node.
 		out.Status = group.Running
 		out.HasPermit = true
 	}

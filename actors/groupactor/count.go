@@ -14,9 +14,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Counting the members of a transfer group.
+// This file counts a transfer group's members.
 
-// count requests the members from all nodes.
+// count queries all nodes for the group's members.
 func (g *groupActor) count(ctx actor.Context) {
 	if g.counting {
 		return
@@ -29,10 +29,10 @@ func (g *groupActor) count(ctx actor.Context) {
 	})
 }
 
-// recountRate is how many members per second the regular counts of a group may fetch.
+// recountRate limits a group's periodic counts to this many members per second.
 const recountRate = 4000
 
-// recountDelay returns the time between two regular counts.
+// recountDelay returns the interval between periodic counts.
 func (g *groupActor) recountDelay() time.Duration {
 	return max(recountInterval, time.Duration(g.members.Len())*time.Second/recountRate)
 }
@@ -74,8 +74,7 @@ func (g *groupActor) onCounted(ctx actor.Context, msg *counted) {
 		if h.step > msg.step {
 			continue
 		}
-		// If a member has confirmed its permit but no longer has it, the permit was lost with the
-		// member's previous owner.
+		// If a member confirmed its permit but does not have it, the permit was lost with the member's previous owner.
 		h.granted = h.granted && !h.confirmed && !m.HasPermit
 		h.finished = !g.isMember(m)
 		g.put(*m, h)

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/group"
 )
 
-// Granting and revoking the permits of a transfer group.
+// This file grants and revokes a transfer group's permits.
 
 // Planning the permits examines every member that has a permit or is paused, and each of those members
 // sends reports. To avoid planning once per report, each plan is followed by a pause of
@@ -24,7 +24,7 @@ const (
 	maxPlanPause    = time.Second
 )
 
-// planDue ends the pause after a plan.
+// planDue is sent when the pause after a plan expires.
 type planDue struct{}
 
 // updatePermitsSoon updates the permits as soon as the pause after the last plan is over.
@@ -39,7 +39,7 @@ func (g *groupActor) updatePermitsSoon(ctx actor.Context) {
 	}
 }
 
-// updatePermits is queued after a write.
+// updatePermits is the effect that reassigns permits after a write.
 type updatePermits struct{}
 
 func (g *groupActor) Execute(ctx actor.Context, effect any) {
@@ -72,8 +72,7 @@ func (g *groupActor) updatePermits(ctx actor.Context) {
 	for _, id := range revoke {
 		g.revoking[id] = true
 	}
-	// Revoke in reverse order. Otherwise members that wait for a slot would start in place of the
-	// members that stop.
+	// Revoke in reverse order. Otherwise members waiting for a slot would start as soon as the running members stop.
 	slices.Reverse(revoke)
 	g.sendPermits(ctx, grant, true)
 	g.sendPermits(ctx, revoke, false)

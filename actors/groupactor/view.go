@@ -9,10 +9,10 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// maxOrderShown is the limit for members in Order.
+// maxOrderShown is the maximum number of members listed in Order.
 const maxOrderShown = 1000
 
-// publicState returns the group for users.
+// publicState returns the user-visible state of the group.
 func (g *groupActor) publicState() *clusterpb.GroupState {
 	body := &recordpb.Group{}
 	record.EncodeGroup(body, &g.state)

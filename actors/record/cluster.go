@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// CheckCluster creates the cluster record in a new store and returns the id of the cluster. It
-// rejects a store that has a different number of shards or is being restored.
+// CheckCluster returns the cluster ID, creating the cluster record if the store is new. It rejects a store that has a
+// different number of shards or is being restored.
 func CheckCluster(ctx context.Context, store storage.RecordStore) (string, error) {
 	rec, err := store.Get(ctx, ClusterKey)
 	if storage.KindOf(err) == storage.ErrNotFound {
@@ -70,10 +70,10 @@ func writeCluster(ctx context.Context, store storage.RecordStore, cluster *recor
 	return err
 }
 
-// NonceSize is the length of the result of NewNonce.
+// NonceSize is the length of a nonce returned by NewNonce.
 const NonceSize = 16
 
-// NewNonce returns random hex digits.
+// NewNonce returns a random hex string.
 func NewNonce() string {
 	b := make([]byte, NonceSize/2)
 	_, _ = rand.Read(b) // never fails, see crypto/rand

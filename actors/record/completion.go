@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// EncodeCompletion writes a state, except its members, to a record body. Fields that this version
-// does not know are kept.
+// EncodeCompletion writes a completion group's state, except its members, to a record body. Unknown fields are
+// preserved.
 func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer Sealer) error {
 	EncodePublicCompletion(b, s)
 	b.MinFormat = CompletionFormat(&s.Spec)
@@ -31,14 +31,14 @@ func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer S
 	}
 	b.TaskTarget = storedTarget(s.Spec.Task)
 	if len(b.Sealed) > 0 {
-		return nil // a task is never changed
+		return nil // the task is immutable
 	}
 	var err error
 	b.Sealed, err = SealTask(s.Spec.Task, Address{KindCompletion, s.Spec.ID}.Key(), sealer)
 	return err
 }
 
-// retriedIDs returns the ids that the field inherited refers to.
+// retriedIDs returns the member IDs that correspond to the entries of the Inherited field.
 func retriedIDs(b *recordpb.CompletionGroup) []string {
 	if len(b.GetAdopting()) > 0 {
 		return b.GetAdopting()
@@ -46,7 +46,7 @@ func retriedIDs(b *recordpb.CompletionGroup) []string {
 	return b.GetMembers()
 }
 
-// EncodePublicCompletion is EncodeCompletion without secrets.
+// EncodePublicCompletion is like EncodeCompletion, but omits secrets.
 func EncodePublicCompletion(b *recordpb.CompletionGroup, s *completion.State) {
 	completionFields.Encode(b, s)
 	if t := s.Spec.Task; t != nil {
@@ -55,10 +55,10 @@ func EncodePublicCompletion(b *recordpb.CompletionGroup, s *completion.State) {
 	}
 }
 
-// memberPhases has the phase for each value in the field member_phases.
+// memberPhases maps each value of the member_phases field to its phase.
 var memberPhases = []transfer.Phase{"", transfer.PhaseCompleted, transfer.PhaseFailed, transfer.PhaseCanceled}
 
-// EncodeMembers writes the members of a closed group, sorted, with their phases.
+// EncodeMembers writes a closed group's members and their phases, sorted by ID.
 func EncodeMembers(b *recordpb.CompletionGroup, s *completion.State) {
 	b.Members = slices.Sorted(maps.Keys(s.Members))
 	b.MemberPages = nil
@@ -73,8 +73,8 @@ func EncodeMembers(b *recordpb.CompletionGroup, s *completion.State) {
 	}
 }
 
-// memberPhase returns the phase of the i-th member. For a group that an earlier version decided, it is
-// derived from the counts, which cannot tell a canceled member from a failed one if there are both.
+// memberPhase returns the phase of the i-th member. If an older version decided the group's outcome, the phase is
+// derived from the counts, which cannot distinguish canceled members from failed ones when there are both.
 func memberPhase(b *recordpb.CompletionGroup, i int) transfer.Phase {
 	phases := b.GetMemberPhases()
 	_, unsuccessful := slices.BinarySearch(b.GetUnsuccessful(), uint32(i))
@@ -131,7 +131,7 @@ func DecodePublicCompletion(b *recordpb.CompletionGroup) completion.State {
 	return s
 }
 
-// SameCompletion reports whether two specs are the same.
+// SameCompletion reports whether two completion group specs are equal.
 func SameCompletion(a, b *completion.Spec) bool {
 	x := &recordpb.CompletionGroup{}
 	y := &recordpb.CompletionGroup{}
@@ -140,7 +140,7 @@ func SameCompletion(a, b *completion.Spec) bool {
 	return proto.Equal(x, y) && sameTask(a.Task, b.Task)
 }
 
-// SealTask encrypts the spec of a task, bound to the key of its record.
+// SealTask encrypts a task spec, binding the ciphertext to its record's key.
 func SealTask(t *task.Spec, key string, sealer Sealer) ([]byte, error) {
 	m := encodeTaskSpec(t)
 	plain, err := marshalTemplate(m, m.GetTemplate())

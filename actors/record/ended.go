@@ -11,14 +11,14 @@ import (
 	"godwit/storage"
 )
 
-// EndedPrefix is the prefix of the pages with summaries of ended records. Each page covers
-// PageShards consecutive shards, and the owners of all these shards write it. A shard may instead have a page of its own.
+// EndedPrefix is the key prefix for pages that summarize finished records. Each page covers PageShards consecutive
+// shards, and is written by all their owners. A shard may have its own page instead.
 const (
 	EndedPrefix = "ended/"
 	PageShards  = 64
 )
 
-// EndedPageKey returns the key of a page that shards share.
+// EndedPageKey returns the key of a page shared by several shards.
 func EndedPageKey(page int) string { return fmt.Sprintf("%s%x", EndedPrefix, page) }
 
 // EndedShardKey returns the key of a shard's own page.
@@ -28,8 +28,8 @@ func EndedShardKey(shard int) string { return fmt.Sprintf("%ss%03x", EndedPrefix
 // shard.
 func SummariesName(shard int) string { return EndedPrefix + ShardFolder(shard) }
 
-// ReadEnded returns the encoded summaries of a page by shard. It returns nil if the page is
-// missing or unreadable, or if ctx ends.
+// ReadEnded returns a page's encoded summaries, keyed by shard. It returns nil if the page is missing or unreadable, or
+// if ctx is done.
 func (w *Store) ReadEnded(ctx context.Context, key string) map[uint32][]byte {
 	retryable := func(err error) bool { return !LacksBody(err) }
 	shards, _ := retry.Get(ctx, retry.Soon(retry.Forever, retryable, w.Random), func() (map[uint32][]byte, error) {
@@ -51,9 +51,8 @@ func (w *Store) readEnded(ctx context.Context, key string) (*recordpb.EndedPage,
 	return m, rec.Version, nil
 }
 
-// UpdateEnded replaces the summaries of the given shards in a page. A nil value removes the
-// summaries of that shard. UpdateEnded retries temporary errors and conflicts with other nodes
-// until ctx ends.
+// UpdateEnded replaces the given shards' summaries in a page. A nil value removes that shard's summaries. UpdateEnded
+// retries temporary errors and write conflicts until ctx is done.
 func (w *Store) UpdateEnded(ctx context.Context, key string, shards map[uint32][]byte) error {
 	retryable := func(err error) bool {
 		return !LacksBody(err) && storage.KindOf(err) != storage.ErrInvalid && storage.KindOf(err) != storage.ErrFull
@@ -63,7 +62,7 @@ func (w *Store) UpdateEnded(ctx context.Context, key string, shards map[uint32][
 
 func (w *Store) updateEnded(ctx context.Context, key string, shards map[uint32][]byte) error {
 	m, version, err := w.readEnded(ctx, key)
-	if storage.KindOf(err) == storage.ErrCorrupt && Discard(ctx, w.Records, key) == nil { // it cannot be replaced
+	if storage.KindOf(err) == storage.ErrCorrupt && Discard(ctx, w.Records, key) == nil { // a corrupt page cannot be overwritten
 		m, version, err = w.readEnded(ctx, key)
 	}
 	if err != nil {

@@ -16,8 +16,7 @@ type Entity struct {
 	Body []byte
 }
 
-// ReadEntity loads a record, and retries until it succeeds. A missing record is returned without a
-// version.
+// ReadEntity loads a record, retrying transient errors. A missing record is returned with an empty version.
 func (w *Store) ReadEntity(ctx context.Context, at Address) (*Entity, *errcode.Error) {
 	return retryTransient(ctx, w.Random, func() (*Entity, *errcode.Error) { return w.readEntityOnce(ctx, at) })
 }
@@ -34,7 +33,7 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 		return nil, readError(r.Key, err)
 	}
 	if at.Kind == KindWarm {
-		r.Body = append([]byte{}, rec.Body...) // an empty record is not a missing one
+		r.Body = append([]byte{}, rec.Body...) // non-nil even if the record is empty
 		r.Version = rec.Version
 	} else if r.Body, err = r.open(rec); err != nil {
 		return nil, Unreadable(at, err)
@@ -43,7 +42,7 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 	return r, nil
 }
 
-// Encode returns the bytes of the next write.
+// Encode returns the bytes and the envelope for the next write.
 func (r *Entity) Encode(body proto.Message, self *recordpb.Owner) ([]byte, *recordpb.Envelope, error) {
 	if _, bare := body.(*recordpb.WarmSet); bare {
 		raw, err := proto.Marshal(body)

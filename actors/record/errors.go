@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// NotFound is the error for a transfer that does not exist.
+// NotFound returns the error for a transfer that does not exist.
 func NotFound(id string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.NotFound,
@@ -18,7 +18,7 @@ func NotFound(id string) *errcode.Error {
 	}
 }
 
-// NotOwner is the error for a transfer that another node owns.
+// NotOwner returns the error for a transfer that another node owns.
 func NotOwner(id string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.NotOwner,
@@ -28,14 +28,13 @@ func NotOwner(id string) *errcode.Error {
 	}
 }
 
-// ErrNotHere means that the request was not executed, because the transfer is on another node or
-// moving.
+// ErrNotHere indicates that the request was not executed, because the transfer is on another node or is migrating.
 var ErrNotHere = errors.New("not available on this node")
 
-// ErrOutcomeUnknown means that the request may have been executed.
+// ErrOutcomeUnknown indicates that the request may or may not have been executed.
 var ErrOutcomeUnknown = errors.New("outcome unknown")
 
-// NotHere is the error for a transfer that this node does not have at the moment.
+// NotHere returns the error for a transfer that is not currently on this node.
 func NotHere(id string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.ShuttingDown,
@@ -46,8 +45,8 @@ func NotHere(id string) *errcode.Error {
 	}
 }
 
-// OwnedElsewhere is the error for a record of another owner. In a cluster the router finds that
-// owner; a node without a cluster cannot reach it.
+// OwnedElsewhere returns the error for a record that another process owns. In a cluster, the router then retries at
+// that owner; a standalone node cannot reach it.
 func OwnedElsewhere(alone bool, id string) *errcode.Error {
 	if alone {
 		return NotOwner(id)
@@ -55,7 +54,7 @@ func OwnedElsewhere(alone bool, id string) *errcode.Error {
 	return NotHere(id)
 }
 
-// OutcomeUnknown is the error for a request whose actor stopped before completing it.
+// OutcomeUnknown returns the error for a request whose actor stopped before completing it.
 func OutcomeUnknown(id string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.ShuttingDown,
@@ -66,7 +65,7 @@ func OutcomeUnknown(id string) *errcode.Error {
 	}
 }
 
-// StaleETag is the error for a change with an old ETag.
+// StaleETag returns the error for an update with an outdated ETag.
 func StaleETag(id string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.Stale,
@@ -77,7 +76,7 @@ func StaleETag(id string) *errcode.Error {
 	}
 }
 
-// IDConflict is the error for a new transfer whose id is in use.
+// IDConflict returns the error for a new transfer whose ID is in use.
 func IDConflict(id string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.IDConflict,
@@ -88,14 +87,14 @@ func IDConflict(id string) *errcode.Error {
 	}
 }
 
-// OtherSetting is like [IDConflict], and names the setting that differs.
+// OtherSetting is like [IDConflict], but names the setting that differs.
 func OtherSetting(id, setting string) *errcode.Error {
 	e := IDConflict(id)
 	e.Message += " (" + setting + ")"
 	return e
 }
 
-// OtherDisk is the error for a request to repeat or resume a transfer on another disk than its own.
+// OtherDisk returns the error for repeating or resuming a transfer while a different disk is mounted.
 func OtherDisk(id string) *errcode.Error {
 	e := IDConflict(id)
 	e.Field = request.OtherDiskField
@@ -103,7 +102,7 @@ func OtherDisk(id string) *errcode.Error {
 	return e
 }
 
-// Quarantined is the error for a record whose actor cannot work. See also [Unreadable].
+// Quarantined returns the error for a record whose actor cannot run. See also [Unreadable].
 func Quarantined(at Address, cause error) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.Quarantined,

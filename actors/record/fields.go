@@ -20,8 +20,8 @@ import (
 	"godwit/transfer/warm"
 )
 
-// These mappings copy the fields that have the tag "record" or "option". The functions that use them add the
-// fields that need a decision, such as those that go into the sealed part of a record.
+// These mappings copy the fields tagged "record" or "option". Their callers handle the fields that need custom logic,
+// such as those in the encrypted part of a record.
 var (
 	stateFields      = fields[transfer.State, recordpb.Transfer]()
 	specFields       = fields[request.Spec, recordpb.Spec]()
@@ -55,7 +55,8 @@ var (
 
 func fields[S, M any]() protofield.Mapping[S, M] {
 	return protofield.New[S, M](protofield.Record,
-		// A string of a record must be UTF-8. A text for users only shows its other bytes; all other strings keep them.
+		// Strings in a record must be valid UTF-8. Invalid bytes are escaped in display text, and encoded losslessly in
+		// all other strings.
 		protofield.Convert("", encodeString, decodeString),
 		protofield.Convert("name", encodeName, DecodeName),
 		protofield.Convert("text", chars.EscapeInvalid, func(text string) string { return text }),

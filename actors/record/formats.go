@@ -13,38 +13,36 @@ import (
 )
 
 const (
-	// formatTimeout bounds one use of the cluster record.
+	// formatTimeout is the timeout for one read or update of the cluster record.
 	formatTimeout = 3 * time.Second
-	// formatMaxAge is how old the known format may be when a record is created, because the format may
-	// have been lowered since.
+	// formatMaxAge is how stale the cached format may be when a record is created. The limit is needed because the
+	// cluster's format may be lowered.
 	formatMaxAge = time.Second
 )
 
-// Formats keeps the format in the cluster record at least as new as that of any other record, so
-// that a node which cannot run all records is recognized without reading them. It is safe for
-// concurrent use.
+// Formats keeps the format in the cluster record at least as new as that of any other record. A node that is too old
+// for some records can thus be detected without reading them all. Formats is safe for concurrent use.
 type Formats struct {
 	records storage.RecordStore
 	changed func()
 	known   atomic.Uint32
-	// mutex is held while the cluster record is used. It guards read, the time of the last read.
+	// mutex serializes access to the cluster record. It also guards read, the time of the last read.
 	mutex chan struct{}
 	read  time.Time
 }
 
-// NewFormats returns the Formats of a store. It calls changed when [Formats.Known] has changed.
+// NewFormats returns a Formats for the given store. It calls changed whenever [Formats.Known] changes.
 func NewFormats(records storage.RecordStore, changed func()) *Formats {
 	return &Formats{records: records, changed: changed, mutex: make(chan struct{}, 1)}
 }
 
-// Known returns the format of the cluster as last read or written, 0 if every version can run the
-// records.
+// Known returns the cluster's format as last read or written, or 0 if all versions support the records.
 func (f *Formats) Known() uint32 { return f.known.Load() }
 
-// Refresh reads the format of the cluster.
+// Refresh rereads the cluster's format.
 func (f *Formats) Refresh(ctx context.Context) error { return f.raise(ctx, 0, 0) }
 
-// cover raises the format of the cluster for a record. f may be nil.
+// cover raises the cluster's format, if needed, to the one that a record requires. f may be nil.
 func (f *Formats) cover(ctx context.Context, key string, body []byte, isNew bool) error {
 	if f == nil {
 		return nil
@@ -54,20 +52,20 @@ func (f *Formats) cover(ctx context.Context, key string, body []byte, isNew bool
 		return nil
 	}
 	if err := f.raise(ctx, format, formatMaxAge); err != nil {
-		// The kind of err could be mistaken for the outcome of the record's own write.
+		// Wrap err, so that it is not mistaken for the outcome of the record's own write.
 		return &storage.Error{Kind: storage.ErrUnavailable, Op: "raise the record format", Name: ClusterKey, Err: err}
 	}
 	return nil
 }
 
-// found is like cover for a record that was read, which an earlier version may have written. After an
-// error, the next use of such a record tries again.
+// found calls cover for a record that was just read, since an older version may have written it. Errors are ignored;
+// the next access tries again.
 func (f *Formats) found(ctx context.Context, rec storage.Record) {
 	_ = f.cover(ctx, rec.Key, rec.Body, false)
 }
 
-// raise reads the cluster record unless it is known to have had the format within maxAge, and writes
-// the format if the record has an older one.
+// raise ensures that the cluster record has at least the given format. It skips the read if the cached format is new
+// enough and younger than maxAge.
 func (f *Formats) raise(ctx context.Context, format uint32, maxAge time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, formatTimeout)
 	defer cancel()
@@ -107,8 +105,8 @@ func SetClusterFormat(ctx context.Context, store storage.RecordStore, cluster *r
 	return writeCluster(ctx, store, cluster, version)
 }
 
-// FormatNeeded returns the format that a node must know to run a cluster with a record. It returns 0
-// if [OldestFormat] suffices, and for a record that this version cannot read.
+// FormatNeeded returns the format that a node must support to run in a cluster that contains the given record. It
+// returns 0 if [OldestFormat] suffices, or if this version cannot read the record.
 func FormatNeeded(key string, body []byte) uint32 {
 	switch {
 	case key == TeamsKey:
@@ -116,7 +114,7 @@ func FormatNeeded(key string, body []byte) uint32 {
 			return FormatSyncs
 		}
 	case strings.HasPrefix(key, "shards/"):
-		// The first field of an envelope, which has one byte for its tag and one for the format.
+		// The format is the envelope's first field: one byte for the tag and one for the value.
 		const formatTag = 1 << 3
 		if len(body) > 1 && body[0] == formatTag {
 			return restrictive(uint32(body[1]))
@@ -130,7 +128,7 @@ func FormatNeeded(key string, body []byte) uint32 {
 	return 0
 }
 
-// restrictive returns format if this version knows it and some earlier version does not, and otherwise 0.
+// restrictive returns format if this version supports it but some older version does not, and 0 otherwise.
 func restrictive(format uint32) uint32 {
 	if format > OldestFormat && format <= NewestFormat {
 		return format

@@ -7,13 +7,13 @@ import (
 	"godwit/transfer/group"
 )
 
-// EncodeGroup writes a state to a record body. Fields that this version does not know are kept.
+// EncodeGroup writes a transfer group's state to a record body. Unknown fields are preserved.
 func EncodeGroup(b *recordpb.Group, s *group.State) { groupFields.Encode(b, s) }
 
 // DecodeGroup is the inverse of EncodeGroup.
 func DecodeGroup(b *recordpb.Group) group.State { return groupFields.Value(b) }
 
-// SameGroup reports whether two specs are the same.
+// SameGroup reports whether two transfer group specs are equal.
 func SameGroup(a, b *group.Spec) bool {
 	x := &recordpb.Group{}
 	y := &recordpb.Group{}

@@ -7,24 +7,24 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// Shards is the number of shards of a state store, fixed when it is created.
+// Shards is the number of shards in a state store. It is fixed when the store is created.
 const Shards = 1024
 
-// ClusterKey is the key of the record that describes the state store. MemberPrefix is the prefix
-// for records with members of completion groups.
+// ClusterKey is the key of the record that describes the state store. MemberPrefix is the key prefix for records that
+// list completion group members.
 const (
 	ClusterKey   = "cluster"
 	MemberPrefix = "members/"
 )
 
-// shardsPrefix begins the keys of the records in shards.
+// shardsPrefix is the key prefix for records that are stored in shards.
 const shardsPrefix = "shards/"
 
-// Kind is the kind of a record, and a segment of its key. The values must never change, because
-// they appear in keys and messages.
+// Kind is a record type, and also a segment of the record's key. The values must never change, because they appear in
+// keys and messages.
 type Kind string
 
-// The kinds.
+// Record kinds.
 const (
 	KindTransfer   Kind = "t"
 	KindCompletion Kind = "g"
@@ -32,20 +32,19 @@ const (
 	KindTask       Kind = "k"
 	KindSync       Kind = "s"
 	KindBatch      Kind = "b"
-	// KindWarm belongs to the shard of its name, but is stored outside the shard's folder and
-	// without an envelope.
+	// KindWarm records are assigned to a shard by name, but are stored outside the shard's folder and have no envelope.
 	KindWarm Kind = "warm"
-	// KindRemote belongs to no shard, and has no envelope either.
+	// KindRemote records belong to no shard and have no envelope.
 	KindRemote Kind = "remotes"
 )
 
-// Address identifies a record by kind and id.
+// Address identifies a record by kind and ID.
 type Address struct {
 	Kind Kind
 	ID   string
 }
 
-// Key returns the key of the record.
+// Key returns the record's key in the state store.
 func (a Address) Key() string {
 	if a.Kind == KindWarm || a.Kind == KindRemote {
 		return a.String()
@@ -55,25 +54,25 @@ func (a Address) Key() string {
 
 func (a Address) String() string { return string(a.Kind) + "/" + a.ID }
 
-// TransferAt returns the address of a transfer.
+// TransferAt returns a transfer's address.
 func TransferAt(id string) Address { return Address{KindTransfer, id} }
 
-// TransferKey returns the key of a transfer.
+// TransferKey returns the key of a transfer's record.
 func TransferKey(id string) string { return TransferAt(id).Key() }
 
-// ShardOf returns the shard of an id, which never changes.
+// ShardOf returns the shard that an ID hashes to. The mapping never changes.
 func ShardOf(id string) int { return int(xxhash.Sum64String(id) % Shards) }
 
-// ShardFolder returns the folder of a shard.
+// ShardFolder returns the key prefix for a shard's records.
 func ShardFolder(shard int) string {
 	const digits = "0123456789abcdef"
 	return shardsPrefix + string([]byte{digits[shard>>8&15], digits[shard>>4&15], digits[shard&15], '/'})
 }
 
-// FolderOf returns the folder of the shard of an id.
+// FolderOf returns the key prefix for the shard that id belongs to.
 func FolderOf(id string) string { return ShardFolder(ShardOf(id)) }
 
-// ShardOfKey returns the shard of a key, -1 for none.
+// ShardOfKey returns the shard that a key belongs to, or -1 if there is none.
 func ShardOfKey(key string) int {
 	number, _, _ := strings.Cut(strings.TrimPrefix(key, shardsPrefix), "/")
 	n, err := strconv.ParseUint(number, 16, 16)

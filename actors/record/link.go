@@ -12,14 +12,14 @@ import (
 	"godwit/transfer/link"
 )
 
-// LinkPrefix is the prefix for the records of network links.
+// LinkPrefix is the key prefix for network link records.
 const LinkPrefix = "links/"
 
-// linkConflicts is how many write conflicts in a row are retried.
+// linkConflicts is the maximum number of attempts for a write that keeps conflicting.
 const linkConflicts = 20
 
-// ChangeLink changes the shared state of a link, and returns the new one. Change may be called
-// several times; it returns false if there is nothing to write.
+// ChangeLink applies change to a network link's shared state, and returns the new state. change may be called several
+// times, and returns false if there is nothing to write.
 func (w *Store) ChangeLink(ctx context.Context, name string, change func(link.Shared) (link.Shared, bool)) (link.Shared, error) {
 	key := LinkPrefix + name
 	var err error

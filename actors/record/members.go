@@ -12,24 +12,23 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The record of an open completion group lists only the most recent members. Earlier members are
-// stored in pages, so that adding a member does not rewrite all of them. A page is a record with
-// one member per line. A page that the group's record does not refer to is ignored. Such a page is
-// left behind if its writer died or no longer owned the group.
+// An open completion group's record lists only its most recent members. Earlier members are stored in pages, so that
+// adding a member does not rewrite all of them. A page is a record with one member per line. Pages that the group's
+// record does not reference are ignored; they are left behind by writers that crashed or lost ownership of the group.
 //
 // Older versions instead store one marker per member, named after the member.
 
-// memberFolder returns the folder for the pages and markers of a completion group.
+// memberFolder returns the key prefix for a completion group's pages and markers.
 func memberFolder(completion string) string { return MemberPrefix + completion + "/" }
 
-// AddPage writes a page and returns its name. It retries until it succeeds or ctx ends.
+// AddPage writes a page and returns its name. It retries until it succeeds or ctx is done.
 func (w *Store) AddPage(ctx context.Context, completion string, members []string) (string, error) {
 	name := NewNonce()
 	_, err := w.Write(ctx, memberFolder(completion)+name, "", []byte(strings.Join(members, "\n")))
 	return name, err
 }
 
-// ReadPages returns the members in pages, and retries while the store is not available.
+// ReadPages returns the members listed in the named pages, retrying while the store is unavailable.
 func (w *Store) ReadPages(ctx context.Context, completion string, names []string) ([]string, *errcode.Error) {
 	var members []string
 	for _, name := range names {
@@ -52,7 +51,7 @@ func (w *Store) ReadPages(ctx context.Context, completion string, names []string
 	return members, nil
 }
 
-// ReadMarkers returns the members that have markers. It fails only when ctx ends.
+// ReadMarkers returns the members that have markers. It fails only when ctx is done.
 func (w *Store) ReadMarkers(ctx context.Context, completion string) ([]string, error) {
 	var members []string
 	for after := ""; ; {
@@ -74,11 +73,11 @@ func removedMemberKey(completion, id string) string {
 	return memberFolder(completion) + "removed/" + id
 }
 
-// SaveRemovedMember stores the view of a member whose record is about to be deleted, for the event of its group.
-// It keeps a view that is already stored.
+// SaveRemovedMember saves the view of a member whose record is about to be deleted, so that the group's event can still
+// include it. An existing view is not overwritten.
 func (w *Store) SaveRemovedMember(ctx context.Context, completion string, member *View) error {
 	snapshot := EncodeView(member, w.Sealer, false)
-	snapshot.Transfer.Sealed = nil // a key rotation would not seal it again
+	snapshot.Transfer.Sealed = nil // key rotation would not re-encrypt it
 	body, err := proto.Marshal(snapshot)
 	if err != nil {
 		return err
@@ -106,7 +105,7 @@ func (w *Store) ReadRemovedMember(ctx context.Context, completion, id string) (*
 	return DecodeView(&snapshot, w.Sealer), nil
 }
 
-// CopyRemovedMember gives a retry the view that its parent group has of a removed member, if there is one.
+// CopyRemovedMember copies a removed member's saved view, if any, from the parent group to the group that retries it.
 func (w *Store) CopyRemovedMember(ctx context.Context, parent, retry, id string) error {
 	member, err := w.ReadRemovedMember(ctx, parent, id)
 	if member == nil {
@@ -115,7 +114,7 @@ func (w *Store) CopyRemovedMember(ctx context.Context, parent, retry, id string)
 	return w.SaveRemovedMember(ctx, retry, member)
 }
 
-// RemoveMembers deletes the pages, markers and removed members of a completion group.
+// RemoveMembers deletes a completion group's pages, markers and saved member views.
 func (w *Store) RemoveMembers(ctx context.Context, completion string) error {
 	for {
 		keys, err := w.Records.List(ctx, memberFolder(completion), "", ListPage)

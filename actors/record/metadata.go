@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/content"
 )
 
-// encodeMetadata returns nil if nothing is known.
+// encodeMetadata encodes m, or returns nil if it is empty.
 func encodeMetadata(m *content.Metadata) *recordpb.Metadata {
 	header := cmp.Or(m.ContentType, m.ContentEncoding, m.ContentDisposition, m.ContentLanguage, m.CacheControl, m.Expires)
 	if header == "" && m.ModTime.IsZero() && !m.HasMode && len(m.User) == 0 {

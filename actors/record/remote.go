@@ -17,8 +17,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// RemotePrefix is the prefix for the records of remotes. The methods for remotes take qualified names.
-// A [remote.Remote] and an account have the plain name, because they are used within one namespace.
+// RemotePrefix is the key prefix for remote records. The Store methods for remotes take namespace-qualified names. A
+// [remote.Remote] and an account use the plain name, because they are used within one namespace.
 const RemotePrefix = "remotes/"
 
 // Remote reads a remote. It fails with remote.not_found if there is none. A secret that cannot be
@@ -34,7 +34,7 @@ func (w *Store) Remote(ctx context.Context, name string) (remote.Remote, error) 
 	return w.decodeRemote(m), nil
 }
 
-// Remotes returns the qualified names of the remotes in a namespace after the given name, in order.
+// Remotes returns the qualified names of a namespace's remotes in order, starting after the given name.
 func (w *Store) Remotes(ctx context.Context, ns, after string, limit int) ([]string, error) {
 	return w.namesIn(ctx, RemotePrefix, ns, after, limit)
 }
@@ -100,7 +100,7 @@ func (w *Store) UnreadableRemotes(ctx context.Context) (map[Address]Reason, erro
 	}
 }
 
-// readRemote returns an empty message and version if there is no such remote.
+// readRemote reads a remote's record. It returns an empty message and version if the remote does not exist.
 func (w *Store) readRemote(ctx context.Context, name string) (*recordpb.Remote, storage.Version, error) {
 	m := &recordpb.Remote{}
 	rec, err := w.Records.Get(ctx, RemotePrefix+name)
@@ -139,8 +139,7 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 	return r
 }
 
-// encodeRemote encodes a remote. It preserves the fields of later versions in m, and a secret that
-// could not be decrypted.
+// encodeRemote encodes a remote. It preserves unknown fields in m, and any secret that could not be decrypted.
 func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) ([]byte, error) {
 	account := r.Account()
 	account.Remote = name
@@ -182,8 +181,7 @@ func hasNewOption(m *recordpb.Spec) bool {
 // reject the message instead of ignoring the option.
 const accountMark = "\x00"
 
-// formatMark takes the place of accountMark if readers of format 4 must reject the message too. They
-// remove only the first of its bytes.
+// formatMark replaces accountMark when format 4 readers must reject the message too. They strip only its first byte.
 const formatMark = accountMark + accountMark
 
 // marshalTemplate encodes a message that contains templates, which may be nil.

@@ -17,24 +17,23 @@ import (
 	"godwit/storage"
 )
 
-// When the secrets key changes, a command seals the stored records again while their owners run. Two
-// rules make that safe:
-//
-//   - The command changes nothing but the ciphertext, and adds a mark of the replaced version to the
-//     write id. An owner whose write is refused finds the mark of its version, and writes again. Any
-//     other write, also by an earlier version, makes a new write id without marks.
-//   - An owner seals every secret with its first key on the way out, so that it never restores
-//     the ciphertext that it has read.
+// During key rotation, a command re-encrypts the stored records while their owners keep running. Two rules make this
+// safe:
+//   - The command changes only the ciphertext, and appends a mark identifying the replaced version to the write ID. If
+//     an owner's write is rejected and it finds its own version's mark, it retries. Any other write, even by an older
+//     release, generates a new write ID without marks.
+//   - An owner re-encrypts every secret with its first key before writing or sending it, so it never restores the old
+//     ciphertext.
 
-// Resealer is a [Sealer] whose keys can change.
+// Resealer is a [Sealer] that supports key rotation.
 type Resealer interface {
-	// Rotated reports whether the sealer has, or has had, more than one key.
+	// Rotated reports whether the sealer ever had more than one key.
 	Rotated() bool
-	// Reseal returns a secret sealed with the first key, or nil if it is sealed with that key already.
+	// Reseal re-encrypts a secret with the first key. It returns nil if the secret already uses that key.
 	Reseal(name string, sealed []byte) ([]byte, error)
 }
 
-// NewBody returns an empty message for the body of a kind of record, or nil for an unknown kind.
+// NewBody returns an empty body message for a record kind, or nil if the kind is unknown.
 func NewBody(kind Kind) proto.Message {
 	switch kind {
 	case KindTransfer:
@@ -57,16 +56,16 @@ func NewBody(kind Kind) proto.Message {
 	return nil
 }
 
-// Decoded is a record of any kind that may hold secrets. They are still sealed.
+// Decoded is a decoded record of any kind that may hold secrets. The secrets are still encrypted.
 type Decoded struct {
 	Key  string
 	Body proto.Message
-	// envelope is nil for a kind without one.
+	// envelope is nil for record kinds that have no envelope.
 	envelope *recordpb.Envelope
 }
 
-// Decode decodes a record. It returns nil for a key whose records hold no secrets or are unknown to
-// this version.
+// Decode decodes a record. It returns nil if the key belongs to an unknown kind of record, or to one that holds no
+// secrets.
 func Decode(key string, raw []byte) (*Decoded, error) {
 	d := &Decoded{Key: key}
 	at := AddressOf(key)
@@ -96,8 +95,8 @@ func Decode(key string, raw []byte) (*Decoded, error) {
 	return d, nil
 }
 
-// EachSecret calls visit for each sealed secret, with the name that it is sealed under. If visit
-// returns a value, that replaces the secret.
+// EachSecret calls visit for each encrypted secret, along with the name it is bound to. A non-nil result replaces the
+// secret.
 func (d *Decoded) EachSecret(visit func(name string, sealed []byte) []byte) {
 	page, isPage := d.Body.(*recordpb.EndedPage)
 	if !isPage {
@@ -111,7 +110,7 @@ func (d *Decoded) EachSecret(visit func(name string, sealed []byte) []byte) {
 	}
 }
 
-// eachSealedField finds secrets by the name of their field, so that it misses none that is added later.
+// eachSealedField finds secrets by field name, so that fields added in the future are not missed.
 func eachSealedField(m protoreflect.Message, visit func(sealed []byte) []byte) {
 	for field, value := range m.Range {
 		switch {
@@ -131,8 +130,8 @@ func eachSealedField(m protoreflect.Message, visit func(sealed []byte) []byte) {
 	}
 }
 
-// Reseal seals all secrets with the first key, and reports whether any has changed. The error is that
-// of a secret that cannot be opened, which stays as it is.
+// Reseal re-encrypts all secrets with the first key, and reports whether any changed. A secret that cannot be decrypted
+// is left as is, and its error is returned.
 func (d *Decoded) Reseal(sealer Resealer) (changed bool, failure error) {
 	d.EachSecret(func(name string, sealed []byte) []byte {
 		fresh, err := sealer.Reseal(name, sealed)
@@ -145,7 +144,7 @@ func (d *Decoded) Reseal(sealer Resealer) (changed bool, failure error) {
 	return changed, failure
 }
 
-// EncodeInPlaceOf returns the bytes that replace a version of the record without disturbing its owner.
+// EncodeInPlaceOf encodes the record so that it can replace the given version without fencing its owner.
 func (d *Decoded) EncodeInPlaceOf(replaced storage.Version) ([]byte, error) {
 	if id := d.ownersWriteID(); id != nil {
 		*id = append(*id, markOf(replaced)...)
@@ -166,8 +165,8 @@ func (d *Decoded) encode() ([]byte, error) {
 	return body, nil
 }
 
-// ownersWriteID returns the write id of a record that has an owner, or nil. The writers of other records
-// read them before each write.
+// ownersWriteID returns the write ID of a record that has an owner, or nil. Other records need no mark, because their
+// writers reread them before each write.
 func (d *Decoded) ownersWriteID() *[]byte {
 	if set, ok := d.Body.(*recordpb.WarmSet); ok {
 		return &set.WriteId
@@ -183,27 +182,27 @@ func markOf(v storage.Version) []byte {
 	return sum[:writeIDSize]
 }
 
-// rotated returns the sealer if secrets may be sealed with another key than its first.
+// rotated returns the sealer, and whether any secrets may be encrypted with a key other than its first.
 func (w *Store) rotated() (Resealer, bool) {
 	sealer, ok := w.Sealer.(Resealer)
 	return sealer, ok && sealer.Rotated()
 }
 
-// Reseal seals the secrets in a message about the record at a key with the first key. Other nodes may
-// no longer have the key that they were read with.
+// Reseal re-encrypts the secrets in m, a message about the record at key, with the first encryption key. Other nodes
+// may have dropped the key that was used originally.
 func (w *Store) Reseal(key string, m proto.Message) {
 	if sealer, ok := w.rotated(); ok {
-		_, _ = (&Decoded{Key: key, Body: m}).Reseal(sealer) // its receiver reports what cannot be opened
+		_, _ = (&Decoded{Key: key, Body: m}).Reseal(sealer) // the receiver reports decryption errors
 	}
 }
 
-// resealed returns the bytes of a record with all secrets sealed with the first key.
+// resealed returns the encoded record with all secrets encrypted with the first key.
 func (w *Store) resealed(key string, raw []byte) []byte {
 	sealer, ok := w.rotated()
 	if !ok {
 		return raw
 	}
-	d, _ := Decode(key, raw) // this node has just encoded it
+	d, _ := Decode(key, raw) // this node just encoded it
 	if d == nil {
 		return raw
 	}
@@ -217,8 +216,8 @@ func (w *Store) resealed(key string, raw []byte) []byte {
 	return fresh
 }
 
-// successor is called after a write was refused. It returns the version of the record if it was only
-// sealed again since the version old, and otherwise "".
+// successor is called after a write is rejected. It returns the record's current version if the only change since old
+// was re-encryption, and "" otherwise.
 func (w *Store) successor(ctx context.Context, key string, old storage.Version) (storage.Version, error) {
 	if _, ok := w.rotated(); !ok || old == "" {
 		return "", nil

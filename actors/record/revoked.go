@@ -9,13 +9,13 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// maxRevoked is how many revocations the record of teams remembers.
+// maxRevoked is the maximum number of revocations kept in the teams record.
 const maxRevoked = 2000
 
-// Fingerprint identifies a token or a binding, and no later one with the same name. Zero stands for none.
+// Fingerprint identifies a token or a binding, distinguishing it from later ones with the same name. Zero means none.
 type Fingerprint = uint64
 
-// TokenFingerprint returns the fingerprint of the token with a SHA-256 hash.
+// TokenFingerprint returns the fingerprint of the token with the given SHA-256 hash.
 func TokenFingerprint(hash []byte) Fingerprint {
 	sum := sha256.Sum256(hash)
 	return binary.BigEndian.Uint64(sum[:])
@@ -36,7 +36,7 @@ func fingerprints(m *recordpb.Teams) (all []Fingerprint) {
 	return all
 }
 
-// noteRevoked remembers the tokens and bindings that a change has removed.
+// noteRevoked records the tokens and bindings that a change removed as revoked.
 func noteRevoked(before, after *recordpb.Teams) {
 	kept := fingerprints(after)
 	slices.Sort(kept)
@@ -46,7 +46,7 @@ func noteRevoked(before, after *recordpb.Teams) {
 	}))
 }
 
-// AddRevoked adds to the revocations of m, which forgets its oldest ones if it has too many.
+// AddRevoked adds revocations to m, dropping the oldest ones if there are too many.
 func AddRevoked(m *recordpb.Teams, revoked []Fingerprint) {
 	for _, f := range revoked {
 		if !slices.Contains(m.GetRevoked(), f) {
@@ -56,7 +56,7 @@ func AddRevoked(m *recordpb.Teams, revoked []Fingerprint) {
 	m.Revoked = m.GetRevoked()[max(0, len(m.GetRevoked())-maxRevoked):]
 }
 
-// Revoke removes the tokens and bindings with some fingerprints from m.
+// Revoke removes the tokens and bindings with the given fingerprints from m.
 func Revoke(m *recordpb.Teams, revoked []Fingerprint) {
 	m.Tokens = slices.DeleteFunc(m.Tokens, func(t *recordpb.Token) bool { return slices.Contains(revoked, TokenFingerprint(t.GetHash())) })
 	m.Bindings = slices.DeleteFunc(m.Bindings, func(b *recordpb.Binding) bool { return slices.Contains(revoked, BindingFingerprint(b)) })

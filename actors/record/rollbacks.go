@@ -15,22 +15,23 @@ import (
 )
 
 const (
-	// rollbackShownFor is how long the status shows a rollback.
+	// rollbackShownFor is how long a rollback appears in the status.
 	rollbackShownFor = 24 * time.Hour
-	// maxLostWrites limits the times in the cluster record. Each node that detects a rollback adds one.
+	// maxLostWrites limits the number of lost-write timestamps in the cluster record. Each node that detects a rollback
+	// adds one.
 	maxLostWrites = 256
 )
 
-// Rollbacks keeps the rollbacks of the state store in the cluster record, so that all nodes learn of a rollback that
-// one node detected, even after a restart. It is safe for concurrent use. A nil Rollbacks knows of none.
+// Rollbacks tracks state store rollbacks in the cluster record, so that a rollback detected by one node is visible to
+// all, even after a restart. It is safe for concurrent use. A nil Rollbacks reports no rollbacks.
 type Rollbacks struct {
 	Records storage.RecordStore
 	// known is the cluster record as last read or written.
 	known atomic.Pointer[recordpb.Cluster]
 }
 
-// Add records a rollback that discarded a write made at the given time. It retries until ctx ends, because the
-// store has just failed and a rollback is detected only once.
+// Add records a rollback that discarded a write made at the given time. It retries until ctx is done, because the store
+// just failed and a rollback is detected only once.
 func (r *Rollbacks) Add(ctx context.Context, lost time.Time) error {
 	policy := retry.Policy{Retries: retry.Forever, Backoff: retry.Jitter(50*time.Millisecond, time.Second)}
 	return retry.Do(ctx, policy, func() error {
@@ -46,7 +47,7 @@ func (r *Rollbacks) Add(ctx context.Context, lost time.Time) error {
 	})
 }
 
-// Refresh reads the rollbacks that Recent and LostWriteBetween report. Its errors are *errcode.Error.
+// Refresh reloads the rollbacks that Recent and LostWriteBetween report. Its errors are *errcode.Error.
 func (r *Rollbacks) Refresh(ctx context.Context) (err error) {
 	defer backend.Convert(&err)
 	if r == nil {
@@ -68,7 +69,8 @@ func (r *Rollbacks) Recent() (time.Time, bool) {
 	return detected, time.Since(detected) < rollbackShownFor
 }
 
-// LostWriteBetween reports whether a rollback discarded a write made between two times. A zero end means no end.
+// LostWriteBetween reports whether a rollback discarded a write made between start and end. A zero end means no upper
+// bound.
 func (r *Rollbacks) LostWriteBetween(start, end time.Time) bool {
 	return r != nil && slices.ContainsFunc(r.known.Load().GetLostWriteTimes(), func(lost *timestamppb.Timestamp) bool {
 		return !lost.AsTime().Before(start) && (end.IsZero() || lost.AsTime().Before(end))

@@ -8,7 +8,7 @@ import (
 	"godwit/storage/backend"
 )
 
-// RootIdentity tells a file root from another folder at its path.
+// RootIdentity distinguishes a file root from a different folder at the same path.
 type RootIdentity struct {
 	ID string
 }
@@ -17,7 +17,7 @@ func identityOf(m *recordpb.RootIdentity) RootIdentity {
 	return RootIdentity{ID: m.GetId()}
 }
 
-// ReadRoots returns the identities of the file roots by path. Its errors are *errcode.Error.
+// ReadRoots returns the file roots' identities, keyed by path. Its errors are *errcode.Error.
 func ReadRoots(ctx context.Context, store storage.RecordStore) (_ map[string]RootIdentity, err error) {
 	defer backend.Convert(&err)
 	cluster, _, err := readCluster(ctx, store)
@@ -28,8 +28,8 @@ func ReadRoots(ctx context.Context, store storage.RecordStore) (_ map[string]Roo
 	return roots, err
 }
 
-// SwapRoot stores the identity of a file root if the root has none or has old. It returns the identity that is
-// stored afterwards. Its errors are *errcode.Error.
+// SwapRoot sets a file root's identity to next if it is currently unset or equal to old. It returns the resulting
+// identity. Its errors are *errcode.Error.
 func SwapRoot(ctx context.Context, store storage.RecordStore, path string, old, next RootIdentity) (_ RootIdentity, err error) {
 	defer backend.Convert(&err)
 	for {

@@ -19,26 +19,27 @@ import (
 // does not affect the result.
 func SameSpec(a, b *request.Spec) bool { return Difference(a, b) == "" }
 
-// Difference returns the name of a setting that keeps two specs from being [SameSpec], or "".
+// Difference returns the name of a setting in which two specs differ, or "" if they are the same according to
+// [SameSpec].
 func Difference(a, b *request.Spec) string {
 	there := *b
 	there.Site = a.Site
-	there.SetDisks(a.Disks()) // a repeated command must not make the work forget a missing disk
+	there.SetDisks(a.Disks()) // a repeated command must not make the job forget a missing disk
 	there.Start = a.Start
 	there.Traceparent = a.Traceparent
 	there.NoShare = a.NoShare
-	there.WindowSize = a.WindowSize // it depends on the free space
+	there.WindowSize = a.WindowSize // depends on the free space
 	there.ParentDelayed = a.ParentDelayed
 	there.ParentScheduled = a.ParentScheduled
 	there.ListedSize = a.ListedSize
 	there.KeepOtherURL = a.KeepOtherURL
 	there.ReplaceOtherURL = a.ReplaceOtherURL
 	there.KeepIdentical = a.KeepIdentical
-	there.RetryFor = a.RetryFor   // a command without --detach may join background work
-	there.CreatedBy = a.CreatedBy // a colleague may repeat the request
+	there.RetryFor = a.RetryFor   // a command without --detach may join a background job
+	there.CreatedBy = a.CreatedBy // another user may repeat the request
 	there.CreatedByUser = a.CreatedByUser
 	there.Previous = a.Previous // earlier versions do not set it
-	there.Listed = a.Listed     // a list may join a download of another command or version
+	there.Listed = a.Listed     // a list may join a download from another command or version
 	there.ListID = a.ListID
 	if !usesFileServer(a) {
 		// Ignore these proxies: commands add them from the environment, but commands of earlier
@@ -59,13 +60,13 @@ func Difference(a, b *request.Spec) string {
 		there.Outgoing.SourcePin = a.Outgoing.SourcePin
 	}
 	if a.BetweenServers() {
-		there.Outgoing.SourcePin = a.Outgoing.SourcePin // it is set when the source is opened
+		there.Outgoing.SourcePin = a.Outgoing.SourcePin // set when the source is opened
 	}
 	field := cmp.Or(differingField(encodeSpec(nil, a), encodeSpec(nil, &there)), differingField(secretOfSpec(a), secretOfSpec(&there)))
 	return cmp.Or(settingNames[field], strings.TrimSuffix(strings.TrimPrefix(field, "shown_"), "_ms"))
 }
 
-// settingNames has the API's names for the record fields that users would not recognize.
+// settingNames maps record field names that users would not recognize to their API names.
 var settingNames = map[string]string{
 	"sha256":            "checksums",
 	"declared_checksum": "checksums",
@@ -91,7 +92,7 @@ func differingField(a, b proto.Message) string {
 	return ""
 }
 
-// usesFileServer reports whether a transfer names an SFTP or FTP server.
+// usesFileServer reports whether a transfer uses an SFTP or FTP server.
 func usesFileServer(s *request.Spec) bool {
 	hasOwnProxy := func(p place.Place) bool {
 		proxy := p.Scheme().Proxy
@@ -107,8 +108,8 @@ func needsAnyPair(s *request.Spec) bool {
 	return s.Direction == request.Upload && (s.BetweenServers() || (to.ServesFiles() && !to.SSH) || s.Declared.Algorithm != "")
 }
 
-// needsSSHSettings reports whether versions before format 4 would ignore some settings for SSH. They
-// know only a single private key.
+// needsSSHSettings reports whether versions before format 4 would ignore some of the SSH settings. They support only a
+// single private key.
 func needsSSHSettings(n *place.Network) bool {
 	if n.SSHConfig != "" {
 		return true

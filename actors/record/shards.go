@@ -11,12 +11,11 @@ import (
 	"godwit/storage"
 )
 
-// parallelLists is how many lists are requested in parallel if there is more than one page.
+// parallelLists is the number of concurrent list requests if there is more than one page.
 const parallelLists = 32
 
-// EachShard lists the keys of the given shards, which must be sorted, and calls visit for each page
-// of the listing. Usually one request lists all shards; any remaining shards are listed in
-// parallel. Shards are omitted only if ctx ends.
+// EachShard lists the keys of the given shards, which must be sorted, and calls visit for each page of results. Usually
+// one request covers all shards; any remaining shards are listed in parallel. Shards are omitted only if ctx is done.
 func (w *Store) EachShard(ctx context.Context, shards []int, visit func(found map[int][]storage.Listed)) {
 	page := func(shards []int) (rest []int) {
 		found, rest := w.listShards(ctx, shards)
@@ -38,17 +37,17 @@ func (w *Store) EachShard(ctx context.Context, shards []int, visit func(found ma
 			return nil
 		}))
 	}
-	panics.Raise(listings.Wait()) // the only error; the keys are incomplete then
+	panics.Raise(listings.Wait()) // only a panic can fail a listing
 }
 
-// listShards lists the keys of the first shard and of the following shards in the same page. It
-// returns the remaining shards in rest. found is empty only if ctx ends.
+// listShards lists the keys of the first shard, and of any following shards that fit in the same page. It returns the
+// remaining shards in rest. found is empty only if ctx is done.
 func (w *Store) listShards(ctx context.Context, shards []int) (found map[int][]storage.Listed, rest []int) {
 	keys, err := w.listVersions(ctx, "shards/", ShardFolder(shards[0]))
 	if err != nil {
 		return nil, nil
 	}
-	end := Shards // the first shard of which there may be more
+	end := Shards // the first shard that may be incomplete
 	if len(keys) == ListPage {
 		end = ShardOfKey(keys[ListPage-1].Key)
 	}
@@ -75,11 +74,11 @@ func (w *Store) listShards(ctx context.Context, shards []int) (found map[int][]s
 	return found, rest
 }
 
-// parallelFolders is how many folders of shards are listed in parallel.
+// parallelFolders is the number of shard folders listed concurrently.
 const parallelFolders = 64
 
-// EachFolder is EachShard with one request for each shard, in the given order. That is faster for
-// a small part of a large store, because no keys of other shards are listed.
+// EachFolder is like EachShard, but sends one request per shard, in the given order. This is faster for a small part of
+// a large store, because it does not list other shards' keys.
 func (w *Store) EachFolder(ctx context.Context, shards []int, visit func(found map[int][]storage.Listed)) {
 	var listings errgroup.Group
 	listings.SetLimit(parallelFolders)
@@ -89,7 +88,7 @@ func (w *Store) EachFolder(ctx context.Context, shards []int, visit func(found m
 			if err == nil {
 				keys, err = w.listRest(ctx, n, keys)
 			}
-			if err == nil { // otherwise ctx has ended
+			if err == nil { // otherwise ctx is done
 				visit(map[int][]storage.Listed{n: keys})
 			}
 			return nil
@@ -98,7 +97,7 @@ func (w *Store) EachFolder(ctx context.Context, shards []int, visit func(found m
 	panics.Raise(listings.Wait())
 }
 
-// listRest appends the remaining keys of a shard to its first page.
+// listRest appends a shard's remaining keys to its first page.
 func (w *Store) listRest(ctx context.Context, shard int, keys []storage.Listed) (_ []storage.Listed, err error) {
 	for more := keys; len(more) == ListPage; keys = append(keys, more...) {
 		if more, err = w.listVersions(ctx, ShardFolder(shard), keys[len(keys)-1].Key); err != nil {
@@ -108,7 +107,7 @@ func (w *Store) listRest(ctx context.Context, shard int, keys []storage.Listed) 
 	return keys, nil
 }
 
-// listVersions returns a page of keys with their versions; it fails only when ctx ends.
+// listVersions returns a page of keys with their versions. It fails only when ctx is done.
 func (w *Store) listVersions(ctx context.Context, prefix, after string) ([]storage.Listed, error) {
 	keys, err := retry.Get(ctx, retry.Soon(retry.Forever, nil, w.Random), func() ([]storage.Listed, error) {
 		return w.Records.ListVersions(ctx, prefix, after, ListPage)
@@ -119,7 +118,7 @@ func (w *Store) listVersions(ctx context.Context, prefix, after string) ([]stora
 	return keys, ctx.Err()
 }
 
-// SplitKeys separates the keys of transfers and entities.
+// SplitKeys splits keys into transfer IDs and entity addresses.
 func SplitKeys(keys []string) (transfers []string, entities []Address) {
 	for _, key := range keys {
 		switch at := AddressOf(key); at.Kind {

@@ -18,7 +18,7 @@ const (
 	partRecord    = 40
 )
 
-// CheckSize refuses a transfer that would not fit into a record, before anything is sent.
+// CheckSize rejects a transfer that would not fit into a record, before anything is sent.
 func CheckSize(spec *request.Spec) *errcode.Error {
 	need := proto.Size(secretOfSpec(spec)) + proto.Size(encodeSpec(nil, spec)) + recordReserve
 	if spec.Outgoing.Protocol == outgoing.ProtocolS3 || spec.Outgoing.Protocol == outgoing.ProtocolAuto {

@@ -18,8 +18,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// encodeState writes a state into a record body, leaving fields that this
-// version does not know as they are.
+// encodeState writes a transfer's state into a record body, preserving unknown fields.
 func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	stateFields.Encode(b, s)
 	b.Id = s.Spec.ID
@@ -121,7 +120,7 @@ func encodeHeaders(hs []place.Header) []*recordpb.Header {
 	return out
 }
 
-// updateHeaders is like encodeHeaders, but returns old if that encodes the headers.
+// updateHeaders is like encodeHeaders, but reuses old if it already matches hs.
 func updateHeaders(old []*recordpb.Header, hs []place.Header) []*recordpb.Header {
 	same := func(b *recordpb.Header, h place.Header) bool { return b.Name == h.Name && b.Value == h.Value }
 	if slices.EqualFunc(old, hs, same) {
@@ -130,10 +129,11 @@ func updateHeaders(old []*recordpb.Header, hs []place.Header) []*recordpb.Header
 	return encodeHeaders(hs)
 }
 
-// maxMessage bounds a stored message in bytes. A message may quote a server, and a record holds many of them.
+// maxMessage is the maximum size of a stored error message, in bytes. A message may quote a server's response, and a
+// record holds many messages.
 const maxMessage = 16 << 10
 
-// EncodeError is the stored form of an error, nil for none.
+// EncodeError returns the stored form of e, or nil if e is nil.
 func EncodeError(e *errcode.Error) *recordpb.Error {
 	if e == nil {
 		return nil
@@ -156,7 +156,7 @@ func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State 
 	return s
 }
 
-// decodeStateInto is like decodeState, but fills in an empty state, which saves a copy of 3 KiB.
+// decodeStateInto is like decodeState, but fills in an empty state to avoid copying 3 KiB.
 func decodeStateInto(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Secret) {
 	s.Response = content.Response{
 		ActualURL:  b.GetResponse().GetActualUrl(),
@@ -190,9 +190,8 @@ func decodeSpecInto(s *request.Spec, b *recordpb.Spec, secret *recordpb.Secret) 
 	s.Outgoing = outgoingFields.Value(secret.GetOutgoing())
 }
 
-// decodeEnds returns the ends of a spec. Their URLs are not checked again, because the rules may have been
-// different when the record was written. The plain headers and network settings of a record are those of
-// [request.Spec.Server].
+// decodeEnds returns a spec's source and destination. Their URLs are not validated again, because the rules may have
+// changed since the record was written. The record's Headers and Network fields belong to [request.Spec.Server].
 func decodeEnds(b *recordpb.Spec, secret *recordpb.Secret) (source, destination place.End) {
 	source = place.EndAt(decodeURL(secret.GetSource()))
 	server := &source

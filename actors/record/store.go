@@ -13,13 +13,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// ErrFenced means that another owner has the record. The caller must stop immediately and delete
-// nothing.
+// ErrFenced indicates that another process owns the record. The caller must stop immediately and delete nothing.
 var ErrFenced = errors.New("record is owned by another node")
 
-// Meter counts writes of records.
+// Meter records metrics for record writes.
 type Meter interface {
-	// Fenced counts a write refused because another owner has the record.
+	// Fenced counts a write that was rejected because another process owns the record.
 	Fenced()
 	// StateWrite counts record writes (op: "create", "update", ...; result:
 	// "ok", "lost", "unknown", "error"), and how long each took.
@@ -32,27 +31,26 @@ type Sealer interface {
 	Open(name string, sealed []byte) ([]byte, error)
 }
 
-// Store reads and writes records for one incarnation of a node. All actors share it, and it has no
-// state.
+// Store reads and writes records for one node incarnation. It is stateless and shared by all actors.
 type Store struct {
 	Records storage.RecordStore
 	Sealer  Sealer
 	Meter   Meter
 	Random  func() float64
 	Logger  *slog.Logger
-	// Formats is told about the records that are read and written. It may be nil.
+	// Formats is notified of each record that is read or written. It may be nil.
 	Formats *Formats
 	// Rollbacks may be nil.
 	Rollbacks *Rollbacks
-	// Role is the role of this node; see [Store.Writer].
+	// Role is this node's role; see [Store.Writer].
 	Role recordpb.Owner_Role
 	// Written is called after each attempt to write a record. It may be nil.
 	Written func(key string)
 }
 
-// Write writes a record and returns its new version. It returns ErrFenced if another owner has
-// written the record, or the error of ctx if ctx ends. After any other error it retries until the
-// outcome is known, so that a transfer never continues with an unrecorded state.
+// Write writes a record and returns its new version. It returns ErrFenced if another owner wrote the record, or ctx's
+// error if ctx is done. After any other error it retries until the outcome is known, so that a transfer never continues
+// with unsaved state.
 func (w *Store) Write(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error) {
 	var version storage.Version
 	first := true
@@ -74,8 +72,8 @@ func (w *Store) Write(ctx context.Context, key string, old storage.Version, body
 	return version, nil
 }
 
-// Delete deletes a record, and retries as Write does. The record is already marked for deletion, so
-// only its owner writes it.
+// Delete deletes a record, retrying as Write does. The record is already marked for deletion, so only its owner writes
+// it.
 func (w *Store) Delete(ctx context.Context, key string, version storage.Version) error {
 	return w.retryWrite(ctx, func() error {
 		began := time.Now()
@@ -88,7 +86,7 @@ func (w *Store) Delete(ctx context.Context, key string, version storage.Version)
 	})
 }
 
-// retryWrite repeats a write until it succeeds or returns ErrFenced. If ctx ends, it returns the cause.
+// retryWrite retries a write until it succeeds or returns ErrFenced. If ctx is done, it returns the cause.
 func (w *Store) retryWrite(ctx context.Context, write func() error) error {
 	retryable := func(err error) bool { return !errors.Is(err, ErrFenced) }
 	err := retry.Do(ctx, retry.Soon(retry.Forever, retryable, w.Random), write)
@@ -98,13 +96,13 @@ func (w *Store) retryWrite(ctx context.Context, write func() error) error {
 	return err
 }
 
-// afterRefusal returns the version with which to repeat a write that has not found the version old. It
-// returns the refusal if the record may only have been sealed again, and otherwise ErrFenced.
+// afterRefusal handles a write that was rejected because the record's version was not old. If the record may merely
+// have been re-encrypted, it returns the version to retry with and the original error. Otherwise it returns ErrFenced.
 func (w *Store) afterRefusal(ctx context.Context, key string, old storage.Version, refusal error) (storage.Version, error) {
 	next, err := w.successor(ctx, key, old)
 	switch {
 	case err != nil:
-		return old, refusal // the next attempt is refused too, and reads again
+		return old, refusal // the retry is rejected too, and reads again
 	case next == "":
 		w.Meter.Fenced()
 		return "", ErrFenced
@@ -112,10 +110,10 @@ func (w *Store) afterRefusal(ctx context.Context, key string, old storage.Versio
 	return next, refusal
 }
 
-// ListPage is how many keys one page has.
+// ListPage is the number of keys per list page.
 const ListPage = 1000
 
-// List returns a page of keys; it fails only when ctx ends.
+// List returns a page of keys. It fails only when ctx is done.
 func (w *Store) List(ctx context.Context, prefix, after string) ([]string, error) {
 	keys, err := retry.Get(ctx, retry.Soon(retry.Forever, nil, w.Random), func() ([]string, error) {
 		return w.Records.List(ctx, prefix, after, ListPage)
@@ -126,7 +124,7 @@ func (w *Store) List(ctx context.Context, prefix, after string) ([]string, error
 	return keys, ctx.Err()
 }
 
-// WriteOnce is Write without retries.
+// WriteOnce is like Write, but does not retry.
 func (w *Store) WriteOnce(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error) {
 	if err := w.Formats.cover(ctx, key, body, old == ""); err != nil {
 		return "", err
@@ -201,12 +199,12 @@ func readError(key string, err error) *errcode.Error {
 	return e
 }
 
-// ReadWithRetry is Read, repeated while the store is not available.
+// ReadWithRetry is like Read, but retries while the store is unavailable.
 func (w *Store) ReadWithRetry(ctx context.Context, id string) (*Transfer, *errcode.Error) {
 	return retryTransient(ctx, w.Random, func() (*Transfer, *errcode.Error) { return w.Read(ctx, id) })
 }
 
-// retryTransient retries temporary errors until ctx ends.
+// retryTransient retries temporary errors until ctx is done.
 func retryTransient[R any](ctx context.Context, random func() float64, read func() (R, *errcode.Error)) (R, *errcode.Error) {
 	var result R
 	var failure *errcode.Error

@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// SealSync encrypts the settings of a sync, bound to the key of the record that holds them. A node that
-// would ignore one of them cannot read the result, even in a request.
+// SealSync encrypts a sync's settings, binding the ciphertext to the record's key. An older node that would ignore one
+// of the settings cannot decode the result, even when it is sent in a request.
 func SealSync(s *plan.Spec, key string, sealer Sealer) ([]byte, error) {
 	var mark []byte
 	if SyncFormat(s) != 0 {
@@ -28,7 +28,7 @@ func SealSync(s *plan.Spec, key string, sealer Sealer) ([]byte, error) {
 	return sealer.Seal(key, plain)
 }
 
-// OpenSync is the inverse of SealSync. The ID of the template is [SyncWorkID].
+// OpenSync is the inverse of SealSync. It sets the template's ID to [SyncWorkID].
 func OpenSync(sealed []byte, key string, sealer Sealer) (*plan.Spec, error) {
 	plain, err := sealer.Open(key, sealed)
 	if err != nil {
@@ -41,8 +41,8 @@ func OpenSync(sealed []byte, key string, sealer Sealer) (*plan.Spec, error) {
 	return decodeSyncSpec(b), nil
 }
 
-// SyncWorkID returns the id that stands for a sync when a node tracks which command works on which
-// transfer. No transfer has this id.
+// SyncWorkID returns the placeholder ID that represents a sync when a node tracks which command is running which
+// transfer. It never matches a real transfer's ID.
 func SyncWorkID(name string) string {
 	return namespace.Derive(name, func(name string) string { return syncPrefix + name })
 }
@@ -83,7 +83,7 @@ func decodeSyncSpec(b *recordpb.SyncSpec) *plan.Spec {
 	return s
 }
 
-// EncodeSync returns the record body of a state.
+// EncodeSync encodes a sync's state as a record body.
 func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	b := syncFields.Message(s)
 	b.Sealed = sealed.Sync
@@ -112,7 +112,7 @@ func EncodeSync(s *syncs.State, sealed syncs.Sealed) *recordpb.Sync {
 	return b
 }
 
-// DecodeSync returns the state in a record body, with its settings.
+// DecodeSync decodes a sync's state and settings from a record body.
 func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 	key := Address{KindSync, b.GetId()}.Key()
 	spec, err := OpenSync(b.GetSealed(), key, sealer)
@@ -124,7 +124,7 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 	decodeOpenEvents(b.GetOpenEvents(), s)
 	s.Queued = s.Queued && s.QueuedRun != 0
 	if b.GetQueued() {
-		s.Queue() // earlier versions record no number
+		s.Queue() // older versions store no run number
 	}
 	if p := b.GetPreview(); p != nil {
 		spec, err := OpenSync(p.GetSealed(), key, sealer)
@@ -142,11 +142,11 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 	return s, nil
 }
 
-// hidesIndex reports whether the sync's own index has the versions of another source. It is then stored
-// where earlier versions do not look.
+// hidesIndex reports whether the sync's index holds file versions from a different source. The index is then stored in
+// a field that older releases ignore.
 func hidesIndex(c *plan.SourceChange) bool { return c != nil && c.Pending && c.Predecessor == "" }
 
-// EncodeSourceChange returns the message for a change, nil for nil.
+// EncodeSourceChange encodes c, or returns nil if c is nil.
 func EncodeSourceChange(c *plan.SourceChange) *recordpb.SyncSourceChange {
 	return sourceChangeFields.Message(c)
 }
@@ -170,7 +170,7 @@ func encodeOpenEvents(s *syncs.State) *recordpb.SyncOpenEvents {
 	return b
 }
 
-// decodeOpenEvents completes a state that has its runs.
+// decodeOpenEvents decodes the open events into s, whose runs must already be decoded.
 func decodeOpenEvents(b *recordpb.SyncOpenEvents, s *syncs.State) {
 	if b == nil {
 		s.AssumeEventsOpen()
@@ -180,7 +180,7 @@ func decodeOpenEvents(b *recordpb.SyncOpenEvents, s *syncs.State) {
 	}
 }
 
-// EncodeBinding returns the message for a binding, nil for nil.
+// EncodeBinding encodes b, or returns nil if b is nil.
 func EncodeBinding(b *plan.Binding) *recordpb.SyncBinding { return bindingFields.Message(b) }
 
 // DecodeBinding is the inverse of EncodeBinding.
@@ -191,13 +191,13 @@ func DecodeBinding(b *recordpb.SyncBinding) *plan.Binding {
 	return new(bindingFields.Value(b))
 }
 
-// EncodeDisks returns the message for the disks of a sync.
+// EncodeDisks encodes a sync's disks.
 func EncodeDisks(d request.Disks) *recordpb.SyncDisks { return disksFields.Message(&d) }
 
 // DecodeDisks is the inverse of EncodeDisks.
 func DecodeDisks(b *recordpb.SyncDisks) request.Disks { return disksFields.Value(b) }
 
-// EncodeSyncWork returns the part of a sync's record that only its owners read.
+// EncodeSyncWork encodes the part of a sync's record that only its owners read.
 func EncodeSyncWork(w *syncs.Work) *recordpb.SyncWork { return syncWorkFields.Message(w) }
 
 // DecodeSyncWork is the inverse of EncodeSyncWork.

@@ -11,8 +11,8 @@ import (
 	"godwit/syncs/pages"
 )
 
-// RestoreSync changes the record of a sync for an import; see [syncs.State.EventSalt]. A backup may lack
-// the plan, so an active run is canceled without a task, and a new run takes its place.
+// RestoreSync adjusts a sync's record during an import; see [syncs.State.EventSalt]. The plan may be missing from the
+// backup, so an active run is canceled without triggering a task, and a new run is queued.
 func RestoreSync(env *recordpb.Envelope) error {
 	b := &recordpb.Sync{}
 	if err := proto.Unmarshal(env.GetBody(), b); err != nil {
@@ -31,8 +31,8 @@ func RestoreSync(env *recordpb.Envelope) error {
 	return err
 }
 
-// MayDeliverOnce reports whether a record may be that of a feed or a move, whose settings are sealed. Release 0.6.0
-// shows a feed only by its format.
+// MayDeliverOnce reports whether a record may belong to a feed or a move. It cannot be certain, because the settings
+// are encrypted. In records from release 0.6.0, only the format identifies a feed.
 func MayDeliverOnce(b *recordpb.Sync) bool {
 	return b.GetOpenEvents() != nil || b.GetMinFormat() == formatFeeds
 }
@@ -52,7 +52,7 @@ func replaceRun(b *recordpb.Sync, active *recordpb.SyncRun) {
 	}
 }
 
-// dropReport keeps only the summary of a past run, because a backup may lack its report.
+// dropReport keeps only the summary of a past run, because its report may be missing from the backup.
 func dropReport(past *recordpb.SyncPastRun) {
 	if run := past.GetRun(); run != nil {
 		past.Omitted += pages.TableOf(run.GetTable()).Counts().Changes()

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/task"
 )
 
-// EncodeTask writes a state to a record body. Fields that this version does not know are kept.
+// EncodeTask writes a task's state to a record body. Unknown fields are preserved.
 func EncodeTask(b *recordpb.Task, s *task.State, sealer Sealer) error {
 	EncodePublicTask(b, s)
 	b.Target = storedTarget(&s.Spec)
@@ -16,7 +16,7 @@ func EncodeTask(b *recordpb.Task, s *task.State, sealer Sealer) error {
 		b.MinFormat = formatStreams
 	}
 	if len(b.Sealed) > 0 && s.Spec.Expires.IsZero() == (b.Expires == nil) {
-		return nil // a change of the task removes it
+		return nil // Sealed is cleared whenever the task changes
 	}
 	b.Expires = Timestamp(s.Spec.Expires)
 	var err error
@@ -34,7 +34,7 @@ func storedTarget(t *task.Spec) string {
 	return t.Target()
 }
 
-// EncodePublicTask is EncodeTask without secrets.
+// EncodePublicTask is like EncodeTask, but omits secrets.
 func EncodePublicTask(b *recordpb.Task, s *task.State) {
 	taskFields.Encode(b, s)
 	b.Kind = string(s.Spec.Kind)

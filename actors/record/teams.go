@@ -15,10 +15,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TeamsKey is the key of the record with all namespaces, tokens and bindings.
+// TeamsKey is the key of the teams record, which holds all namespaces, tokens and bindings.
 const TeamsKey = "teams"
 
-// DecodeTeams decodes the record of teams. It fails with store.corrupt if the record is damaged.
+// DecodeTeams decodes the teams record. It fails with store.corrupt if the record is damaged.
 func DecodeTeams(stored []byte) (*recordpb.Teams, error) {
 	envelope := &recordpb.TeamsEnvelope{}
 	m := &recordpb.Teams{}
@@ -30,7 +30,7 @@ func DecodeTeams(stored []byte) (*recordpb.Teams, error) {
 	return m, nil
 }
 
-// Teams reads the record of teams. The message and the version are empty if there is none.
+// Teams reads the teams record. It returns an empty message and version if the record does not exist.
 func (w *Store) Teams(ctx context.Context) (*recordpb.Teams, storage.Version, error) {
 	rec, err := w.Records.Get(ctx, TeamsKey)
 	switch {
@@ -44,8 +44,8 @@ func (w *Store) Teams(ctx context.Context) (*recordpb.Teams, storage.Version, er
 	return m, rec.Version, err
 }
 
-// ChangeTeams changes the record of teams and returns the result. Change may be called several
-// times; its errors are returned. Nothing is written if change leaves the message as it is.
+// ChangeTeams applies change to the teams record and returns the result. change may be called several times; its errors
+// are returned. Nothing is written if change does not modify the message.
 func (w *Store) ChangeTeams(ctx context.Context, change func(*recordpb.Teams) error) (*recordpb.Teams, error) {
 	var err error
 	for range linkConflicts {
@@ -72,7 +72,7 @@ func (w *Store) ChangeTeams(ctx context.Context, change func(*recordpb.Teams) er
 	return nil, backend.StoreError(err)
 }
 
-// EncodeTeams returns the stored form of m, which gets a new write id.
+// EncodeTeams assigns m a new write ID and returns its stored form.
 func EncodeTeams(m *recordpb.Teams) ([]byte, error) {
 	m.WriteId = hex.EncodeToString(newWriteID())
 	body, err := proto.Marshal(m)

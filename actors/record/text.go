@@ -11,14 +11,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// byteMark precedes the two hexadecimal digits of a byte that is not UTF-8, which a string of a record cannot
-// hold. No name has a zero byte, so all other names are stored as they are.
+// byteMark escapes a byte that is not valid UTF-8, which record strings cannot hold. It is followed by two hex digits.
+// Names never contain a zero byte, so valid names are stored unchanged.
 const byteMark = "\x00"
 
 // encodeName returns the stored form of a name, a path or a literal URL.
 func encodeName(name string) string { return chars.MarkInvalid(name, byteMark) }
 
-// DecodeName returns the bytes of a name, a path or a literal URL in a record.
+// DecodeName decodes a name, a path or a literal URL from its stored form.
 func DecodeName(stored string) string {
 	before, rest, found := strings.Cut(stored, byteMark)
 	if !found {
@@ -27,17 +27,18 @@ func DecodeName(stored string) string {
 	name := []byte(before)
 	for marked := range strings.SplitSeq(rest, byteMark) {
 		digits := marked[:min(2, len(marked))]
-		name, _ = hex.AppendDecode(name, []byte(digits)) // encodeName has written them
+		name, _ = hex.AppendDecode(name, []byte(digits)) // encodeName wrote valid hex
 		name = append(name, marked[len(digits):]...)
 	}
 	return string(name)
 }
 
-// hexMark precedes the hexadecimal form of a string that is not UTF-8. Unlike a name, such a string may have zero bytes.
+// hexMark is the prefix for a hex-encoded string that is not valid UTF-8. Unlike a name, such a string may contain zero
+// bytes.
 const hexMark = "\x00hex:"
 
-// encodeString returns the stored form of any string. No byte is lost, because a server may send any bytes in an ETag or
-// an upload id, and expects the same bytes in later requests.
+// encodeString returns the stored form of an arbitrary string. The encoding is lossless, because a server may send any
+// bytes in an ETag or an upload ID, and expects the same bytes in later requests.
 func encodeString(s string) string {
 	if utf8.ValidString(s) && !strings.HasPrefix(s, hexMark) {
 		return s
@@ -51,7 +52,7 @@ func decodeString(stored string) string {
 	if !found {
 		return stored
 	}
-	s, _ := hex.DecodeString(digits) // encodeString has written them
+	s, _ := hex.DecodeString(digits) // encodeString wrote valid hex
 	return string(s)
 }
 
@@ -61,8 +62,8 @@ func encodeURL(url string) string { return encodeName(place.Literal(url)) }
 // decodeURL is the inverse of encodeURL.
 func decodeURL(stored string) string { return place.FromLiteral(DecodeName(stored)) }
 
-// hasOddName reports whether a request has a name that readers of format 4 would refuse or misread: one with a
-// control character, or with a byte that is not UTF-8. They accept both in the URL of a web server.
+// hasOddName reports whether a request has a name that format 4 readers would reject or misread, because it contains a
+// control character or invalid UTF-8. They accept both in HTTP URLs.
 func hasOddName(s *request.Spec) bool {
 	places := []place.Place{s.Source.Place, s.Destination.Place, s.BodySource, s.ContinueFrom, s.Previous}
 	places = append(places, s.Mirrors...)

@@ -28,15 +28,15 @@ import (
 	"godwit/transfer/warm"
 )
 
-// A record is written in the oldest format whose readers handle it correctly. A node that does not
-// know the format leaves the record to a node that does.
+// A record is written in the oldest format whose readers handle it correctly. A node that does not support the format
+// leaves the record to a node that does.
 const (
-	// Format is the format of most records, which all nodes of a cluster must know.
+	// Format is the format of most records. All nodes in a cluster must support it.
 	Format = 1
 	// formatSealedMembers is the format of an open completion group whose record lists its members.
 	// Older versions would look for a separate marker per member instead.
 	formatSealedMembers = 2
-	// OldestFormat is the newest format that the cluster record does not announce.
+	// OldestFormat is the newest format that does not need to be listed in the cluster record.
 	OldestFormat = formatSealedMembers
 	// formatFileServers is the format of records that readers of format 2 would handle incorrectly.
 	formatFileServers = 3
@@ -47,30 +47,32 @@ const (
 	// formatMoves is the format of records that readers of format 5 would handle incorrectly.
 	formatMoves = 6
 
-	// Format 7 is that of records that name object stores other than S3; see [place.Scheme].
+	// Format 7 is for records that use object stores other than S3; see [place.Scheme].
 
-	// formatSafeMoves is the format of records with which readers of format 7 could lose a file or its event.
+	// formatSafeMoves is the format of records that could make format 7 readers lose a file or its event.
 	formatSafeMoves = 8
 	// formatBound is the format of runs that are bound to a preview.
 	formatBound = formatSafeMoves
-	// formatHostLimits is the format of records with limits for a host, which readers of format 8 would exceed.
+	// formatHostLimits is the format of records with per-host limits, which readers of format 8 would exceed.
 	formatHostLimits = 9
-	// formatStreams is the format of records with a stream or an event that readers of format 9 do not know.
+	// formatStreams is the format of records with a stream or an event that readers of format 9 do not support.
 	formatStreams = 10
-	// formatHistory is the format of syncs with done files or a chosen length of their history, and of bound runs of some paths.
+	// formatHistory is the format of syncs with done files or a custom history length, and of preview-bound runs that
+	// are limited to certain paths.
 	formatHistory = formatStreams
-	// formatFeeds is the format of syncs with settings for a feed, which readers of format 10 would ignore.
+	// formatFeeds is the format of syncs with feed settings, which readers of format 10 would ignore.
 	formatFeeds = 11
 	// formatNameLater is the format of downloads that readers of format 11 would save under a temporary name.
 	formatNameLater = 12
-	// formatLinksAndModes is the format of syncs that follow links or copy modes where readers of format 12 cannot.
+	// formatLinksAndModes is the format of syncs that follow symlinks or copy file modes in cases that readers of
+	// format 12 do not support.
 	formatLinksAndModes = 13
 	// FormatLongLists is the format of syncs whose paths or checksums are stored outside the record. Readers of
 	// format 13 would select every file.
 	FormatLongLists = 14
-	// LastReleaseFormat is the newest format that LastRelease knows. Nodes that know fewer are refused.
+	// LastReleaseFormat is the newest format that LastRelease supports. Nodes that do not support it are rejected.
 	LastReleaseFormat = FormatLongLists
-	// NewestFormat is the newest format that this version knows.
+	// NewestFormat is the newest format that this version supports.
 	NewestFormat = FormatLongLists
 )
 
@@ -84,8 +86,7 @@ func formatOf(body proto.Message) uint32 {
 		if hasNewOption(b.GetSpec()) {
 			return max(FormatSyncs, b.GetSpec().GetMinFormat())
 		}
-		// Older versions do not know that an upload may write its destination in place. They would
-		// rename the file or send it again.
+		// Older versions do not support in-place uploads. They would rename the file or send it again.
 		if b.GetInPlace() || decodeChecksum(b.GetSpec().GetDeclaredChecksum()).Algorithm == "sha384" {
 			return formatFileServers
 		}
@@ -104,8 +105,7 @@ func formatOf(body proto.Message) uint32 {
 	return Format
 }
 
-// specFormat returns the format that the schemes and options of a transfer need, or 0 if readers of format 4 know
-// them all.
+// specFormat returns the format that a transfer's URL schemes and options require, or 0 if format 4 supports them all.
 func specFormat(s *request.Spec) uint32 {
 	var schemes uint32
 	for _, p := range s.Places() {
@@ -132,8 +132,8 @@ func specFormat(s *request.Spec) uint32 {
 	return 0
 }
 
-// SyncFormat returns the format that the settings of a sync need, or 0 if readers of format 4 know them
-// all. It applies to the records of the sync and of its batches.
+// SyncFormat returns the format that a sync's settings require, or 0 if format 4 supports them all. It applies to the
+// sync's record and to its batch records.
 func SyncFormat(s *plan.Spec) uint32 {
 	if s.LongList.Name != "" {
 		return FormatLongLists
@@ -173,12 +173,12 @@ func TaskFormat(t *task.Spec) uint32 {
 	return templateFormat(t.Template)
 }
 
-// WarmFormat returns the format that the settings of a warm set need, or 0 if [OldestFormat] suffices.
+// WarmFormat returns the format that a warm set's settings require, or 0 if [OldestFormat] suffices.
 func WarmFormat(s *warm.Spec) uint32 {
 	return max(templateFormat(&s.Download), CompletionFormat(&s.Group))
 }
 
-// CompletionFormat returns the format that the settings of a completion group need, or 0 if [OldestFormat] suffices.
+// CompletionFormat returns the format that a completion group's settings require, or 0 if [OldestFormat] suffices.
 func CompletionFormat(s *completion.Spec) uint32 {
 	if s.WebhookOnFailure {
 		return formatStreams
@@ -199,13 +199,12 @@ type stored struct {
 	Envelope *recordpb.Envelope
 }
 
-// ETag changes with every write.
+// ETag returns a value that changes with every write.
 func (r *stored) ETag() string {
 	return strconv.FormatUint(r.Envelope.GetEpoch(), 10) + "-" + strconv.FormatUint(r.Envelope.GetSequence(), 10)
 }
 
-// OpenEnvelope decodes and checks the envelope of a record. Its error contains no data from the
-// record.
+// OpenEnvelope decodes and validates a record's envelope. Its errors contain no data from the record.
 func OpenEnvelope(raw []byte) (*recordpb.Envelope, error) {
 	env := &recordpb.Envelope{}
 	switch err := proto.Unmarshal(raw, env); {
@@ -232,7 +231,7 @@ func (r *stored) open(rec storage.Record) ([]byte, error) {
 	return body, nil
 }
 
-// scratch has room for the encoding of a typical message that is only compared or copied.
+// scratch is a temporary buffer that is large enough for a typical encoded message.
 type scratch [4 << 10]byte
 
 var scratches = sync.Pool{New: func() any { return new(scratch) }} //nolint:forbidigo // the pool only recycles memory
@@ -249,7 +248,7 @@ func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, 
 	}
 	env := &recordpb.Envelope{Format: format}
 	env.ProtoReflect().SetUnknown(r.Envelope.ProtoReflect().GetUnknown())
-	if namespace.Of(IDOfKey(r.Key)) != namespace.Default { // older versions would run it with the rights of the node
+	if namespace.Of(IDOfKey(r.Key)) != namespace.Default { // older versions would run it with the node's privileges
 		env.Format = max(format, FormatSyncs)
 	}
 	env.WriteId = newWriteID()
@@ -269,24 +268,24 @@ func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, 
 	return out, env, nil
 }
 
-// Wrote sets version and envelope after a successful write.
+// Wrote updates the version and the envelope after a successful write.
 func (r *stored) Wrote(env *recordpb.Envelope, v storage.Version) {
 	r.Envelope = env
 	r.Version = v
 	r.Envelope.Body = nil
 }
 
-// Transfer is the record of a transfer. Unknown fields of its body are kept.
+// Transfer is a transfer's record. Unknown fields in its body are preserved.
 type Transfer struct {
 	stored
 	Body *recordpb.Transfer
-	// Secret is the decrypted form of Body.Sealed. It is sealed again only when it changes.
+	// Secret is the decrypted form of Body.Sealed. It is re-encrypted only when it changes.
 	Secret *recordpb.Secret
-	// plain is the encoding of Secret.
+	// plain is the encoded, unencrypted form of Secret.
 	plain []byte
 }
 
-// NewTransfer returns a record that was never written.
+// NewTransfer returns an empty, unsaved record.
 func NewTransfer(id string) *Transfer {
 	return &Transfer{stored: stored{Key: TransferKey(id), Envelope: &recordpb.Envelope{}}, Body: &recordpb.Transfer{}}
 }
@@ -320,15 +319,15 @@ func parseTransfer(rec storage.Record, sealer Sealer) (*Transfer, error) {
 	return r, nil
 }
 
-// isValid reports whether the sizes in a generation are possible. With negative sizes an
-// incomplete result could be published.
+// isValid reports whether a generation's sizes and part numbers are non-negative. Negative sizes could cause an
+// incomplete file to be published.
 func isValid(g *recordpb.Generation) bool {
 	return g.GetSize() >= 0 && g.GetPartSize() >= 0 && !slices.ContainsFunc(g.GetParts(), func(p *recordpb.Part) bool {
 		return p.GetNumber() < 0 || p.GetSize() < 0
 	})
 }
 
-// Encode returns the bytes of the next write, see enclose.
+// Encode returns the bytes and the envelope for the next write; see enclose.
 func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64, sealer Sealer) ([]byte, *recordpb.Envelope, error) {
 	if err := r.seal(secretOf(s), sealer); err != nil {
 		return nil, nil, err
@@ -337,7 +336,7 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 	return r.enclose(r.Body, transferFormat(r.Body, s), owner, epoch)
 }
 
-// seal puts a secret into the body, unless the body has it already.
+// seal encrypts secret into the body, unless it is unchanged.
 func (r *Transfer) seal(secret *recordpb.Secret, sealer Sealer) error {
 	keepUnknown(secret, r.Secret)
 	buf := scratches.Get().(*scratch) //nolint:forbidigo // the pool only recycles memory
@@ -360,18 +359,18 @@ func (r *Transfer) seal(secret *recordpb.Secret, sealer Sealer) error {
 	return nil
 }
 
-// TransferFormat returns the format in which a transfer is recorded.
+// TransferFormat returns the record format that a transfer requires.
 func TransferFormat(s *transfer.State) uint32 {
 	body := &recordpb.Transfer{}
 	encodeState(body, s)
 	return transferFormat(body, s)
 }
 
-// transferFormat is TransferFormat for a transfer that is already encoded.
+// transferFormat is like TransferFormat, but for a transfer that is already encoded.
 func transferFormat(body *recordpb.Transfer, s *transfer.State) uint32 {
-	// Older versions would fail a transfer with a scheme that they do not know.
+	// Older versions would fail a transfer whose scheme they do not support.
 	format := max(formatOf(body), s.Spec.Source.Scheme().Format, s.Spec.Destination.Scheme().Format)
-	if needsFileServerProxy(&s.Spec) { // the proxy is sealed, so the body does not show it
+	if needsFileServerProxy(&s.Spec) { // the proxy is encrypted, so formatOf cannot see it
 		format = max(format, formatFileServers)
 	}
 	if needsAnyPair(&s.Spec) || needsSSHSettings(&s.Spec.Server().Network) || (s.Gen.ServerSide && s.Phase != transfer.PhaseCompleted) {
@@ -380,10 +379,10 @@ func transferFormat(body *recordpb.Transfer, s *transfer.State) uint32 {
 	return format
 }
 
-// State returns the recorded transfer, without Traits.
+// State decodes the transfer's state. Traits is not set.
 func (r *Transfer) State() *transfer.State { return decodeState(r.Body, r.Secret) }
 
-// View returns the recorded transfer as a snapshot.
+// View returns a view of the stored transfer.
 func (r *Transfer) View() *View {
 	view := &View{}
 	decodeStateInto(&view.State, r.Body, r.Secret)
@@ -391,7 +390,7 @@ func (r *Transfer) View() *View {
 	return view
 }
 
-// Identify sets the fields of a snapshot that identify the owner and the record's last write.
+// Identify sets the fields of view that identify the owner and the record's last write.
 func (r *Transfer) Identify(view *View) {
 	view.Node = r.Envelope.GetOwner().GetNode()
 	view.Epoch = r.Envelope.GetEpoch()
@@ -407,7 +406,7 @@ func newWriteID() []byte {
 	return id
 }
 
-// Timestamp encodes a time, nil for the zero time.
+// Timestamp encodes t, or returns nil if t is zero.
 func Timestamp(t time.Time) *timestamppb.Timestamp {
 	if t.IsZero() {
 		return nil

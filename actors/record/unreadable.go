@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// A record that cannot be read is set aside: it is listed as failed, and requests for it are
-// refused until it can be read again or a user removes it.
+// An unreadable record is quarantined: it is listed as failed, and requests for it are rejected until it becomes
+// readable or a user removes it.
 
 // Errors for records that may be intact, but that this node cannot read.
 var (
@@ -21,10 +21,10 @@ var (
 	ErrUnserved    = errors.New(errcode.UnservedText)
 )
 
-// Reason is why a record cannot be read. The values are labels of metrics.
+// Reason explains why a record cannot be read. The values are used as metric labels.
 type Reason string
 
-// The reasons.
+// Reasons why a record cannot be read.
 const (
 	Damaged     Reason = "damaged"
 	UnknownKey  Reason = "unknown_key"
@@ -32,7 +32,7 @@ const (
 	Unserved    Reason = "unserved"
 )
 
-// ReasonOf returns the reason in an error of reading a record on this node.
+// ReasonOf classifies an error from reading a record on this node.
 func ReasonOf(err error) Reason {
 	switch {
 	case errors.Is(err, ErrUnknownKey):
@@ -45,16 +45,15 @@ func ReasonOf(err error) Reason {
 	return Damaged
 }
 
-// IsIntact reports whether an error of reading a record on this node may end with another key or version,
-// or with a repair of the store.
+// IsIntact reports whether a local read error could be fixed by another key, a newer version, or a repair of the store.
 func IsIntact(err error) bool { return ReasonOf(err) != Damaged }
 
-// LacksBody reports whether an error of a store means that a record is corrupt or unserved.
+// LacksBody reports whether a store error indicates that a record is corrupt, or that the store will not serve it.
 func LacksBody(err error) bool {
 	return storage.KindOf(err) == storage.ErrCorrupt || errors.Is(err, ErrUnserved)
 }
 
-// kindWords has the noun of each kind, and the command that removes one.
+// kindWords maps each kind to its display name and to the CLI command that removes it.
 var kindWords = map[Kind]struct{ noun, command string }{
 	KindTransfer:   {"transfer", "transfer"},
 	KindCompletion: {"completion group", "completion"},
@@ -66,10 +65,10 @@ var kindWords = map[Kind]struct{ noun, command string }{
 	KindRemote:     {"remote", "remote"},
 }
 
-// Noun returns the name of a kind for users, or "" for an unknown kind.
+// Noun returns the kind's display name, or "" for an unknown kind.
 func (k Kind) Noun() string { return kindWords[k].noun }
 
-// Describe names a record for a user who sees all namespaces.
+// Describe returns a record's display name, including its namespace unless that is the default.
 func (a Address) Describe() string {
 	ns, id := namespace.Split(a.ID)
 	if ns != namespace.Default {
@@ -78,7 +77,7 @@ func (a Address) Describe() string {
 	return a.Kind.Noun() + " " + id
 }
 
-// Unreadable is the error for a record that cannot be read for a [Reason].
+// Unreadable returns the error for a record that cannot be read; see [Reason].
 func Unreadable(at Address, cause error) *errcode.Error {
 	ns, name := namespace.Split(at.ID)
 	command := "godwit " + kindWords[at.Kind].command + " rm " + name
@@ -126,8 +125,8 @@ func IsUnserved(e *errcode.Error) bool {
 	return IsUnreadable(e) && e.Reason == errcode.RecordUnserved
 }
 
-// AsOutage makes the error for an unserved record transient, and returns other errors unchanged. Users get
-// an answer at once, but work that depends on the record waits for it as in an outage of the store.
+// AsOutage converts an [Unserved] error into a transient one, and returns other errors unchanged. Users get the error
+// immediately, but jobs that depend on the record should wait as they would during a store outage.
 func AsOutage(err error) error {
 	e, _ := errors.AsType[*errcode.Error](err)
 	if !IsUnserved(e) {
@@ -138,8 +137,8 @@ func AsOutage(err error) error {
 	return &outage
 }
 
-// Unreadable reports whether err says that the record at a is unreadable, and not some other record
-// that a request has needed.
+// Unreadable reports whether err indicates that the record at a is unreadable, as opposed to another record that the
+// request needed.
 func (a Address) Unreadable(err error) bool {
 	e, _ := errors.AsType[*errcode.Error](err)
 	return IsUnreadable(e) && e.Noun == a.Kind.Noun() && e.Subject == a.ID

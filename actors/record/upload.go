@@ -10,10 +10,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// Part of an upload's record is secret, because the URLs of a session may be enough to write to the
-// server.
+// Part of an upload's record is encrypted, because the session URLs may be enough to write to the server.
 
-// secretOf returns the part of a state that may have credentials.
+// secretOf returns the parts of a state that may contain credentials.
 func secretOf(s *transfer.State) *recordpb.Secret {
 	out := secretOfSpec(&s.Spec)
 	out.Metadata = encodeMetadata(&s.Gen.Metadata)
@@ -32,7 +31,7 @@ func secretOf(s *transfer.State) *recordpb.Secret {
 	return out
 }
 
-// omitUploadIDs removes the ids that secretOf has taken.
+// omitUploadIDs clears the upload IDs that secretOf stores in encrypted form.
 func omitUploadIDs(b *recordpb.Transfer) {
 	if up := b.GetGeneration().GetUpload(); up != nil {
 		up.Id = ""
@@ -42,7 +41,7 @@ func omitUploadIDs(b *recordpb.Transfer) {
 	}
 }
 
-// secretOfSpec returns the part of a spec that may have credentials.
+// secretOfSpec returns the parts of a spec that may contain credentials.
 func secretOfSpec(s *request.Spec) *recordpb.Secret {
 	out := &recordpb.Secret{
 		Source:         encodeURL(s.Source.URL()),
@@ -66,7 +65,7 @@ func secretOfSpec(s *request.Spec) *recordpb.Secret {
 	return out
 }
 
-// keepUnknown copies fields of later versions to a secret before it is written.
+// keepUnknown copies unknown fields, written by newer versions, into a secret before it is saved.
 func keepUnknown(to, from *recordpb.Secret) {
 	if from == nil {
 		return
@@ -99,7 +98,7 @@ func decodeUploads(list []*recordpb.Upload) (out []transfer.UploadRef) {
 	return out
 }
 
-// decodeSending decodes the fields of uploads.
+// decodeSending decodes the upload-specific fields.
 func decodeSending(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Secret) {
 	if s.Spec.Destination.Scheme().SecretUploads && secret.GetSession() != nil { // a snapshot has no session
 		s.Gen.Upload.ID = decodeString(secret.GetSession().GetUrl())

@@ -18,10 +18,10 @@ import (
 	"godwit/transfer/warm"
 )
 
-// WarmPrefix is the prefix for the records of warm sets.
+// WarmPrefix is the key prefix for warm set records.
 const WarmPrefix = "warm/"
 
-// WarmSet reads a warm set. It fails with warm.not_found if there is none, or as [Unreadable].
+// WarmSet reads a warm set. It fails with warm.not_found if the set does not exist, or with an [Unreadable] error.
 func (w *Store) WarmSet(ctx context.Context, name string) (warm.State, error) {
 	at := Address{KindWarm, name}
 	rec, err := w.Records.Get(ctx, at.Key())
@@ -44,14 +44,13 @@ func (w *Store) WarmSet(ctx context.Context, name string) (warm.State, error) {
 	return state, nil
 }
 
-// WarmSets returns the qualified names of the warm sets in a namespace after the given one, in order.
+// WarmSets returns the qualified names of a namespace's warm sets in order, starting after the given name.
 func (w *Store) WarmSets(ctx context.Context, ns, after string, limit int) ([]string, error) {
 	return w.namesIn(ctx, WarmPrefix, ns, after, limit)
 }
 
-// ListWarmKeys starts listing the keys of all warm sets in the background. The returned function
-// waits for the listing and returns the keys that belong to a shard. The keys are incomplete only
-// if ctx has ended.
+// ListWarmKeys starts listing the keys of all warm sets in the background. The returned function waits for the listing
+// and returns the keys that belong to a shard. The keys are incomplete only if ctx is done.
 func (w *Store) ListWarmKeys(ctx context.Context) func(shard int) []string {
 	byShard := map[int][]string{}
 	done := make(chan struct{})
@@ -75,8 +74,7 @@ func (w *Store) ListWarmKeys(ctx context.Context) func(shard int) []string {
 	}
 }
 
-// OpenWarmSet decodes a warm set. It also stores the decoded message in the argument into,
-// including any fields of later versions.
+// OpenWarmSet decodes a warm set. It also stores the decoded message, including any unknown fields, in into.
 func OpenWarmSet(body *recordpb.WarmSet, name string, into *recordpb.WarmState, sealer Sealer) (warm.State, error) {
 	plain, err := sealer.Open(WarmPrefix+name, body.GetSealed())
 	if err != nil {
@@ -84,7 +82,7 @@ func OpenWarmSet(body *recordpb.WarmSet, name string, into *recordpb.WarmState, 
 	}
 	into.Reset()
 	if err := unmarshalTemplate(plain, into); err != nil {
-		return warm.State{}, ErrLaterFormat // the cipher has found no damage
+		return warm.State{}, ErrLaterFormat // decryption succeeded, so it is not corrupt
 	}
 	state := decodeWarm(into)
 	state.Spec.Name = name
@@ -98,15 +96,14 @@ func SealWarmSet(s *warm.State, m *recordpb.WarmState, sealer Sealer) (*recordpb
 	if err != nil {
 		return nil, fmt.Errorf("encode warm set %s: %w", s.Spec.Name, err)
 	}
-	if namespace.Of(s.Spec.Name) != namespace.Default { // older versions would run it with the rights of the node
+	if namespace.Of(s.Spec.Name) != namespace.Default { // older versions would run it with the node's privileges
 		plain = append([]byte(accountMark), bytes.TrimPrefix(plain, []byte(accountMark))...)
 	}
 	sealed, err := sealer.Seal(WarmPrefix+s.Spec.Name, plain)
 	return &recordpb.WarmSet{WriteId: newWriteID(), Sealed: sealed, MinFormat: WarmFormat(&s.Spec)}, err
 }
 
-// SealWarmSetChange encodes the new settings of a warm set, together with a secret to use if its
-// webhook has none.
+// SealWarmSetChange encodes a warm set's new settings, together with a secret to use if its webhook has none.
 func SealWarmSetChange(spec warm.Spec, secret string, sealer Sealer) (*recordpb.WarmSetChange, error) {
 	settings, err := SealWarmSet(&warm.State{Spec: spec}, &recordpb.WarmState{}, sealer)
 	if err != nil {

@@ -16,14 +16,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// A transfer is sent between nodes in the format of its record. Secrets are sealed with the key
-// that all nodes share, and are never part of the displayed fields.
+// Transfers are sent between nodes in their record format. Secrets are encrypted with the key that all nodes share, and
+// never appear in the displayed fields.
 
 // EncodeNew encodes a new transfer for sending to its owner.
 func EncodeNew(s *transfer.State, sealer Sealer) (*recordpb.Transfer, error) {
 	out := &recordpb.Transfer{}
 	encodeState(out, s)
-	// A node that would ignore an option cannot read the result, and so refuses the request.
+	// An older node that would ignore an option cannot decode the result, so it rejects the request.
 	plain, err := marshalTemplate(secretOf(s), &recordpb.Spec{MinFormat: out.GetSpec().GetMinFormat()})
 	if err != nil {
 		return nil, fmt.Errorf("encode secrets for %s: %w", s.Spec.ID, err)
@@ -220,8 +220,8 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 	return ev, nil
 }
 
-// EncodeView encodes the part of a transfer that users may see. Some fields of an upload are
-// still encrypted. If answer is set, these fields include the server's response.
+// EncodeView encodes the user-visible part of a transfer. Some upload fields remain encrypted. If answer is set, they
+// include the server's response.
 func EncodeView(s *View, sealer Sealer, answer bool) *clusterpb.Snapshot {
 	state := s.State
 	ranges := state.Gen.Ledger.Ranges()
@@ -245,7 +245,7 @@ func EncodeView(s *View, sealer Sealer, answer bool) *clusterpb.Snapshot {
 	}
 	encodeState(out.Transfer, &state)
 	if state.Spec.Direction == request.Upload {
-		// If sealing fails, the upload is shown without its sealed fields.
+		// If encryption fails, the upload is shown without its encrypted fields.
 		out.Transfer.Sealed, _ = sealSecret(redactedSecret(&state, answer), state.Spec.ID, sealer)
 	}
 	for _, m := range state.Spec.Mirrors {

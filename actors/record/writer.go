@@ -2,20 +2,20 @@ package record
 
 import recordpb "godwit/protos/godwit/record/v1"
 
-// LocalNode is the node name of commands and of programs that embed godwit.
+// LocalNode is the node name used by standalone commands and by programs that embed godwit.
 const LocalNode = "local"
 
-// Writer returns the owner that this node writes into the records of work.
+// Writer sets this node's role in self, and returns it for use as a record's owner.
 func (w *Store) Writer(self *recordpb.Owner) *recordpb.Owner {
 	self.Role = w.Role
 	return self
 }
 
-// LeftByCommand reports whether a command without a server has written a record last. Its work runs only while
-// a user asks for it, so no other process resumes it, however the command has ended.
+// LeftByCommand reports whether a record was last written by a standalone command. Such a job runs only at a user's
+// request, so no other process resumes it, regardless of how the command exited.
 //
-// Earlier versions record no role, and gave commands and libraries one name. A service takes such a record for
-// that of a command. So does a library, whose name is self, if careful is set.
+// Older versions store no role, and use the same node name for commands and libraries. A service assumes that such a
+// record came from a command. A library does so only if careful is set. self is the caller's node name.
 func LeftByCommand(env *recordpb.Envelope, self string, careful bool) bool {
 	owner := env.GetOwner()
 	if owner.GetRole() != recordpb.Owner_ROLE_UNSPECIFIED {

@@ -40,7 +40,7 @@ type shard struct {
 	spawned   int               // the number of actors started, which makes their names unique
 	reports   uint64            // the sequence number of the last report to a transfer group
 
-	lookups             map[string][]message.Stashed // requests that are waiting for a record to be read, by transfer ID
+	lookups             map[string][]message.Stashed // requests waiting for a record to be read, by transfer ID
 	unreadable          map[record.Address]struct{}  // records whose last read failed
 	recheck             *time.Timer                  // sends the next recheckDue
 	ownerCheckScheduled bool                         // an ownersDue message is pending
@@ -69,7 +69,7 @@ func New(cfg *Config, number int) actor.Producer {
 	}
 }
 
-// Receive passes a message to the handler of its family. Each handler reports whether the message was one of its own.
+// Receive passes a message to each family's handler in turn, until one reports that it handled it.
 func (s *shard) Receive(ctx actor.Context) {
 	switch {
 	case s.receiveLifecycle(ctx):
@@ -197,7 +197,7 @@ func (s *shard) receiveScheduling(ctx actor.Context) bool {
 	return true
 }
 
-// receiveTransfers handles reports from transfer actors, and follows a transfer until it is deleted.
+// receiveTransfers handles reports from transfer actors, and the deletion of expired transfers.
 func (s *shard) receiveTransfers(ctx actor.Context) bool {
 	switch msg := ctx.Message().(type) {
 	case *transferactor.Changed:

@@ -9,31 +9,27 @@ import (
 	"godwit/actors/transferactor"
 )
 
-// A paused transfer may have something to do later: check the network, ask its resolver, or fail at
-// its deadline. It has no actor meanwhile, so the shard wakes it. The wake time is recorded, so
-// that every node knows it.
+// A paused transfer may have something to do later: check the network, call its resolver, or fail at its deadline. It
+// has no actor in the meantime, so the shard wakes it. The wake time is persisted, so it survives migration.
 //
-// A great many transfers may be due at the same moment. Starting actors for all of them would
-// exhaust the memory, and their writes would delay the renewal of the node's lease. A shard
-// therefore wakes one transfer at a time.
+// Many transfers may be due at the same moment. Starting actors for all of them would exhaust memory, and their writes
+// would delay the node's lease renewal. A shard therefore wakes one transfer at a time.
 
 const (
-	// wakeRetryDelay is the delay before waking a transfer again if it did nothing, for example
-	// because clocks differ.
+	// wakeRetryDelay is the delay before waking a transfer again if it did nothing, for example because of clock skew.
 	wakeRetryDelay = 5 * time.Second
-	// wakeTimeout is how long a woken transfer may delay the next one, for example by asking its
-	// resolver.
+	// wakeTimeout is how long a woken transfer may delay the next one, for example while calling its resolver.
 	wakeTimeout = time.Second
 )
 
 type (
-	// wakeDue starts a search for transfers whose time has come.
+	// wakeDue triggers a scan for transfers that are due.
 	wakeDue struct{}
-	// wakeTimedOut ends the wait for a woken transfer.
+	// wakeTimedOut makes the shard stop waiting for a woken transfer.
 	wakeTimedOut struct{ transfer *transferRow }
 )
 
-// alarm is a timer that all transfers of a shard share, together with its due time.
+// alarm is a timer shared by all transfers in a shard, together with its due time.
 type alarm struct {
 	timer *time.Timer
 	at    time.Time
@@ -55,7 +51,7 @@ func (a *alarm) set(ctx actor.Context, wait time.Duration, msg any) {
 	}
 }
 
-// waking has the transfers that are being woken.
+// waking tracks the transfers that are being woken.
 type waking struct {
 	next  alarm
 	queue []*transferRow
@@ -64,7 +60,7 @@ type waking struct {
 	timeout alarm
 }
 
-// untilWake returns how long it is until a transfer must be woken; false for never.
+// untilWake returns the time until a transfer must be woken, or false if it has no wake time.
 func (s *shard) untilWake(t *transferRow) (time.Duration, bool) {
 	if t.entry.WakeAt().IsZero() || !t.isUsable() {
 		return 0, false
@@ -127,11 +123,11 @@ func (s *shard) endWake(ctx actor.Context, t *transferRow) {
 	}
 }
 
-// onLinksChanged wakes the transfers that wait for a link.
+// onLinksChanged wakes the transfers that are waiting for a network link.
 func (s *shard) onLinksChanged(ctx actor.Context) {
 	for _, t := range s.transfers {
 		if t.entry.Waits && t.isUsable() {
-			s.scheduleWake(ctx, t) // the clock may be another one
+			s.scheduleWake(ctx, t) // the wall clock may have changed
 			s.wake(ctx, t)
 		}
 	}

@@ -17,17 +17,17 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A transfer without an actor is shown from its record, but scheduled by its entry. If the two disagree,
-// the record decides. Otherwise a transfer could look unfinished forever.
+// A transfer without an actor is displayed from its record, but scheduled from its index entry. If the two disagree,
+// the record wins. Otherwise a transfer could appear unfinished forever.
 
-// auditDelay is how long after the end of a run its record is read again. The lease has been renewed by then, so
-// it shows any later rollback of that end.
+// auditDelay is how long after a run finishes its record is reread. The lease is renewed within that time, so any later
+// rollback of the final write is detected through the lease.
 const auditDelay = 5 * time.Second
 
-// auditDue starts the comparison of a record with its entry.
+// auditDue triggers a comparison of a record with its index entry.
 type auditDue struct{ id string }
 
-// entryContradicted reports that the record of a transfer does not fit an entry.
+// entryContradicted reports that a transfer's record does not match its index entry.
 type entryContradicted struct{ entry *index.Entry }
 
 // needsNoSlot reports whether a transfer in the given phase is not competing for a slot.
@@ -35,7 +35,8 @@ func needsNoSlot(entry transfer.Phase) bool {
 	return entry == transfer.PhaseIdle || entry == transfer.PhasePaused || entry.Terminal()
 }
 
-// contradicts reports whether a record is missing, or has work that an entry in some phase would never start.
+// contradicts reports whether an index entry in the given phase is inactive although its record is missing, queued or
+// completing. The shard would never start such a transfer.
 func contradicts(read *message.Result, entry transfer.Phase) bool {
 	if !needsNoSlot(entry) {
 		return false
@@ -51,10 +52,10 @@ func auditLater(ctx actor.Context, msg *transferactor.RunEnded) {
 	owner.SendLater(ctx, auditDelay, &auditDue{msg.ID})
 }
 
-// onAuditDue finds a record that says RUNNING again, even if no request reads it.
+// onAuditDue detects a record that was rolled back to RUNNING, even if no request reads it.
 func (s *shard) onAuditDue(ctx actor.Context, msg *auditDue) {
 	t, ok := s.find(msg.id)
-	if !ok { // the deletion may be lost too
+	if !ok { // the deletion may have been rolled back too
 		s.lookUp(ctx, msg.id, nil, nil)
 		return
 	}
@@ -69,7 +70,7 @@ func (s *shard) onAuditDue(ctx actor.Context, msg *auditDue) {
 	})
 }
 
-// restartIfStranded loads a transfer again whose actor has ended in the middle of a run.
+// restartIfStranded reloads a transfer whose actor stopped in the middle of a run.
 func (s *shard) restartIfStranded(ctx actor.Context, t *transferRow) {
 	if t.entry.Runs() && s.mayStart(&t.row) {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.id()})
@@ -77,7 +78,7 @@ func (s *shard) restartIfStranded(ctx actor.Context, t *transferRow) {
 	}
 }
 
-// onEntryContradicted loads a transfer again, unless an actor has changed it during the read.
+// onEntryContradicted reloads a transfer, unless an actor changed it during the read.
 func (s *shard) onEntryContradicted(ctx actor.Context, msg *entryContradicted) {
 	t, ok := s.find(msg.entry.ID)
 	if !ok || t.entry != msg.entry || t.pid != nil || !t.isUsable() {
@@ -87,7 +88,7 @@ func (s *shard) onEntryContradicted(ctx actor.Context, msg *entryContradicted) {
 	s.rereadLater(ctx, t)
 }
 
-// rereadLater refuses requests for a transfer until its record, which names the owner, has been read again.
+// rereadLater rejects requests for a transfer until its record is reread to determine the owner.
 func (s *shard) rereadLater(ctx actor.Context, t *transferRow) {
 	t.otherOwner = &ownership.Owner{}
 	s.checkOwnersLater(ctx)

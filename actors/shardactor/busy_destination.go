@@ -10,15 +10,14 @@ import (
 )
 
 type (
-	// askWriter asks a shard whether one of its transfers still writes to a destination. It is sent
-	// on behalf of a request for another transfer, which is refused if the destination is still in
-	// use.
+	// askWriter asks a shard whether one of its transfers is still writing to a destination. It is sent on behalf of a
+	// request for another transfer, which is rejected if the destination is still in use.
 	askWriter struct {
 		Writer, Destination, Op string
 		Request                 message.ForTransfer
 	}
-	// writerGone reports that the transfer no longer writes to the destination. It arrives after
-	// all earlier messages of the shard.
+	// writerGone reports that the transfer is not writing to the destination anymore. It arrives after all of the
+	// shard's earlier messages.
 	writerGone struct{ askWriter }
 )
 

@@ -17,11 +17,11 @@ import (
 	"godwit/actors/warmactor"
 )
 
-// Config is the configuration that all shards of an incarnation share.
+// Config is the configuration shared by all shards in one node incarnation.
 type Config struct {
-	// The configuration of transfers.
+	// The configuration for transfer actors.
 	transferactor.Config
-	// Entities is for all kinds of entities. The next five fields add what one kind needs.
+	// Entities is shared by all entity kinds. The next five fields are specific to one kind each.
 	Entities    *entity.Config
 	Groups      *groupactor.Config
 	Completions *completionactor.Config
@@ -32,48 +32,46 @@ type Config struct {
 	Registry *actor.PID
 	// Pool runs the actors.
 	Pool *owner.Pool
-	// Index has all transfers of the node.
+	// Index holds an entry for each of the node's transfers.
 	Index Index
-	// OnUnreadable is told why a record cannot be read, and "" when that has ended.
+	// OnUnreadable is called with the reason when a record cannot be read, and with "" once the problem is resolved.
 	OnUnreadable func(record.Address, record.Reason)
 	// Verifying is a semaphore that limits how many shards may read the records of unverified
 	// summaries at the same time.
 	Verifying chan struct{}
-	// Sweeping is a semaphore for the shards that delete expired transfers.
+	// Sweeping is a semaphore that limits how many shards delete expired transfers at once.
 	Sweeping chan struct{}
 
 	// cachedRecords counts the transfers whose created field is set.
 	cachedRecords atomic.Int32
 }
 
-// Index has the transfers of all shards. It is safe for concurrent use.
+// Index holds the entries for the transfers in all shards. It is safe for concurrent use.
 type Index interface {
-	// Put adds or replaces an entry, which must not change any more.
+	// Put adds or replaces an entry. The entry must not be modified afterwards.
 	Put(e *index.Entry)
-	// Remove removes a transfer whose record was never written, or is deleted.
+	// Remove removes a transfer whose record was deleted or never written.
 	Remove(e *index.Entry)
-	// Entry returns the entry of a transfer or nil, and Shard returns all entries of a shard.
+	// Entry returns a transfer's entry, or nil. Shard returns all entries in a shard.
 	Entry(id string) *index.Entry
 	Shard(shard int) []*index.Entry
-	// PutEntity and RemoveEntity change the summary of a completion group or a task.
+	// PutEntity and RemoveEntity update the summary of a completion group or a task.
 	PutEntity(s index.Summary)
 	RemoveEntity(at record.Address)
 }
 
 // Messages between shards and their registry.
 type (
-	// Loaded reports that a shard has loaded all its transfers. Unverified means that a verified
-	// message will follow.
+	// Loaded reports that a shard finished loading its transfers. If Unverified is set, a verified message will follow.
 	Loaded struct {
 		Shard      int
 		Unverified bool
 	}
-	// verified reports that a shard has read the records of all unverified summaries.
+	// verified reports that a shard checked all unverified summaries against their records.
 	verified struct{ Shard int }
-	// empty reports that a shard has released everything. The shard still responds to pending
-	// requests.
+	// empty reports that a shard released all its records. The shard still responds to pending requests.
 	empty struct{ Shard int }
-	// load makes a shard load the records with the given keys, and handle the summaries that need its actor.
+	// load makes a shard load the records with the given keys, and process the summaries that require a shard actor.
 	load struct {
 		Keys  []string
 		Ended []index.Summary

@@ -18,8 +18,8 @@ import (
 	"godwit/actors/warmactor"
 )
 
-// entityRow is a group or a task of the shard. Each gets an actor when the shard is loaded,
-// unless a summary says that it has ended.
+// entityRow is a shard's row for an entity, such as a group or a task. Each entity gets an actor when the shard is
+// loaded, unless a summary shows that it is finished.
 type entityRow struct {
 	row
 	at     record.Address
@@ -34,13 +34,13 @@ func (r *entityRow) id() string { return r.at.ID }
 func (r *entityRow) address() record.Address { return r.at }
 
 type (
-	// entityDue starts the actor of a group or task that has something to do.
+	// entityDue activates an entity whose wake time has come.
 	entityDue struct{ at record.Address }
-	// entityReload makes the actor read its record again after another owner has written it.
+	// entityReload makes an entity's actor reload its record after another owner wrote it.
 	entityReload struct{ at record.Address }
 )
 
-// findOrAdd returns the row of an entity, and adds it if necessary.
+// findOrAdd returns an entity's row, creating it if necessary.
 func (s *shard) findOrAdd(at record.Address) *entityRow {
 	r := s.entities[at]
 	if r == nil {
@@ -50,7 +50,7 @@ func (s *shard) findOrAdd(at record.Address) *entityRow {
 	return r
 }
 
-// start starts the actor of an entity.
+// start starts an entity's actor.
 func (s *shard) start(ctx actor.Context, r *entityRow) {
 	if !s.mayStart(&r.row) {
 		return
@@ -62,7 +62,7 @@ func (s *shard) start(ctx actor.Context, r *entityRow) {
 	s.spawn(ctx, r, r.at.Kind, func() actor.Actor { return cfg.newEntity(start) })
 }
 
-// newEntity returns the actor for the kind of an entity.
+// newEntity returns a new actor of the right type for an entity.
 func (c *Config) newEntity(start entity.Start) actor.Actor {
 	switch start.At.Kind {
 	case record.KindCompletion:
@@ -88,7 +88,7 @@ func (s *shard) onEntityRequest(ctx actor.Context, msg *message.EntityRequest) {
 	s.deliverEntity(ctx, r, msg, ctx.Sender())
 }
 
-// forgetShown drops the responses for lists, whose secrets may be sealed with a key that is being retired.
+// forgetShown drops the cached list responses, since their secrets may be encrypted with a key that is being retired.
 func (s *shard) forgetShown() {
 	for _, r := range s.entities {
 		r.shown = nil
@@ -108,9 +108,8 @@ func (s *shard) deliverEntity(ctx actor.Context, r *entityRow, msg any, sender *
 	r.send(ctx, msg, sender)
 }
 
-// onEntityOwned makes an entity wait until the previous owner of its record has ended. Until then,
-// that owner could still respond to members or run a task, since neither requires writing the
-// record.
+// onEntityOwned makes an entity wait until its record's previous owner stops. Until then, that owner could still
+// respond to members or run a task, since neither requires writing the record.
 func (s *shard) onEntityOwned(ctx actor.Context, msg *entity.Owned) {
 	if r := s.entities[msg.At]; r != nil && r.pid != nil {
 		r.otherOwner = &msg.Owner
@@ -120,7 +119,7 @@ func (s *shard) onEntityOwned(ctx actor.Context, msg *entity.Owned) {
 	}
 }
 
-// onEntityIdle stops an idle actor, unless it got another request.
+// onEntityIdle passivates an idle actor, unless another request was sent to it.
 func (s *shard) onEntityIdle(ctx actor.Context, msg *entity.Idle) {
 	r := s.entities[msg.At]
 	if r == nil || !r.isIdle(ctx, msg.LastSeen) {
@@ -147,7 +146,7 @@ func (r *entityRow) schedule(ctx actor.Context, until time.Time) {
 	r.timer = owner.SendLater(ctx, max(time.Until(until), minSweepInterval), &entityDue{at: r.at})
 }
 
-// reloadLater makes an actor read its record again later.
+// reloadLater makes an actor reload its record after a delay.
 func (s *shard) reloadLater(ctx actor.Context, at record.Address) {
 	owner.SendLater(ctx, rereadDelay, &entityReload{at: at})
 }
@@ -158,7 +157,7 @@ func (s *shard) onEntityReload(ctx actor.Context, msg *entityReload) {
 	}
 }
 
-// entityEnded handles the end of an entity's actor, and the requests that have waited for it.
+// entityEnded cleans up after an entity's actor stops, and delivers the stashed requests.
 func (s *shard) entityEnded(ctx actor.Context, r *entityRow, waiting []message.Stashed) {
 	r.otherOwner = nil
 	if r.absent && len(waiting) == 0 {
@@ -170,24 +169,23 @@ func (s *shard) entityEnded(ctx actor.Context, r *entityRow, waiting []message.S
 	}
 }
 
-// stopMonitoring removes the metrics of a sync that is gone or unreadable, or that the next owner reports.
-// Its actor must have stopped working, or else it could report them again.
+// stopMonitoring removes the metrics for a sync that was deleted, is unreadable or moved to another owner. Its actor
+// must be inactive, or it could report them again.
 func (s *shard) stopMonitoring(r *entityRow) {
 	if r.at.Kind == record.KindSync {
 		s.cfg.Syncs.Meter.SyncHealth(r.at.ID, nil)
 	}
 }
 
-// releaseGraces has the kinds of entities that record something when they stop, with the time that this may take. A
-// batch finishes the files that it is publishing. A task waits for its command, which is killed after 5 s.
+// releaseGraces lists the entity kinds that persist state when they stop, and how long each may take. A batch finishes
+// the files that it is publishing. A task waits for its command, which is killed after 5 s.
 var releaseGraces = map[record.Kind]time.Duration{
 	record.KindBatch: owner.PublishGrace + 2*time.Second,
 	record.KindTask:  12 * time.Second,
 }
 
-// stopEntities stops all entities after their pending messages, which would otherwise get no
-// response. A batch first records its progress, or else a feed would deliver the last files again.
-// A task records its attempt.
+// stopEntities stops all entities once they have handled their pending messages, which would otherwise get no response.
+// A batch first saves its progress, so that a feed does not deliver the last files again. A task records its attempt.
 func (s *shard) stopEntities(ctx actor.Context, msg *message.StopAll) {
 	for _, r := range s.entities {
 		r.shown = nil

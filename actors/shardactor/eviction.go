@@ -18,10 +18,10 @@ import (
 // Once a finished transfer is cleaned up, its row is evicted and only its summary stays in the index (see
 // [index.Entry.Summarize]). A message for it restores the row, and a request reads its record from the store.
 
-// verifyDelay lets the interrupted transfers of a takeover resume before ended records are read.
+// verifyDelay lets transfers interrupted by a takeover resume before finished records are read.
 const verifyDelay = 2 * time.Second
 
-// recordsVerified has the records of summaries that were unverified.
+// recordsVerified carries the records that were read to check unverified summaries.
 type recordsVerified struct{ records []listed }
 
 // find returns the row of a transfer, restoring it if it was evicted.
@@ -53,12 +53,12 @@ func (s *shard) evictRows() {
 // isEvictable reports whether the row can be rebuilt from the transfer's index entry.
 func (t *transferRow) isEvictable() bool {
 	busy := t.pid != nil || t.writing || t.joining || t.wakeQueued || t.unverified
-	// A transfer that runs only while a client follows it must still know of that client after a retry.
+	// A transfer that runs only while a client is attached must still remember that client after a retry.
 	followed := t.followed.Load() != nil && t.entry.Phase() != transfer.PhaseCompleted
 	return t.entry.IsSummary() && t.isUsable() && !busy && !followed
 }
 
-// needsActor reports whether a stored summary leaves its shard anything to do at the start.
+// needsActor reports whether a stored summary requires a shard actor at load time.
 func needsActor(summary *index.Summary) bool {
 	return summary.Entry == nil || summary.Unverified || mayBeUnreported(summary.Entry)
 }
@@ -84,8 +84,9 @@ func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverifi
 	return len(ids) > 0
 }
 
-// addEndedEntity adds an entity that needs no actor until it expires. An entity that has just ended
-// gets an actor, which reports the end again. So does one that is due, because a command would not wait for a timer.
+// addEndedEntity adds a finished entity, which needs no actor until it expires. A recently finished entity is activated
+// so that it reports its result again. An expired one is activated too, because a standalone command would exit before
+// a timer fired.
 func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
 	ctx.Send(s.cfg.Registry, &entity.Listed{At: summary.At, Health: entity.Healthy})
 	r := s.findOrAdd(summary.At)
@@ -97,10 +98,10 @@ func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
 	r.schedule(ctx, due)
 }
 
-// readUnverified reads records one after another, in only a few shards at a time.
+// readUnverified reads records sequentially. Only a few shards do so at a time.
 func (s *shard) readUnverified(ctx context.Context, ids []string) *recordsVerified {
 	out := &recordsVerified{}
-	_ = retry.Sleep(ctx, verifyDelay) // the select handles the end of ctx
+	_ = retry.Sleep(ctx, verifyDelay) // the select below handles cancellation
 	select {
 	case s.cfg.Verifying <- struct{}{}:
 		defer func() { <-s.cfg.Verifying }()
@@ -116,7 +117,7 @@ func (s *shard) readUnverified(ctx context.Context, ids []string) *recordsVerifi
 
 func (s *shard) onVerified(ctx actor.Context, msg *recordsVerified) {
 	for _, l := range msg.records {
-		if s.dropUnverified(l) { // otherwise a request has read the record meanwhile
+		if s.dropUnverified(l) { // otherwise a request already read the record
 			s.addRecord(ctx, l)
 		}
 	}
@@ -140,15 +141,14 @@ func (s *shard) dropUnverified(l listed) bool {
 	return true
 }
 
-// known returns a transfer, and false if its record must be read before the transfer may handle a
-// request.
+// known returns a transfer's row. It returns false if the record must be read before the transfer can handle a request.
 func (s *shard) known(id string) (*transferRow, bool) {
 	t, ok := s.find(id)
 	return t, ok && !t.needsRead()
 }
 
-// summarize makes the entry of a transfer its summary, which the caller then puts into the index. version is the
-// version of its ended record, or "" if there is none. summarize reports whether the entry has changed.
+// summarize reduces a transfer's entry to a summary, and reports whether the entry changed. The caller must then update
+// the index. version is the finished record's version, or "" if there is none.
 func (s *shard) summarize(t *transferRow, version storage.Version) bool {
 	before := t.entry
 	if version != "" && t.fault == nil && !t.purged && t.entry.Terminal() {
@@ -158,9 +158,9 @@ func (s *shard) summarize(t *transferRow, version storage.Version) bool {
 	return t.entry != before
 }
 
-// summarizeEntity keeps the summary of an idle completion group or task. An idle entity of these
-// kinds has either ended or does not exist. One that needs attention gets no summary, so that the next owner
-// reads its record, and learns of the attention.
+// summarizeEntity stores a summary for an idle completion group or task. Such an entity is either finished or
+// nonexistent. An entity that needs attention gets no summary, so that the next owner reads its record and sees the
+// problem.
 func (s *shard) summarizeEntity(r *entityRow, msg *entity.Idle) {
 	switch {
 	case msg.Absent, msg.NeedsAttention:

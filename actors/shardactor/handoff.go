@@ -25,7 +25,7 @@ const pinInterval = 100 * time.Millisecond
 type handoff struct {
 	step          handoffStep
 	nodeStops     bool      // the move is part of the node's shutdown
-	reroutedUntil time.Time // until then, the move waits for nothing
+	reroutedUntil time.Time // until then, the move ignores all pins
 	balancedUntil time.Time // until then, the move does not wait for batches
 	deniedSlots   []string  // transfers that were granted a slot while the shard was closed
 }
@@ -83,7 +83,7 @@ func (s *shard) onCancelHandoff(ctx actor.Context) {
 		return
 	}
 	s.handoff.step = handoffNone
-	s.askActors(ctx) // tell them that the shard is open again
+	s.askActors(ctx) // notify them that the shard is open again
 	for _, id := range s.handoff.deniedSlots {
 		if t, ok := s.transfers[id]; ok {
 			s.proceed(ctx, t)

@@ -20,41 +20,41 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// rereadDelay is the delay before records of another owner are checked again.
+// rereadDelay is the delay before rechecking records that belong to another owner.
 const rereadDelay = time.Second
 
-// reportedAgainFor is how long after an end the next owner of its shard reports that end again.
+// reportedAgainFor is how long after a record finishes a new shard owner still resends its completion report.
 const reportedAgainFor = 2 * completionactor.MemberCheckInterval
 
-// permitGrace is how long a member of a transfer group keeps its turn after its node has ended.
-// Within that time the member resumes without asking the group, whose node may have ended too.
-// After that time it must ask, because the group's schedule may no longer allow it to run.
+// permitGrace is how long a transfer group member keeps its permit after its node stops. Within that time it resumes
+// without asking the group, whose node may be down too. After that it must ask, because the group's schedule may not
+// allow it to run anymore.
 const permitGrace = 30 * time.Second
 
 type (
-	// listed is the index entry built from a transfer's record. owner is the other owner that still
-	// has the record, or nil. mayResume means that the transfer no longer needs to wait.
+	// listed is the index entry built from a transfer's record. owner is the other process that still owns the record,
+	// or nil. mayResume is set if the reason for the transfer's pause is gone.
 	listed struct {
 		entry     index.Entry
 		owner     *ownership.Owner
 		mayResume bool
-		// held means that the transfer waits until somebody resumes it.
+		// held is set if the transfer stays paused until a user resumes it.
 		held bool
-		// endedVersion is the version of the record if the transfer has ended and has no work left.
+		// endedVersion is the record's version if the transfer is finished and needs no cleanup.
 		endedVersion storage.Version
-		// interrupted is the record if the transfer was running when its node ended or released it.
+		// interrupted holds the record if the transfer was running when its node stopped or released it.
 		interrupted *recentRecord
 	}
-	// recordsListed has the records of a loaded shard.
+	// recordsListed carries the records read while loading a shard.
 	recordsListed struct {
 		records  []listed
 		entities []record.Address
 		ended    []index.Summary
 	}
-	// recordsRead has records that were read again.
+	// recordsRead carries records that were reread.
 	recordsRead struct{ records []listed }
-	// ownersDue starts a check of whether the other owners that still hold records of this shard
-	// have ended. ownersEnded lists the owners that have ended.
+	// ownersDue triggers a check for whether other processes that own records in this shard have stopped. ownersEnded
+	// lists those that stopped.
 	ownersDue   struct{}
 	ownersEnded struct{ owners map[ownership.Owner]bool }
 )
@@ -65,8 +65,8 @@ type recentRecord struct {
 	read time.Time
 }
 
-// takeRecent returns the record of an interrupted transfer if it was read a moment ago, which saves
-// its actor a read during a takeover. If the record has changed since, the actor's claim fails.
+// takeRecent returns an interrupted transfer's record if it was read very recently, which saves its actor a read during
+// a takeover. If the record changed in the meantime, the actor's claim fails.
 func (t *transferRow) takeRecent() *record.Transfer {
 	recent := t.interrupted
 	t.interrupted = nil
@@ -103,7 +103,7 @@ func (s *shard) readEntries(ctx context.Context, ids []string) []listed {
 	return out
 }
 
-// readEntry reads a record, and retries until it succeeds.
+// readEntry reads a record, retrying while the store is unavailable.
 func (s *shard) readEntry(ctx context.Context, id string) listed {
 	return s.listRecord(ctx, id, func() (*record.Transfer, *errcode.Error) { return s.cfg.Records.ReadWithRetry(ctx, id) })
 }
@@ -151,7 +151,7 @@ func (s *shard) onListed(ctx actor.Context, msg *recordsListed) {
 	ctx.Request(s.cfg.Registry, &Loaded{Shard: s.number, Unverified: unverified})
 }
 
-// addRecord adds a transfer from its record, unless it is known or was deleted meanwhile.
+// addRecord adds a transfer from its record, unless it is already known or was deleted.
 func (s *shard) addRecord(ctx actor.Context, l listed) {
 	if _, ok := s.transfers[l.entry.ID]; ok || (l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound) {
 		return
@@ -164,8 +164,7 @@ func (s *shard) addRecord(ctx actor.Context, l listed) {
 	s.applyRecord(ctx, t, l)
 }
 
-// applyRecord sets the entry of a transfer from its record, and starts what the transfer needs if
-// it belongs to this node.
+// applyRecord sets a transfer's entry from its record, and schedules the transfer if this node owns it.
 func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 	e := l.entry
 	t.entry = &e
@@ -191,8 +190,8 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 	}
 }
 
-// reportEndAgain reports the end of a transfer to its completion group, because the node that
-// recorded the end may have stopped before reporting it. The group discovers older ends on its own.
+// reportEndAgain resends a recently finished transfer's result to its completion group, because the previous owner may
+// have stopped before sending it. The group finds older results by polling.
 func (s *shard) reportEndAgain(e *index.Entry) {
 	if mayBeUnreported(e) {
 		s.reportToCompletion(e.CompletionGroup(), e.ID, e.Phase())
@@ -203,8 +202,7 @@ func mayBeUnreported(e *index.Entry) bool {
 	return e.CompletionGroup() != "" && e.Terminal() && e.Fault == nil && time.Since(e.Finished()) < reportedAgainFor
 }
 
-// checkOwnersLater schedules a check of whether the other owners that still hold records of this
-// shard have ended.
+// checkOwnersLater schedules a check for whether other processes that own records in this shard have stopped.
 func (s *shard) checkOwnersLater(ctx actor.Context) {
 	if !s.ownerCheckScheduled {
 		s.ownerCheckScheduled = true
@@ -229,7 +227,7 @@ func (s *shard) onOwnersDue(ctx actor.Context) {
 	})
 }
 
-// onOwnersEnded rereads the records whose owners have ended, because the records may have changed.
+// onOwnersEnded rereads the records whose owners stopped, since they may have changed.
 func (s *shard) onOwnersEnded(ctx actor.Context, msg *ownersEnded) {
 	var ids []string
 	for id, t := range s.transfers {
@@ -265,7 +263,7 @@ func (s *shard) onRead(ctx actor.Context, msg *recordsRead) {
 		t, ok := s.transfers[l.entry.ID]
 		switch {
 		case !ok || t.otherOwner == nil:
-		case t.pid != nil: // it is looked at again
+		case t.pid != nil: // checked again later
 		case l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound:
 			s.cfg.Index.Remove(t.entry)
 			s.forget(ctx, t, nil)
@@ -283,7 +281,7 @@ func (s *shard) onRead(ctx actor.Context, msg *recordsRead) {
 	}
 }
 
-// publish publishes the end of a transfer that another node had.
+// publish notifies watchers of a transfer that finished on another node.
 func (s *shard) publish(t *transferRow) {
 	id := t.entry.ID
 	ours := t.otherOwner == nil

@@ -11,10 +11,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A shard may get a request for an existing transfer that it does not know, because another node
-// accepted the transfer while both nodes believed that they owned the shard. The shard therefore
-// reads the record before it refuses a request. (Entities do not need this: every request for an
-// entity without an actor reads its record.)
+// A shard may get a request for an existing transfer that it does not know, because another node accepted the transfer
+// while both nodes believed that they owned the shard. The shard therefore reads the record before rejecting a request.
+// (Entities do not need this: every request for an entity without an actor reads its record.)
 
 // lookedUp is the result of reading the record of an unknown transfer.
 type lookedUp struct {
@@ -22,8 +21,8 @@ type lookedUp struct {
 	record listed
 }
 
-// failed returns why there is no transfer, or nil. A transfer with an invalid record exists, and is
-// shown as failed.
+// failed returns the lookup error, or nil if the transfer exists. A transfer with an invalid record counts as existing,
+// and is shown as failed.
 func (m *lookedUp) failed() *errcode.Error {
 	if fault := m.record.entry.Fault; fault != nil && fault.Code != errcode.Quarantined {
 		return fault
@@ -31,8 +30,7 @@ func (m *lookedUp) failed() *errcode.Error {
 	return nil
 }
 
-// lookUp holds a request for an unknown transfer until its record was read. Requests that arrive
-// meanwhile share the result.
+// lookUp stashes a request for an unknown transfer until its record is read. Concurrent requests share the same read.
 func (s *shard) lookUp(ctx actor.Context, id string, msg any, sender *actor.PID) {
 	if s.leaving {
 		owner.Refuse(ctx, sender, record.NotHere(id))
@@ -45,14 +43,14 @@ func (s *shard) lookUp(ctx actor.Context, id string, msg any, sender *actor.PID)
 	s.scope.Go(ctx, func(c context.Context) any { return &lookedUp{id: id, record: s.readOnce(c, id)} })
 }
 
-// readOnce reads a record without retries, because the caller can repeat its request.
+// readOnce reads a record without retrying, because the caller can retry its request.
 func (s *shard) readOnce(ctx context.Context, id string) listed {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.CallTimeout)
 	defer cancel()
 	return s.listRecord(ctx, id, func() (*record.Transfer, *errcode.Error) { return s.cfg.Records.Read(ctx, id) })
 }
 
-// onLookedUp adds the transfer that was found, and handles the held requests.
+// onLookedUp adds the transfer that was found, and handles the stashed requests.
 func (s *shard) onLookedUp(ctx actor.Context, msg *lookedUp) {
 	waiting := s.lookups[msg.id]
 	delete(s.lookups, msg.id)
@@ -63,7 +61,7 @@ func (s *shard) onLookedUp(ctx actor.Context, msg *lookedUp) {
 	case s.leaving:
 		err = record.NotHere(msg.id)
 	case known && !dropped:
-		err = nil // it was created, or found, meanwhile
+		err = nil // created or loaded in the meantime
 	case err == nil:
 		t = &transferRow{row: row{fault: msg.record.entry.Fault}}
 		s.transfers[msg.id] = t
@@ -72,7 +70,7 @@ func (s *shard) onLookedUp(ctx actor.Context, msg *lookedUp) {
 	for _, h := range waiting {
 		create, again := h.Message.(*message.Create)
 		switch {
-		case h.Message == nil: // only the record was wanted
+		case h.Message == nil: // a lookup without a request
 		case err == nil && again && t.needsRead():
 			owner.Refuse(ctx, h.Sender, t.fault)
 		case err == nil:
@@ -99,7 +97,7 @@ func (s *shard) handle(ctx actor.Context, t *transferRow, msg any, sender *actor
 	}
 }
 
-// refuseLookups refuses the requests that wait for a record.
+// refuseLookups rejects all requests that are waiting for a record to be read.
 func (s *shard) refuseLookups(ctx actor.Context) {
 	for id, waiting := range s.lookups {
 		for _, h := range waiting {

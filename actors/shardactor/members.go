@@ -18,9 +18,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A transfer becomes a member of a completion group in two writes: first its own record names the
-// group, and then the group's record names the transfer. The request that creates a transfer gets
-// its response only after both writes.
+// Joining a completion group takes two writes: first the transfer's record references the group, and then the group's
+// record references the transfer. The create request gets its response only after both writes.
 
 // creator holds the request that created a transfer, and its pending response.
 type creator struct {
@@ -36,13 +35,13 @@ type (
 		id, completion string
 		err            *errcode.Error
 	}
-	// retryJoin starts another attempt.
+	// retryJoin triggers another attempt to join the completion group.
 	retryJoin struct{ id string }
-	// memberRejected reports that the record of a rejected transfer is deleted.
+	// memberRejected reports that a rejected transfer's record was deleted.
 	memberRejected struct{ id string }
 )
 
-// join makes a transfer a member of its completion group.
+// join asks a transfer's completion group to accept it as a member.
 func (s *shard) join(ctx actor.Context, t *transferRow) {
 	if t.joining {
 		return
@@ -67,8 +66,8 @@ func (s *shard) join(ctx actor.Context, t *transferRow) {
 	})
 }
 
-// onJoined starts a member, rejects a transfer that the group refused, or retries if the outcome is
-// unknown.
+// onJoined handles the result of a join request. It starts the transfer if the group accepted it, rejects it if the
+// group did not, and retries if the outcome is unknown.
 func (s *shard) onJoined(ctx actor.Context, msg *joined) {
 	t, ok := s.transfers[msg.id]
 	if !ok {
@@ -99,15 +98,14 @@ func (s *shard) onRetryJoin(ctx actor.Context, msg *retryJoin) {
 	}
 }
 
-// joinIfNeeded joins a transfer to its group if it belongs to this node and is not known to be a
-// member.
+// joinIfNeeded adds a transfer to its completion group if this node owns it and it is not known to be a member yet.
 func (s *shard) joinIfNeeded(ctx actor.Context, t *transferRow) {
 	if t.otherOwner == nil && !t.entry.Joined && !t.entry.Terminal() && !s.leaving && t.entry.CompletionGroup() != "" {
 		s.join(ctx, t)
 	}
 }
 
-// accept delivers the stashed requests of a new member, queues it, and responds to its creator.
+// accept delivers a new member's stashed requests, queues it, and responds to its creator.
 func (s *shard) accept(ctx actor.Context, t *transferRow) {
 	t.adding = false
 	c := t.creator
@@ -121,8 +119,8 @@ func (s *shard) accept(ctx actor.Context, t *transferRow) {
 	}
 }
 
-// createdTwice holds a second request to create a transfer until its group has responded. It
-// returns false if the request need not be held.
+// createdTwice stashes a duplicate create request until the transfer's completion group responds. It returns false if
+// there is no need to wait.
 func (s *shard) createdTwice(ctx actor.Context, t *transferRow, msg *message.Create, sender *actor.PID) bool {
 	if t.writing || t.otherOwner != nil || t.entry.Joined || t.entry.Terminal() || t.adding {
 		return false
@@ -159,8 +157,9 @@ func (s *shard) deliverStashed(ctx actor.Context, t *transferRow) {
 	s.maybeLeave(ctx)
 }
 
-// rejectMember handles a transfer that its completion group has refused. A new transfer is deleted,
-// and an existing transfer leaves the group.
+// rejectMember handles a transfer that its completion group rejected. A new transfer is deleted if its creator is still
+// waiting, and canceled otherwise. If it was added to the group after creation, or the group does not exist, an
+// existing transfer just leaves the group.
 func (s *shard) rejectMember(ctx actor.Context, t *transferRow, why *errcode.Error) {
 	if t.creator == nil {
 		var ev transfer.Event = transfer.Cancel{
@@ -206,13 +205,13 @@ func (s *shard) onMemberRejected(ctx actor.Context, msg *memberRejected) {
 	s.maybeLeave(ctx)
 }
 
-// reportToCompletion reports the phase of a member to its completion group. If the message is lost,
-// the group discovers the phase on its own.
+// reportToCompletion reports a member's phase to its completion group. If the message is lost, the group finds the
+// phase by polling.
 func (s *shard) reportToCompletion(completion, id string, phase transfer.Phase) {
 	panics.Go(s.scope, func() {
 		c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
 		defer cancel()
-		// A group that no longer exists refuses the report.
+		// A deleted group rejects the report.
 		if groups.ReportMember(c, s.cfg.Completions.Cluster, completion, id, phase) == nil {
 			s.cfg.Completions.Reached(groups.PointMemberReported)
 		}

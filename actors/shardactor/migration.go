@@ -148,7 +148,7 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 	r.startShards(ctx, o.Begin)
 }
 
-// startShards starts the shards that this node has acquired.
+// startShards starts the shards that this node acquired.
 func (r *registry) startShards(ctx actor.Context, shards []int) {
 	if r.leaving {
 		return
@@ -189,7 +189,7 @@ func (r *registry) stopShard(ctx actor.Context, n int) {
 	ctx.Stop(run.pid)
 }
 
-// onShardStopped cleans up after a shard has stopped.
+// onShardStopped cleans up after a shard stops.
 func (r *registry) onShardStopped(ctx actor.Context, n int, run *shardRow) {
 	delete(r.shards, n)
 	run.expiring.stop()

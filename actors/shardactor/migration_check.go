@@ -14,16 +14,16 @@ type (
 	// MayMove asks whether a shard can move to another node now. The response is Movable.
 	MayMove struct {
 		Shard int
-		// Resumable are the running transfers that may be interrupted.
+		// Resumable lists the running transfers that may be interrupted.
 		Resumable []string
-		// Stuck are the records whose work cannot go on on this node.
+		// Stuck lists the records whose jobs cannot make progress on this node.
 		Stuck []string
 	}
 	// Movable is the response to MayMove.
 	Movable bool
 )
 
-// orderTime is how long the order to move a shard may take to follow its approval.
+// orderTime is the maximum expected delay between approving a shard's move and receiving the order to move it.
 const orderTime = 2 * time.Second
 
 func (s *shard) onMayMove(ctx actor.Context, msg *MayMove) {
@@ -38,12 +38,11 @@ func (s *shard) onMayMove(ctx actor.Context, msg *MayMove) {
 	ctx.Respond(movable)
 }
 
-// mayMove reports whether moving the shard would interrupt only batches and the given transfers. It must not
-// interrupt the delivery of a task, a group, or a transfer that is being published without a slot.
-// The shard also cannot move while a new record is being written, because the interrupted transfers
-// would have to wait for that write.
+// mayMove reports whether moving the shard would interrupt only batches and the given transfers. A move must not
+// interrupt a task delivery, a group, or a transfer that is being published without a slot. The shard also cannot move
+// while a new record is being written, because the interrupted transfers would have to wait for that write.
 //
-// Stuck work may be interrupted too. So may the groups and syncs beside it, which could be waiting for that work.
+// Stuck jobs may be interrupted too, as may groups and syncs in the same shard, which could be waiting for those jobs.
 func (s *shard) mayMove(msg *MayMove) Movable {
 	resumable := slices.Concat(msg.Resumable, msg.Stuck)
 	for _, r := range s.entities {

@@ -16,12 +16,12 @@ import (
 	"godwit/transfer"
 )
 
-// A member of a transfer group requests a slot only while the group has given it a turn. The shard
-// reports each change of a member to the group, which also checks its members regularly. After a
-// takeover, a member that is recorded as running keeps its turn for a limited time; see permitGrace.
+// A transfer group member requests a slot only while it holds a permit from the group. The shard reports each member's
+// changes to the group, which also polls its members. After a takeover, a member that was running keeps its permit for
+// a limited time; see permitGrace.
 
-// onPermit applies a decision of the group. A running transfer that loses its turn stops immediately
-// and waits again; its bytes are kept.
+// onPermit applies a grant or revocation from the group. A running transfer that loses its permit stops immediately and
+// is requeued, keeping its progress.
 func (s *shard) onPermit(ctx actor.Context, msg *message.PermitRequest) {
 	t, ok := s.known(msg.ID)
 	if !ok {
@@ -42,8 +42,7 @@ func (s *shard) handlePermitRequest(ctx actor.Context, t *transferRow, msg *mess
 	ctx.Send(sender, &message.Result{View: &record.View{}})
 }
 
-// applyPermit records that t's group has granted or revoked its turn to run, and confirms the change
-// to the group.
+// applyPermit records that t's group granted or revoked its permit, and confirms the change to the group.
 func (s *shard) applyPermit(ctx actor.Context, t *transferRow, granted bool) {
 	changed := t.entry.HasPermit != granted
 	if changed {
@@ -53,9 +52,9 @@ func (s *shard) applyPermit(ctx actor.Context, t *transferRow, granted bool) {
 	case changed && granted:
 		s.proceed(ctx, t)
 	case changed && s.revokePermit(ctx, t):
-		return // it says so itself when it has stopped
+		return // the transfer reports once it has stopped
 	case !changed && !granted && t.entry.Runs():
-		return // it does so too if it was told before: the group would only ask again
+		return // already stopping; a report now would repeat the revocation
 	}
 	s.reportToGroup(ctx, t)
 }
@@ -65,8 +64,7 @@ func (s *shard) setPermit(t *transferRow, has bool) {
 	s.cfg.Index.Put(t.entry)
 }
 
-// revokePermit withdraws the request for a slot, or stops the transfer. It reports whether it stopped
-// the transfer.
+// revokePermit withdraws the slot request or stops the transfer. It reports whether it stopped the transfer.
 func (s *shard) revokePermit(ctx actor.Context, t *transferRow) bool {
 	if !t.isActive() || !t.entry.WantsSlot {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.entry.ID})
@@ -76,7 +74,7 @@ func (s *shard) revokePermit(ctx actor.Context, t *transferRow) bool {
 	return true
 }
 
-// onPermitWanted handles a transfer that needs a turn before a slot.
+// onPermitWanted handles a transfer that needs a group permit before it can request a slot.
 func (s *shard) onPermitWanted(ctx actor.Context, msg *transferactor.PermitWanted) {
 	t, ok := s.transfers[msg.ID]
 	if !ok {
@@ -86,8 +84,8 @@ func (s *shard) onPermitWanted(ctx actor.Context, msg *transferactor.PermitWante
 	e.SetNotBefore(msg.NotBefore)
 	e.Started = msg.Started
 	if t.entry.Runs() && !t.entry.HasPermit {
-		// The transfer began publishing its result before it needed a turn. Publishing continues,
-		// and the group counts the transfer as a running member.
+		// The transfer started publishing its result before it needed a permit. Publishing continues, and the group
+		// counts the transfer as a running member.
 		s.setPermit(t, true)
 	}
 	if t.entry.HasPermit && !msg.NotBefore.After(time.Now()) {
@@ -97,8 +95,8 @@ func (s *shard) onPermitWanted(ctx actor.Context, msg *transferactor.PermitWante
 	s.reportToGroup(ctx, t)
 }
 
-// reportToGroup reports the current state of a member. A member that does not want to run now has
-// given up its turn.
+// reportToGroup reports a member's current state to its transfer group. A member that is not ready to run gives up its
+// permit.
 func (s *shard) reportToGroup(ctx actor.Context, t *transferRow) {
 	e := t.entry
 	if e.Group() == "" || t.otherOwner != nil || s.leaving {
@@ -111,8 +109,7 @@ func (s *shard) reportToGroup(ctx actor.Context, t *transferRow) {
 	t.report = s.reportMember(ctx, t, t.entry)
 }
 
-// leaveGroup reports to the previous group that a transfer has left. Reports to the next group do
-// not cancel this report.
+// leaveGroup notifies a transfer's previous group that it left. Reports to the new group do not cancel this one.
 func (s *shard) leaveGroup(ctx actor.Context, t *transferRow, before index.Entry) {
 	before.SetPhase(transfer.PhaseCanceled)
 	before.HasPermit = false
@@ -123,11 +120,11 @@ func (s *shard) leaveGroup(ctx actor.Context, t *transferRow, before index.Entry
 // groupReport is a report that was sent to a transfer group.
 type groupReport struct {
 	cancel context.CancelFunc
-	done   <-chan struct{} // closed when the group has responded, or the report has failed or been canceled
+	done   <-chan struct{} // closed when the report succeeds, fails or is canceled
 }
 
-// reportMember reports the state of a transfer to a group, and cancels the previous report, which
-// could arrive later.
+// reportMember reports a transfer's state to a group. It cancels the previous report, which could otherwise arrive out
+// of order.
 func (s *shard) reportMember(ctx actor.Context, t *transferRow, e *index.Entry) *groupReport {
 	if t.report != nil {
 		t.report.cancel()
@@ -141,7 +138,7 @@ func (s *shard) reportMember(ctx actor.Context, t *transferRow, e *index.Entry) 
 	c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
 	panics.Go(s.scope, func() {
 		defer cancel()
-		_ = entity.Ask(c, s.cfg.Groups.Cluster, to, message.OpMember, call, nil) // the group also counts its members regularly
+		_ = entity.Ask(c, s.cfg.Groups.Cluster, to, message.OpMember, call, nil) // the group also polls its members
 	})
 	return &groupReport{cancel: cancel, done: c.Done()}
 }

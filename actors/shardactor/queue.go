@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// proceed starts the next step of a waiting transfer: join its completion group, request a turn
-// from its transfer group, request a slot, or clean up.
+// proceed starts a waiting transfer's next step: joining its completion group, requesting a permit from its transfer
+// group, requesting a slot, or cleaning up.
 func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 	switch e := t.entry; {
 	case t.otherOwner != nil || s.leaving:
@@ -59,7 +59,7 @@ func (s *shard) respondWhenQueued(ctx actor.Context, t *transferRow, creator *ac
 	})
 }
 
-// whyQueued returns why a queued transfer may not request a slot yet, "" if it may.
+// whyQueued returns the reason why a queued transfer cannot request a slot yet, or "" if it can.
 func (s *shard) whyQueued(t *transferRow) string {
 	switch {
 	case s.isClosed() && t.entry.WantsSlot && !t.entry.Runs():

@@ -18,7 +18,7 @@ import (
 	"godwit/transfer"
 )
 
-// onCreate records a new transfer. The response is sent after the record is written.
+// onCreate persists a new transfer, and responds once the record is written.
 func (s *shard) onCreate(ctx actor.Context, msg *message.Create) { s.create(ctx, msg, ctx.Sender()) }
 
 func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID) {
@@ -70,8 +70,7 @@ func (s *shard) write(ctx context.Context, rec *record.Transfer, state *transfer
 	return nil
 }
 
-// onWritten responds to the creator. If another node has created the record meanwhile, that record
-// takes precedence.
+// onWritten responds to the creator. If another node created the record in the meantime, that record takes precedence.
 func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 	t := s.transfers[msg.id]
 	waiting := t.stashed
@@ -98,7 +97,7 @@ func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 		s.respondWhenQueued(ctx, t, waiting[0].Sender, msg.answer)
 		waiting = waiting[1:]
 	case errors.Is(msg.err, record.ErrFenced):
-		// The transfer exists: read its record, and pass the requests on to it.
+		// The transfer already exists. Read its record and forward the requests to it.
 		s.notCreated(t)
 		for _, h := range waiting {
 			s.lookUp(ctx, msg.id, h.Message, h.Sender)
@@ -122,8 +121,8 @@ func (s *shard) notCreated(t *transferRow) {
 	s.cfg.Index.Remove(t.entry)
 }
 
-// maxCachedRecords is about how many new records a node keeps in memory, so that a transfer that runs
-// soon need not read its record. Each takes 6 KiB.
+// maxCachedRecords is the approximate number of new records that a node caches, so that a transfer that starts soon
+// need not read its record. Each takes 6 KiB.
 const maxCachedRecords = 2048
 
 func (s *shard) cacheRecord(t *transferRow, created *transferactor.Created) {
@@ -203,15 +202,15 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 	}
 }
 
-// endRead carries an ended transfer that was read from its record. The shard may not know yet that
-// the transfer has ended.
+// endRead carries a finished transfer that was read from its record. The shard may not know yet that the transfer
+// finished.
 type endRead struct {
 	get    *message.Get
 	result *message.Result
 }
 
-// onEndRead responds with the ended transfer, unless its actor is still running. In that case the
-// actor gets the request, because the end must not be shown before the destination is free.
+// onEndRead responds with the finished transfer. If its actor is still running, the request is forwarded instead,
+// because the transfer must not appear finished before its destination is released.
 func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
 	if t := s.transfers[msg.get.ID]; t != nil && t.isActive() && !t.restarting {
 		s.deliver(ctx, t, msg.get, ctx.Sender())
@@ -220,8 +219,8 @@ func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
 	ctx.Respond(msg.result)
 }
 
-// viewOf returns the snapshot of a transfer without an actor. A transfer that waits here
-// belongs to this node regardless of who wrote its record, and is claimed when it runs.
+// viewOf returns the view of a transfer that has no actor. A transfer that is waiting in this shard belongs to this
+// node regardless of who wrote its record, and is claimed when it runs.
 func (s *shard) viewOf(ctx context.Context, id string, ours bool) *message.Result {
 	var res *message.Result
 	if err := panics.Call(ctx, func() error { res = s.readView(ctx, id, ours); return nil }); err != nil {
@@ -243,8 +242,7 @@ func (s *shard) readView(ctx context.Context, id string, ours bool) *message.Res
 	view.Node = s.cfg.Self.Node
 	switch phase := view.State.Phase; {
 	case s.cfg.Holds(rec) && rec.Envelope.GetOwner().GetIncarnation() != s.cfg.Self.Incarnation:
-		// Show the state that the transfer will have when a command needs it; until then nothing is
-		// written.
+		// Show the state that the transfer will have once a command loads it. Nothing is written until then.
 		if phase == transfer.PhaseCompleting { // shown as paused too: a command must resume it
 			view.State.Phase = transfer.PhaseRunning
 		}
@@ -255,7 +253,7 @@ func (s *shard) readView(ctx context.Context, id string, ours bool) *message.Res
 	return res
 }
 
-// unusable returns the snapshot of a transfer with an invalid record.
+// unusable returns the view for a transfer with an invalid record.
 func unusable(t *transferRow) *record.View {
 	view := record.Unusable(t.entry.ID, t.fault)
 	view.State.Spec.Direction = t.entry.Kind().Direction

@@ -18,8 +18,8 @@ import (
 	"godwit/transfer"
 )
 
-// registry runs the shards of this node. It holds the state that spans several shards: the order of
-// lists, and which transfer writes to which destination.
+// registry runs this node's shards. It holds the state that spans shards: the sort orders for listings, and which
+// transfer writes to which destination.
 type registry struct {
 	cfg         *RegistryConfig
 	self        ownership.Owner // this incarnation of the node
@@ -27,32 +27,32 @@ type registry struct {
 	topology    placement.Topology
 
 	manager      *ownership.Manager // acquires and releases shards; nil if the node is fenced or standalone
-	managerScope *owner.Scope       // the scope that it runs in
+	managerScope *owner.Scope       // the manager's scope
 	complete     bool               // this node has acquired all its shards
-	loaded       bool               // all of them are loaded
+	loaded       bool               // all acquired shards are loaded
 	shards       map[int]*shardRow
 	numbers      map[string]int // the shards that have an actor, by actor ID
 	spawned      int            // the number of actors started, which makes their names unique
 
 	lists       *owner.Scope // for listing keys; canceled when this incarnation ends
 	listings    int          // the number of listings started
-	loading     []int        // shards that are waiting for a permit to load
+	loading     []int        // shards waiting for a permit to load
 	permits     int          // permits in use
 	urgent      map[int]bool // shards with interrupted transfers
 	loadWaiters []*actor.PID
 	index       *index.Index     // all transfers on this node
 	summaries   *index.Summaries // persists the summaries in index
 
-	stopWaiters []*actor.PID // get a response when all shards have stopped
+	stopWaiters []*actor.PID // notified once all shards have stopped
 	leaving     bool         // the node is about to stop, and starts no more shards
-	leaveWaiter *actor.PID   // gets the response to Leave
+	leaveWaiter *actor.PID   // the sender of Leave
 	fenced      bool
 	stopping    bool
 }
 
 // Requests to the registry itself.
 type (
-	// AwaitLoaded gets a response when all shards of this node are loaded.
+	// AwaitLoaded requests a response once all of this node's shards are loaded.
 	AwaitLoaded struct{}
 	// loaded is the response to AwaitLoaded.
 	loaded struct{}
@@ -61,11 +61,11 @@ type (
 	// Status requests a clusterpb.StatusResult. It counts the transfers of one namespace, or of all
 	// if Namespace is "".
 	Status struct{ Namespace string }
-	// FindSummaries requests the *index.Summaries of this incarnation.
+	// FindSummaries requests this incarnation's *index.Summaries.
 	FindSummaries struct{}
 )
 
-// NewRegistry returns the producer of a node's registry.
+// NewRegistry returns the producer for a node's registry actor.
 func NewRegistry(cfg *RegistryConfig) actor.Producer {
 	return func() actor.Actor {
 		r := &registry{cfg: cfg, self: cfg.Self}
@@ -93,7 +93,7 @@ func (r *registry) reset() {
 	r.index = index.NewIndex(r.cfg.Meter)
 }
 
-// configure creates the configuration for the shards of this incarnation.
+// configure creates the shard configuration for this incarnation.
 func (r *registry) configure(ctx actor.Context) {
 	r.shardConfig = r.cfg.Shards(r.self, ctx.Self())
 	r.shardConfig.Index = r.index
@@ -167,8 +167,7 @@ func (r *registry) onAwaitLoaded(ctx actor.Context) {
 	r.answerLoaded(ctx)
 }
 
-// forward sends a request to the shard of its transfer. It returns false if this node does not have
-// the shard.
+// forward sends a request to its transfer's shard. It returns false if the shard is not available on this node.
 func (r *registry) forward(ctx actor.Context, msg message.ForTransfer) bool {
 	run := r.shards[record.ShardOf(msg.TransferID())]
 	if run == nil || run.state < shardReady || run.state == shardEnding {
@@ -183,7 +182,7 @@ func (r *registry) forward(ctx actor.Context, msg message.ForTransfer) bool {
 	return true
 }
 
-// onCreate refuses a second writer for a destination, and forwards the request otherwise.
+// onCreate forwards a create request, unless another transfer is writing to the same destination.
 func (r *registry) onCreate(ctx actor.Context, msg *message.Create) {
 	if r.cfg.Alone && !r.allLoaded() {
 		// The node does not know yet which transfers write to which destinations. (In a cluster it
@@ -204,8 +203,8 @@ func (r *registry) onCreate(ctx actor.Context, msg *message.Create) {
 	}
 }
 
-// onCommand refuses to retry a failed transfer whose destination now has a different writer.
-// Otherwise the transfer gets the destination.
+// onCommand forwards a command. A retry is rejected if another transfer is writing to the same destination; otherwise
+// the retried transfer claims it.
 func (r *registry) onCommand(ctx actor.Context, msg *message.Command) {
 	_, retry := msg.Event.(transfer.Retry)
 	if e := r.index.Entry(msg.ID); e != nil && retry && e.Terminal() {
@@ -217,7 +216,7 @@ func (r *registry) onCommand(ctx actor.Context, msg *message.Command) {
 	r.forward(ctx, msg)
 }
 
-// onLeaseLost stops all work immediately, because nothing may be written without a lease.
+// onLeaseLost stops all shards immediately, because nothing may be written without a lease.
 func (r *registry) onLeaseLost(ctx actor.Context) {
 	if r.fenced {
 		return
@@ -235,7 +234,7 @@ func (r *registry) onLeaseLost(ctx actor.Context) {
 	r.cfg.Logger.Warn("lease lost: stopping all transfers until it is reacquired")
 }
 
-// onLeaseRegained starts again as a new incarnation, which must claim all records again.
+// onLeaseRegained restarts the registry as a new incarnation, which must claim all records again.
 func (r *registry) onLeaseRegained(ctx actor.Context, msg *ownership.LeaseRegained) {
 	if !r.fenced || r.stopping {
 		return
@@ -280,7 +279,7 @@ func (r *registry) onReportRunning(ctx actor.Context) {
 	})
 }
 
-// actorOf returns the actor of a shard, and starts it if necessary.
+// actorOf returns a shard's actor, starting it if necessary.
 func (r *registry) actorOf(ctx actor.Context, n int, run *shardRow) *actor.PID {
 	if run.pid != nil {
 		return run.pid
@@ -289,7 +288,7 @@ func (r *registry) actorOf(ctx actor.Context, n int, run *shardRow) *actor.PID {
 	props := actor.PropsFromProducer(owner.LogCrashes(r.cfg.Logger, New(r.shardConfig, n)), actor.WithDispatcher(r.shardConfig.Pool))
 	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("s%03x.%d", n, r.spawned))
 	if err != nil {
-		panic(err) // names are never used twice
+		panic(err) // names are never reused
 	}
 	run.pid = pid
 	r.numbers[pid.Id] = n

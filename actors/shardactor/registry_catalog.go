@@ -10,10 +10,10 @@ import (
 )
 
 type (
-	// List requests entries in order.
+	// List requests a sorted page of index entries.
 	List struct{ Query index.Query }
-	// Listed is the response to List. Shards has the shards of the entries. Next is nil if there
-	// are no more entries.
+	// Listed is the response to List. Shards is the set of shards that were searched. Next is nil if there are no more
+	// entries.
 	Listed struct {
 		Entries []*index.Entry
 		Next    *index.Cursor
@@ -21,8 +21,8 @@ type (
 	}
 )
 
-// askWriter delays a request if another transfer writes to its destination. It asks that transfer's
-// shard, because the end of a transfer becomes visible before the registry learns of it.
+// askWriter defers a request if another transfer is writing to its destination, and reports whether it did. It checks
+// with that transfer's shard, because clients can see a transfer finish before the registry does.
 func (r *registry) askWriter(ctx actor.Context, op, destination string, request message.ForTransfer) bool {
 	writer := r.index.Writer(destination)
 	if writer == "" || writer == request.TransferID() {
@@ -37,7 +37,7 @@ func (r *registry) askWriter(ctx actor.Context, op, destination string, request 
 	return true
 }
 
-// onWriterGone handles the request again.
+// onWriterGone releases the destination and retries the deferred request.
 func (r *registry) onWriterGone(ctx actor.Context, msg *writerGone) {
 	r.index.Release(msg.Destination, msg.Writer)
 	switch request := msg.Request.(type) {
@@ -48,7 +48,7 @@ func (r *registry) onWriterGone(ctx actor.Context, msg *writerGone) {
 	}
 }
 
-// onList responds with the transfers of this node and their shards, so that the caller knows which
+// onList responds with this node's transfers and the shards that were searched, so that the caller can tell which
 // shards are missing.
 func (r *registry) onList(ctx actor.Context, msg *List) {
 	out := &Listed{Shards: r.loadedShards()}

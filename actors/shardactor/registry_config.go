@@ -13,31 +13,31 @@ import (
 	"godwit/cluster/placement"
 )
 
-// RegistryConfig is the configuration of a registry.
+// RegistryConfig configures a registry.
 type RegistryConfig struct {
-	// Self is the first incarnation of this node. Alone means that the node has no cluster.
+	// Self is this node's first incarnation. Alone is set on a standalone node.
 	Self    ownership.Owner
 	Alone   bool
 	Records *record.Store
-	// StoreOverNetwork means that each request to the store takes time.
+	// StoreOverNetwork indicates that state store requests are slow.
 	StoreOverNetwork bool
-	// SkipWarmSets means that the node runs for one command, and leaves warm sets to a service.
+	// SkipWarmSets is set if the node runs for a single command and leaves warm sets to a service.
 	SkipWarmSets bool
 	Nodes        *ownership.Nodes
-	// Owners receives the owners of all shards.
+	// Owners is kept up to date with each shard's owner.
 	Owners *ownership.Directory
-	// Hint tells a member that the table of owners has changed.
+	// Hint notifies another node that the owner table changed.
 	Hint func(ctx context.Context, member placement.Member) error
-	// CutOff is told whether most other nodes are out of reach. It must not block.
+	// CutOff is called to report whether most other nodes are unreachable. It must not block.
 	CutOff func(bool)
-	// Shards returns the configuration for the shards of an incarnation.
+	// Shards returns the shard configuration for an incarnation.
 	Shards func(self ownership.Owner, registry *actor.PID) *Config
 	// Admission is the actor that grants slots.
 	Admission *actor.PID
 	// HandoverGrace is how long transfers get to finish their parts when the node stops.
 	// RebalanceGrace applies instead when the node keeps running.
 	HandoverGrace, RebalanceGrace time.Duration
-	// Frozen reports whether workers may hang in a file root. It may be nil.
+	// Frozen reports whether workers may be blocked on an unresponsive file root. It may be nil.
 	Frozen func() bool
 	// Failed is called when the node cannot continue.
 	Failed func(error)

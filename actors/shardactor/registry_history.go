@@ -11,33 +11,35 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// FitRetention requests the [Crowding] of a node with room for Most ended transfers.
+// FitRetention requests the [Crowding] of a node that has capacity for Most finished transfers.
 type FitRetention struct{ Most int }
 
-// Crowding is zero unless ended transfers take more than four fifths of their room.
+// Crowding describes a node that keeps too many finished transfers. It is zero unless they use more than 80% of the
+// capacity.
 type Crowding struct {
-	// Surplus is the number of ended transfers beyond those four fifths.
+	// Surplus is the number of finished transfers above 80% of the capacity.
 	Surplus int
-	// Fitting is a retention that keeps at most half of the room. That is a power of two of minutes or hours, so that the
-	// advice seldom changes. It is negative if no retention helps, because more than half of the room has transfers that
-	// are kept until they are acknowledged.
+	// Fitting is a retention period that would use at most half of the capacity. It is a power of two in minutes or
+	// hours, so that the suggestion rarely changes. It is negative if no retention period helps, because transfers that
+	// are kept until acknowledged use more than half of the capacity.
 	Fitting time.Duration
 }
 
 // fitRetention handles [FitRetention].
 //
-// A crowded node also deletes some of the expired transfers that it keeps in case its clock is wrong. Otherwise it could be
-// killed although its retention fits, and each restart would keep them anew. See TestCrowdedNodeDeletesWhatIsOverdue.
+// A crowded node also deletes some of the expired transfers that it would normally keep in case its clock is wrong.
+// Otherwise it could be killed even with a suitable retention period, and each restart would extend the grace period.
+// See TestCrowdedNodeDeletesWhatIsOverdue.
 func (r *registry) fitRetention(ctx actor.Context, most int) Crowding {
 	large := most - most/5
 	if r.index.Len() <= large {
 		return Crowding{}
 	}
-	var byAge [64]int // by the number of bits of the age in minutes
+	var byAge [64]int // histogram by bit length of the age in minutes
 	var ended, spared int
 	overdue := map[int]bool{}
 	now := time.Now()
-	// The index sorts its entries once for each order that is used, and status needs this order anyway.
+	// The index sorts its entries once for each order in use, and status requests need this order anyway.
 	r.index.Each(&index.Query{Namespace: namespace.All, Order: index.ByEnd}, func(e *index.Entry) bool {
 		if at := e.Finished(); !at.IsZero() {
 			ended++

@@ -13,12 +13,11 @@ import (
 	"godwit/storage"
 )
 
-// The keys of a shard are listed before it is used. Most shards of most stores are empty, so one
-// call lists many of them, and a shard without records to read gets no actor until it is needed.
+// A shard's keys are listed before it is used. In most stores most shards are empty, so one call lists many of them,
+// and a shard with no records to read gets no actor until it is needed.
 
 type (
-	// keysListed has the keys of some shards, including empty ones. Number increases with every
-	// listing.
+	// keysListed carries the keys for some shards, including empty ones. number increases with each listing.
 	keysListed struct {
 		scope  *owner.Scope
 		number int
@@ -26,7 +25,7 @@ type (
 	}
 )
 
-// listKeys lists the keys of shards and sends them page by page as keysListed.
+// listKeys lists the shards' keys and sends them as keysListed messages, one per page.
 func (r *registry) listKeys(ctx actor.Context, shards []int) {
 	if len(shards) == 0 {
 		return
@@ -74,14 +73,14 @@ func (r *registry) listsByFolder(shards int) bool {
 	return shards <= record.Shards/4 && others > 0 && r.index.Len()*record.Shards/others > record.ListPage
 }
 
-// onKeysListed starts to load the records of new shards.
+// onKeysListed starts loading the records of newly acquired shards.
 func (r *registry) onKeysListed(ctx actor.Context, msg *keysListed) {
 	if msg.scope != r.lists {
-		return // of shards that were fenced
+		return // a stale listing from before the lease was lost
 	}
 	for n, found := range msg.keys {
 		run := r.shards[n]
-		if run == nil || run.state != shardListing || msg.number < run.listing { // from before another node had the shard
+		if run == nil || run.state != shardListing || msg.number < run.listing { // listed before another node owned the shard
 			continue
 		}
 		run.keys = found.Keys
@@ -95,11 +94,10 @@ func (r *registry) onKeysListed(ctx actor.Context, msg *keysListed) {
 	r.load(ctx)
 }
 
-// summariesExpire reports that the first of the transfers in a shard's stored summaries may have expired.
+// summariesExpire reports that the oldest transfer in a shard's stored summaries may have expired.
 type summariesExpire struct{ shard int }
 
-// addSummaries adds the stored summaries of a shard to the index. The shard needs no actor for most of them until
-// they expire.
+// addSummaries adds a shard's stored summaries to the index. Most of them need no shard actor until they expire.
 func (r *registry) addSummaries(ctx actor.Context, n int, run *shardRow, found *index.Contents) {
 	for _, summary := range found.Ended {
 		if needsActor(&summary) {
@@ -118,7 +116,7 @@ func (r *registry) addSummaries(ctx actor.Context, n int, run *shardRow, found *
 	}
 }
 
-// onSummariesExpire starts the first sweep of a shard, which then schedules the next one itself.
+// onSummariesExpire starts a shard's first sweep. The shard schedules later sweeps itself.
 func (r *registry) onSummariesExpire(ctx actor.Context, msg *summariesExpire) {
 	switch run := r.shards[msg.shard]; {
 	case run == nil:

@@ -2,11 +2,12 @@ package shardactor
 
 import "github.com/asynkron/protoactor-go/actor"
 
-// A node that is about to stop releases each shard as soon as no job pins it; see handoff.go. The manager still
-// runs meanwhile, so that other nodes take the released shards at once.
+// A node that is about to stop releases each shard as soon as no job pins it; see handoff.go. The ownership manager
+// keeps running, so that other nodes can acquire the released shards immediately.
 
 type (
-	// Leave starts no more jobs and releases all shards. It gets a response when no job that cannot resume is running.
+	// Leave makes the node stop starting jobs and release all shards. The response is sent once no non-resumable job is
+	// running.
 	Leave struct{}
 	// unpinned is the response to Leave.
 	unpinned struct{}

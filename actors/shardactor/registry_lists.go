@@ -5,17 +5,17 @@ import (
 	"godwit/actors/record"
 )
 
-// maxExamined is how many entries are examined for one request. A search resumes with the next
-// request, so that other requests are not delayed.
+// maxExamined is the maximum number of entries examined per request. A longer search continues with the next request,
+// so that it does not delay other requests.
 const maxExamined = 5000
 
-// isLoaded reports whether this node knows all transfers of a shard.
+// isLoaded reports whether a shard is fully loaded on this node.
 func (r *registry) isLoaded(shard int) bool {
 	run := r.shards[shard]
 	return run != nil && run.state >= shardReady
 }
 
-// loadedShards returns the shards of which this node knows all transfers.
+// loadedShards returns the shards that are fully loaded on this node.
 func (r *registry) loadedShards() index.ShardSet {
 	loaded := index.NewShardSet()
 	for n, run := range r.shards {

@@ -14,35 +14,34 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Groups and tasks in the registry, and members of groups.
+// Requests for listing entities and group members.
 
 type (
-	// ListEntities requests up to Limit+1 groups or tasks of a namespace and a kind, starting after
-	// an id.
+	// ListEntities requests up to Limit+1 entity IDs of one kind in a namespace, starting after the ID After.
 	ListEntities struct {
 		Namespace string
 		Kind      record.Kind
 		After     string
 		Limit     int
-		// WithoutHealthy omits those that are known to need no attention.
+		// WithoutHealthy omits entities that are known to be healthy.
 		WithoutHealthy bool
 	}
-	// CountUnhealthy requests how many transfers, completion groups and tasks of this node need attention although
-	// no user holds them back. The response is a map[record.Kind]int.
+	// CountUnhealthy requests the number of this node's transfers, completion groups and tasks that need attention,
+	// excluding those held back by a user. The response is a map[record.Kind]int.
 	CountUnhealthy struct{}
-	// ListedEntities is the response to ListEntities for some shards.
+	// ListedEntities is the response to ListEntities. It covers only the shards in Shards.
 	ListedEntities struct {
 		IDs    []string
 		Shards index.ShardSet
 	}
-	// Members requests the transfers of a group after an id, up to Limit; 0 is no limit.
+	// Members requests up to Limit transfers in a group, starting after the ID After. A Limit of 0 means no limit.
 	Members struct {
 		Of    record.Address
 		After string
 		Limit int
 	}
-	// FoundMembers is the response to Members for some shards. Next is the After value for the next
-	// page, "" for none.
+	// FoundMembers is the response to Members. It covers only the shards in Shards. Next is the After value for the
+	// next page, or "" if there is none.
 	FoundMembers struct {
 		Members []message.Member
 		Next    string

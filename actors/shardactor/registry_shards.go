@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// parallelLoads is how many shards load their records in parallel, to limit the load on the store.
+// parallelLoads is the number of shards that load their records concurrently. It limits the load on the store.
 const parallelLoads = 32
 
 // parallelVerifications is how many shards read the records of unverified summaries in parallel.
@@ -27,24 +27,24 @@ type shardState int
 const (
 	// shardListing means that the shard's keys are being listed.
 	shardListing shardState = iota
-	// shardLoading means that the shard waits for a permit, or is loading its records.
+	// shardLoading means that the shard is waiting for a permit or is loading its records.
 	shardLoading
-	// shardReady means that the shard knows all its transfers.
+	// shardReady means that the shard is fully loaded.
 	shardReady
 	// shardLeaving means that the shard is releasing its transfers, and still responds to requests.
 	shardLeaving
-	// shardEnding means that the shard has released everything, and gets no more messages.
+	// shardEnding means that the shard released all its records and receives no more messages.
 	shardEnding
 )
 
-// shardRow is a shard of this node.
+// shardRow is the registry's bookkeeping for one shard.
 type shardRow struct {
 	state      shardState
 	pid        *actor.PID       // nil if the shard has no records to read and has not been needed yet
 	listing    int              // the number of the first listing that is valid for this shard
 	keys       []string         // the records that are not loaded yet
-	ended      []index.Summary  // the summaries that need the actor
-	unverified bool             // some of them may be stale
+	ended      []index.Summary  // summaries that require a shard actor
+	unverified bool             // some summaries may be stale
 	expiring   alarm            // sends summariesExpire
 	finish     uint64           // the Number of the ownership.Orders that asked to release the shard, or 0
 	restart    bool             // the shard was acquired again, and starts once its old actor has stopped
@@ -53,7 +53,7 @@ type shardRow struct {
 	entities   map[record.Address]entity.Health
 }
 
-// releaseShard stops a shard: running transfers finish their parts and are recorded as released.
+// releaseShard stops a shard gracefully. Running transfers finish their in-flight parts and are marked as released.
 func (r *registry) releaseShard(ctx actor.Context, n int) {
 	run := r.shards[n]
 	if run.state >= shardLeaving {
@@ -69,15 +69,15 @@ func (r *registry) releaseShard(ctx actor.Context, n int) {
 	owner.SendLater(ctx, releaseCheck, &releaseDue{shard: n, run: run, deadline: time.Now().Add(releaseTimeout)})
 }
 
-// A transfer is released when its workers have ended, which they never do in a frozen mount. A shard therefore
-// stops without a release after releaseTimeout, or after releaseCheck on a node that knows of such a fault. The next
-// owner continues from the records, as after a crash.
+// A transfer is released only once its workers exit, which never happens on a frozen mount. A shard is therefore
+// stopped forcibly after releaseTimeout, or after releaseCheck if the node has detected a frozen mount. The next owner
+// recovers from the records, as it would after a crash.
 const (
 	releaseCheck   = 3 * time.Second
 	releaseTimeout = 30 * time.Second
 )
 
-// releaseDue checks a shard that should have been released.
+// releaseDue triggers a check on a shard that should be released by now.
 type releaseDue struct {
 	shard    int
 	run      *shardRow
@@ -96,8 +96,8 @@ func (r *registry) onReleaseDue(ctx actor.Context, msg *releaseDue) {
 	}
 }
 
-// onShardEmpty stops the actor of a shard after it has handled all its messages. Otherwise some
-// requests would never get a response.
+// onShardEmpty stops a shard's actor once it has drained its mailbox. Stopping it sooner would leave requests without a
+// response.
 func (r *registry) onShardEmpty(ctx actor.Context, msg *empty) {
 	if run := r.shards[msg.Shard]; run != nil && run.isRunBy(ctx.Sender()) {
 		run.state = shardEnding
@@ -142,7 +142,7 @@ func (r *registry) permit(ctx actor.Context, n int) {
 	run.ended = nil
 }
 
-// endLoading removes a shard from the queue, or takes its permit back.
+// endLoading removes a shard from the load queue, or releases its permit.
 func (r *registry) endLoading(n int, run *shardRow) {
 	if run.permitted {
 		run.permitted = false
@@ -174,7 +174,7 @@ func (r *registry) onShardVerified(ctx actor.Context, msg *verified) {
 	}
 }
 
-// allLoaded reports whether this node has all its shards and knows their transfers.
+// allLoaded reports whether this node has acquired and loaded all its shards.
 func (r *registry) allLoaded() bool {
 	if r.loaded || !r.complete || r.fenced {
 		return r.loaded
@@ -198,7 +198,7 @@ func (r *registry) answerLoaded(ctx actor.Context) {
 	r.loadWaiters = nil
 }
 
-// onTerminated removes a shard whose actor has ended.
+// onTerminated removes a shard whose actor stopped.
 func (r *registry) onTerminated(ctx actor.Context, msg *actor.Terminated) {
 	n := r.numbers[msg.Who.Id]
 	delete(r.numbers, msg.Who.Id)
@@ -209,14 +209,14 @@ func (r *registry) onTerminated(ctx actor.Context, msg *actor.Terminated) {
 	r.answerStopped(ctx)
 }
 
-// HandleFailure supervises the shards. A shard that panics has lost its transfers, so the node
-// stops. The next node loads the transfers from their records.
+// HandleFailure is the registry's supervisor strategy. A shard that panics loses its in-memory state, so the node
+// stops. The next owner loads the transfers from their records.
 func (r *registry) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
 	sup.StopChildren(child)
 	r.cfg.Failed(errcode.Errorf(errcode.Internal, "shard %s failed: %v", child.Id, reason))
 }
 
-// tellShards passes a message on to all shards that have an actor.
+// tellShards broadcasts a message to all shards that have an actor.
 func (r *registry) tellShards(ctx actor.Context, msg any) {
 	for _, run := range r.shards {
 		if run.pid != nil {

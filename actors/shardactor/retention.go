@@ -16,9 +16,9 @@ import (
 	"godwit/transfer"
 )
 
-// Ended transfers are kept for Config.Retention, so that users can see their result. They are then
-// deleted by sweeps, and by short-lived nodes when they stop. Both spare those with the label request.KeepLabel,
-// and the members of completion groups whose task may still run.
+// Finished transfers are kept for Config.Retention, so that users can see their result. They are then deleted by
+// periodic sweeps, or by short-lived nodes at shutdown. Both skip transfers labeled request.KeepLabel, and members of
+// completion groups whose task may still run.
 
 // These constants limit the transfers per sweep and the time between sweeps, so that a node that
 // was down for a long time does not overload its store with deletions.
@@ -27,10 +27,12 @@ const (
 	minSweepInterval = time.Second
 	// sweepRetryDelay is the delay before transfers that should be deleted are checked again.
 	sweepRetryDelay = time.Minute
-	// parallelSweeps is how many shards delete transfers at a time, and sweepTimeout is how long one may hold up the others.
+	// parallelSweeps is the number of shards that may delete transfers concurrently. sweepTimeout is how long one shard
+	// may block the others.
 	parallelSweeps = 32
 	sweepTimeout   = 5 * time.Second
-	// maxHoldCheckDelay is the longest time before a completion group is asked again about an expired member.
+	// maxHoldCheckDelay is the maximum delay before rechecking whether a completion group still needs an expired
+	// member.
 	maxHoldCheckDelay = time.Hour
 )
 
@@ -41,20 +43,20 @@ type retention struct {
 	held     heldMembers
 }
 
-// heldMembers are expired transfers that their completion groups still need. Sweeps skip them until a time.
+// heldMembers lists expired transfers that their completion groups still need. Sweeps skip them until the given time.
 type heldMembers struct {
 	ids   map[string]bool
 	until time.Time
 }
 
-// sweepEnded reports the end of a sweep's deletions, and the transfers that it kept for their groups.
+// sweepEnded reports that a sweep finished. held lists the transfers that were kept for their groups.
 type sweepEnded struct{ held []string }
 
-// sweep starts the deletion of expired transfers. With crowded, that includes those within [record.OverdueGrace].
+// sweep triggers the deletion of expired transfers. If crowded is set, it includes those still within
+// [record.OverdueGrace].
 type sweep struct{ crowded bool }
 
-// scheduleExpiry schedules a sweep for when an ended transfer expires. All transfers of a shard
-// share one timer.
+// scheduleExpiry schedules a sweep for when a finished transfer expires. All transfers in a shard share one timer.
 func (s *shard) scheduleExpiry(ctx actor.Context, t *transferRow) {
 	if t.entry.Finished().IsZero() {
 		return
@@ -65,7 +67,7 @@ func (s *shard) scheduleExpiry(ctx actor.Context, t *transferRow) {
 	}
 }
 
-// due returns the time until which an ended transfer is kept.
+// due returns the time at which a finished transfer expires.
 func (t *transferRow) due(now time.Time, k record.Retention) time.Time {
 	if t.expiry == nil {
 		t.expiry = &record.Expiry{}
@@ -116,8 +118,9 @@ func (s *shard) onSweepEnded(msg *sweepEnded) {
 	}
 }
 
-// deleteInTurn waits for the turn of the shard, and has transfers deleted. After a long stop, or with a shorter retention,
-// all shards would otherwise start their actors at once, which takes 500 MiB. See TestFewShardsDeleteAtATime.
+// deleteInTurn acquires the sweep semaphore and deletes the expired transfers. Without the semaphore, all shards would
+// start actors at once after a long downtime or after the retention period is shortened, which takes 500 MiB. See
+// TestFewShardsDeleteAtATime.
 func (s *shard) deleteInTurn(ctx context.Context, expired []*index.Entry) (held []string) {
 	select {
 	case s.cfg.Sweeping <- struct{}{}:
@@ -133,11 +136,11 @@ func (s *shard) deleteInTurn(ctx context.Context, expired []*index.Entry) (held 
 			held = append(held, e.ID)
 			continue
 		}
-		// Do not delete a transfer that was retried and has ended again meanwhile.
+		// Do not delete a transfer that was retried and finished again in the meantime.
 		purge := transfer.Purge{EndedBefore: e.Finished().Add(time.Nanosecond)}
 		deletions = append(deletions, &message.Command{ID: e.ID, Event: purge})
 	}
-	local.AwaitAll(ctx, s.root.ActorSystem(), s.self, deletions) // a later sweep retries those that fail
+	local.AwaitAll(ctx, s.root.ActorSystem(), s.self, deletions) // a later sweep retries failures
 	return held
 }
 
@@ -169,7 +172,7 @@ func (s *shard) expired(now time.Time, crowded bool, next *time.Time) (found []*
 	return found
 }
 
-// onPurged stops the actor of a deleted transfer.
+// onPurged stops a deleted transfer's actor.
 func (s *shard) onPurged(ctx actor.Context, msg *transferactor.Purged) {
 	if t, ok := s.transfers[msg.ID]; ok && t.pid != nil {
 		t.purged = true
@@ -178,7 +181,7 @@ func (s *shard) onPurged(ctx actor.Context, msg *transferactor.Purged) {
 	}
 }
 
-// forget removes a deleted transfer. Its id can be used again.
+// forget removes a deleted transfer's row, so that its ID can be reused.
 func (s *shard) forget(ctx actor.Context, t *transferRow, waiting []message.Stashed) {
 	delete(s.transfers, t.entry.ID)
 	for _, h := range waiting {

@@ -17,19 +17,18 @@ import (
 	"godwit/transfer/request"
 )
 
-// A shard deletes expired records no earlier than a second after it was loaded. Most commands have
-// ended by then, so a brief node deletes some expired records when it stops.
+// A shard deletes expired records no earlier than a second after it is loaded. Most commands exit before then, so a
+// short-lived node deletes some expired records at shutdown.
 
-// enoughExpired is how many expired transfers a stopping node deletes, if that many exist. It is
-// more than most commands create, and few enough to cause no noticeable delay.
+// enoughExpired is the number of expired transfers that a node deletes at shutdown, if that many exist. It is more than
+// most commands create, but small enough to cause no noticeable delay.
 const enoughExpired = 64
 
-// deleteTimeout bounds the wait for a slow store.
+// deleteTimeout limits how long DeleteExpired waits for a slow store.
 const deleteTimeout = time.Second
 
-// FindExpired requests the ids of transfers that must be deleted. The response is a []string with
-// at least AtLeast ids, if that many exist. The ids come from few shards, so that few summaries must
-// be written.
+// FindExpired requests the IDs of expired transfers. The response is a []string with at least AtLeast IDs, if that many
+// exist. The IDs come from as few shards as needed, so that few summaries have to be rewritten.
 type FindExpired struct{ AtLeast int }
 
 func (r *registry) onFindExpired(ctx actor.Context, msg *FindExpired) {
@@ -44,7 +43,7 @@ func (r *registry) onFindExpired(ctx actor.Context, msg *FindExpired) {
 	ctx.Respond(ids)
 }
 
-// DeleteExpired deletes some transfers of a registry that ended more than retention ago.
+// DeleteExpired deletes some of a registry's transfers that finished more than retention ago.
 func DeleteExpired(ctx context.Context, registry message.Asker, rt *router.Router, stores ends.Stores, retention time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
 	defer cancel()

@@ -13,13 +13,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// row is what a shard knows about the actor of a record, whatever the kind of the record.
-// [transferRow] and [entityRow] embed it.
+// row is a shard's bookkeeping for one record's actor, regardless of the record's kind. [transferRow] and [entityRow]
+// embed it.
 type row struct {
 	pid        *actor.PID        // nil while there is no actor
 	sent       int               // the sequence number of the last request; an idle actor that has seen it may be passivated
 	stopping   bool              // the actor was told to stop
-	stashed    []message.Stashed // requests that are stashed until it has stopped
+	stashed    []message.Stashed // requests stashed until the actor has stopped
 	pins       bool              // a planned move is waiting for the actor; see handoff.go
 	crashes    int               // consecutive crashes
 	fault      *errcode.Error    // if set, why no actor can be started
@@ -29,14 +29,14 @@ type row struct {
 // anyRow is a *transferRow or an *entityRow.
 type anyRow interface {
 	common() *row
-	// id returns the qualified id of the record.
+	// id returns the record's namespace-qualified ID.
 	id() string
 	address() record.Address
 }
 
 func (r *row) common() *row { return r }
 
-// rows yields the rows of all records of the shard.
+// rows yields all of the shard's rows.
 func (s *shard) rows(yield func(*row) bool) {
 	for _, t := range s.transfers {
 		if !yield(&t.row) {
@@ -50,13 +50,13 @@ func (s *shard) rows(yield func(*row) bool) {
 	}
 }
 
-// isUsable reports whether this node may work on the record.
+// isUsable reports whether the record has no fault and no other owner, so that this node may run it.
 func (r *row) isUsable() bool { return r.fault == nil && r.otherOwner == nil }
 
 // isActive reports whether the record has an actor that was not told to stop.
 func (r *row) isActive() bool { return r.pid != nil && !r.stopping }
 
-// refusal returns why a request cannot be delivered to the actor of a record.
+// refusal returns the error for a request that cannot be delivered to a record's actor.
 func (s *shard) refusal(of anyRow) *errcode.Error {
 	switch r := of.common(); {
 	case r.fault != nil:
@@ -67,10 +67,10 @@ func (s *shard) refusal(of anyRow) *errcode.Error {
 	return record.NotHere(of.id())
 }
 
-// mayStart reports whether a record needs an actor to handle a request, and may have one.
+// mayStart reports whether a record has no actor and one may be started.
 func (s *shard) mayStart(r *row) bool { return r.pid == nil && !s.leaving && r.isUsable() }
 
-// spawn starts the actor of a record.
+// spawn starts a record's actor.
 func (s *shard) spawn(ctx actor.Context, of anyRow, kind record.Kind, produce actor.Producer) {
 	r := of.common()
 	s.spawned++
@@ -87,11 +87,11 @@ func (s *shard) spawn(ctx actor.Context, of anyRow, kind record.Kind, produce ac
 	r.pins = false
 	s.actors[pid.Id] = of
 	if s.isClosed() {
-		s.askActor(ctx, of) // or else a task would begin its attempt
+		s.askActor(ctx, of) // otherwise a task would start its attempt
 	}
 }
 
-// onTerminated handles the end of an actor. Held requests start another one.
+// onTerminated cleans up after a child actor stops. Stashed requests start a new one.
 func (s *shard) onTerminated(ctx actor.Context, msg *actor.Terminated) {
 	if of, ok := s.actors[msg.Who.Id]; ok {
 		delete(s.actors, msg.Who.Id)
@@ -108,18 +108,18 @@ func (s *shard) onTerminated(ctx actor.Context, msg *actor.Terminated) {
 	s.maybeLeave(ctx)
 }
 
-// send sends a request to the actor.
+// send sends a request to the actor with the next sequence number.
 func (r *row) send(ctx actor.Context, msg any, sender *actor.PID) {
 	r.sent++
 	ctx.RequestWithCustomSender(r.pid, &message.Numbered{Number: r.sent, Message: msg}, sender)
 }
 
-// stash keeps a request until the actor has stopped.
+// stash buffers a request for later delivery.
 func (r *row) stash(msg any, sender *actor.PID) {
 	r.stashed = append(r.stashed, message.Stashed{Message: msg, Sender: sender})
 }
 
-// isIdle reports whether an actor that reported being idle has received no request since.
+// isIdle reports whether an actor that reported being idle has seen every request sent to it.
 func (r *row) isIdle(ctx actor.Context, lastSeen int) bool {
 	return r.isActive() && r.pid.Equal(ctx.Sender()) && r.sent == lastSeen
 }
@@ -130,13 +130,13 @@ func (r *row) stop(ctx actor.Context) {
 	ctx.Stop(r.pid)
 }
 
-// poison stops the actor after its pending messages.
+// poison stops the actor once it has handled its pending messages.
 func (r *row) poison(ctx actor.Context) {
 	r.stopping = true
 	ctx.Poison(r.pid)
 }
 
-// unstash returns the held requests.
+// unstash removes and returns the stashed requests.
 func (r *row) unstash() []message.Stashed {
 	held := r.stashed
 	r.stashed = nil

@@ -35,8 +35,7 @@ func (s *shard) stopTransfers(ctx actor.Context) {
 		switch t := s.transfers[id]; {
 		case !t.isActive():
 		case t.restarting:
-			// A restarting actor has nothing to record, and would not receive the request for a
-			// long time.
+			// A restarting actor has nothing to save, and would not receive the request for a long time.
 			t.stop(ctx)
 		default:
 			ctx.Send(t.pid, msg)
@@ -44,7 +43,7 @@ func (s *shard) stopTransfers(ctx actor.Context) {
 	}
 }
 
-// creates reports whether the record of a new transfer is being written.
+// creates reports whether any new transfer's record is being written.
 func (s *shard) creates() bool {
 	for _, t := range s.transfers {
 		if t.writing {
@@ -54,7 +53,7 @@ func (s *shard) creates() bool {
 	return false
 }
 
-// onReleased stops the actor of a released transfer.
+// onReleased stops a released transfer's actor.
 func (s *shard) onReleased(ctx actor.Context, msg *transferactor.Released) {
 	if t, ok := s.transfers[msg.ID]; ok && t.pid != nil {
 		t.poison(ctx)

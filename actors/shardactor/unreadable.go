@@ -12,16 +12,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// An unreadable record is read again for each request and when the keys change, because a user may have
-// removed or restored it, or added its key.
+// An unreadable record is reread on each request and whenever the encryption keys change, because a user may have
+// removed it, restored it, or added its key.
 
-// unreadableRecheck is the time after which unreadable records are also read without a request.
+// unreadableRecheck is the interval at which unreadable records are reread even without a request.
 const unreadableRecheck = 5 * time.Minute
 
-// recheckDue makes a shard read its unreadable records again.
+// recheckDue makes a shard reread its unreadable records.
 type recheckDue struct{}
 
-// setUnreadable notes why a record cannot be read, or with nil that it is no longer in that state here.
+// setUnreadable marks a record as unreadable for the given reason. A nil reason clears the mark.
 func (s *shard) setUnreadable(at record.Address, why *errcode.Error) {
 	_, was := s.unreadable[at]
 	switch {
@@ -38,7 +38,7 @@ func (s *shard) setUnreadable(at record.Address, why *errcode.Error) {
 	}
 }
 
-// noteFault passes the fault of a transfer, or its absence, on to setUnreadable.
+// noteFault marks a transfer's record as unreadable if fault says so, and clears the mark otherwise.
 func (s *shard) noteFault(id string, fault *errcode.Error) {
 	if !record.IsUnreadable(fault) {
 		fault = nil
@@ -79,7 +79,7 @@ func (s *shard) onRecheckDue(ctx actor.Context) {
 	s.readUnreadable(ctx)
 }
 
-// readUnreadable reads all unreadable records again.
+// readUnreadable retries reading all unreadable records.
 func (s *shard) readUnreadable(ctx actor.Context) {
 	for at := range s.unreadable {
 		if at.Kind == record.KindTransfer {
@@ -90,7 +90,7 @@ func (s *shard) readUnreadable(ctx actor.Context) {
 	}
 }
 
-// forgetUnreadable leaves the reports about unreadable records to the shard's next owner.
+// forgetUnreadable clears all unreadable marks. The shard's next owner will report those records.
 func (s *shard) forgetUnreadable() {
 	entity.StopTimers(s.recheck)
 	for at := range s.unreadable {

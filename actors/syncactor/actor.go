@@ -20,20 +20,20 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// syncActor turns requests and results into events of [syncs.Apply], and executes its effects.
+// syncActor converts requests and results into events for [syncs.Apply], and executes the resulting effects.
 type syncActor struct {
 	*entity.Shell
 	cfg  *Config
 	sync syncs.Sync
-	// worker executes the calls of the current activity; nil between activities.
+	// worker executes the current activity's calls. It is nil between activities.
 	worker *worker
 	timer  *time.Timer
-	// removers wait until the sync is deleted.
+	// removers are the senders of pending delete requests.
 	removers []*actor.PID
 	lists    listState
 }
 
-// New returns the actor of a sync.
+// New returns the actor for a sync.
 func New(cfg *Config, start entity.Start) actor.Actor {
 	a := &syncActor{cfg: cfg}
 	a.Shell = entity.New(cfg.Config.Config, start, a)
@@ -135,7 +135,7 @@ func (a *syncActor) seal(spec *plan.Spec) ([]byte, *errcode.Error) {
 
 // report applies an event that is not a request.
 func (a *syncActor) report(ev syncs.Event) {
-	_ = a.apply(ev) // only requests are refused
+	_ = a.apply(ev) // only requests can be rejected
 }
 
 // OnRequest implements entity.Logic.
@@ -153,7 +153,7 @@ func (a *syncActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *a
 	switch err := a.apply(ev); {
 	case err == nil:
 	case err.Code == errcode.ShuttingDown:
-		return record.NotHere(a.At.ID) // the router repeats the request
+		return record.NotHere(a.At.ID) // the router retries the request
 	default:
 		return err
 	}
@@ -168,8 +168,8 @@ func (a *syncActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *a
 	return nil
 }
 
-// show responds with the state. It is captured now, so that it does not show an end whose write is
-// queued behind the response.
+// show responds with the sync's state. The state is captured now, so that the response does not report a final state
+// that is not persisted yet.
 func (a *syncActor) show(to *actor.PID) *errcode.Error {
 	if !a.sync.Exists() {
 		return syncs.NotFound(a.At.ID)
@@ -177,13 +177,13 @@ func (a *syncActor) show(to *actor.PID) *errcode.Error {
 	shown := record.EncodeSync(a.sync.Shown(), a.sync.Sealed)
 	dropLongScopes(shown)
 	shown.Node = a.cfg.Self.Node
-	work := &a.sync.Work // the Explainer, Changes and takeover need a part of it
+	work := &a.sync.Work // the Explainer, Changes and takeover need some of this
 	shown.Work = record.EncodeSyncWork(&syncs.Work{Open: work.Open, Done: work.Done, Announce: work.Announce})
 	a.Answer(to, func() proto.Message { return shown })
 	return nil
 }
 
-// decode returns the event of a request.
+// decode converts a request into an event.
 func (a *syncActor) decode(r *message.EntityRequest) (syncs.Event, *errcode.Error) {
 	if r.Op == message.OpExists || r.Op == message.OpBatchEnded {
 		call := &clusterpb.GetCall{}
@@ -292,7 +292,7 @@ func (a *syncActor) Execute(ctx actor.Context, effect any) {
 			return syncs.BatchesDeleted(e)
 		})
 	case syncs.ReportSilence:
-		w := a.startWorker(ctx) // that of the activity is interrupted when the activity ends
+		w := a.startWorker(ctx) // the activity's own worker is canceled when it finishes
 		a.Go(ctx, func(context.Context) any {
 			defer w.cancel()
 			return w.reportSilence(w.ctx, &e)

@@ -89,11 +89,11 @@ func (c *Config) askBatch(
 	return status, nil
 }
 
-// maxTells bounds the attempts to pause or delete a batch. A batch that is not reached asks its sync
-// later whether it is still needed.
+// maxTells is the maximum number of attempts to pause or delete a batch. An unreachable batch later asks its sync
+// whether it is still needed.
 const maxTells = 6
 
-// tellBatches sends a request to batches, and repeats it while a batch cannot be reached.
+// tellBatches sends a request to the given batches, retrying while any of them is unreachable.
 func (c *Config) tellBatches(ctx context.Context, ids []string, op string) {
 	_ = retry.Do(ctx, retry.Soon(maxTells-1, nil, c.Random), func() error {
 		var unreached atomic.Bool
@@ -113,8 +113,8 @@ func (c *Config) tellBatches(ctx context.Context, ids []string, op string) {
 	})
 }
 
-// discardIfDamaged deletes an unreadable batch that its sync no longer needs. A batch that only lacks its key or
-// has a later format stays, and removes itself when it can be read. After an error, fsck finds the batch.
+// discardIfDamaged deletes an obsolete batch whose record is corrupt. A batch with an unknown encryption key or a newer
+// format is kept, and removes itself once it is readable. If the deletion fails, fsck finds the batch.
 func (c *Config) discardIfDamaged(ctx context.Context, at record.Address) {
 	if _, err := c.Records.ReadEntity(ctx, at); record.IsUnreadable(err) && record.ReasonOf(err) == record.Damaged {
 		_ = entity.Discard(ctx, c.Cluster, c.Records, at)

@@ -15,27 +15,27 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// checkpoint is a [rollback.Checkpoint] whose pages have yet to be read.
+// checkpoint is a [rollback.Checkpoint] whose pages are not read yet.
 type checkpoint struct {
 	rollback.Checkpoint
 	refs plan.Table
 }
 
-// lastCheckpoint describes the last checkpoint of an activity. The actor uses it only between calls.
+// lastCheckpoint describes an activity's last checkpoint. The actor accesses it only between calls.
 type lastCheckpoint struct {
-	// The plan of the step had planned pages.
+	// step is the run's step at the checkpoint, and planned is the number of pages planned by then.
 	step     plan.Step
 	planned  int64
 	tooLarge bool
 	pages    pages.Backup
 }
 
-// covers reports whether another checkpoint would protect no more files of a run.
+// covers reports whether this checkpoint already protects all the files in run that a new one would.
 func (c *lastCheckpoint) covers(run *syncs.Run) bool {
 	return c.step == run.Step && (c.planned == run.Table.Len() || c.tooLarge)
 }
 
-// cachedPages reads only the pages that a backup lacks.
+// cachedPages serves pages from a backup, and reads only the missing ones from the store.
 type cachedPages struct {
 	pages.Objects
 	cache pages.Backup
@@ -48,8 +48,8 @@ func (p cachedPages) Get(ctx context.Context, key string) (storage.Record, error
 	return p.Objects.Get(ctx, key)
 }
 
-// needsCheckpoint reports whether a call begins to copy or remove files that an event must name, or creates
-// such events. If a source disappears after its copy, only the plan leads to that copy.
+// needsCheckpoint reports whether a call creates events, or starts copying or removing files that an event must list.
+// If a source file disappears after it is copied, the plan is the only record of that copy.
 func (w *worker) needsCheckpoint(call syncs.Call) bool {
 	switch c := call.(type) {
 	case syncs.PollBatches:
@@ -80,7 +80,7 @@ func (a *syncActor) checkpointFor(call syncs.Call) *checkpoint {
 	return &checkpoint{rollback.Checkpoint{Sync: state, Sequence: a.Record.Envelope.GetSequence()}, refs}
 }
 
-// keep completes a checkpoint, which may be nil, and gives it to the node.
+// keep reads a checkpoint's pages and saves it in the node's checkpoint store. c may be nil.
 func (w *worker) keep(ctx context.Context, c *checkpoint) {
 	if c == nil {
 		return
@@ -113,8 +113,8 @@ func (w *worker) keep(ctx context.Context, c *checkpoint) {
 	}
 }
 
-// detectRollback reads the record of the sync. If the store has lost a write of that record, the read makes
-// the node restart its work, and ctx has ended when detectRollback returns.
+// detectRollback reads the sync's record to check for a rollback. If the store lost a write to that record, the read
+// makes the node restart its jobs, and ctx is canceled before detectRollback returns.
 func (w *worker) detectRollback(ctx context.Context) {
 	if w.cfg.Checkpoints != nil {
 		_, _ = w.cfg.Records.ReadEntity(ctx, syncAt(w.name))

@@ -8,10 +8,10 @@ import (
 	"godwit/syncs"
 )
 
-// Config is the configuration that the syncs of a node share.
+// Config is the configuration shared by a node's syncs.
 type Config struct {
 	*batchactor.Config
-	// OwnerOf and Nodes provide the fields of [syncs.Context].
+	// OwnerOf and Nodes supply the corresponding fields of [syncs.Context].
 	OwnerOf func(id string) string
 	Nodes   func() int
 	Meter   Meter
@@ -20,19 +20,18 @@ type Config struct {
 	ClusterID string
 	// Checkpoints is nil if the state store cannot fail over.
 	Checkpoints *rollback.Checkpoints
-	// Tracer creates the spans of runs; nil for none.
+	// Tracer creates spans for runs. It may be nil.
 	Tracer trace.Tracer
-	// Deleted, unless it is nil, is called for each ended run that has deleted files or removed sources.
+	// Deleted, if not nil, is called after each run that deleted files or removed source files.
 	Deleted func(*syncs.RunEnd)
 }
 
-// Meter measures the syncs of a node. Implementations must be safe for concurrent use and must
-// not block.
+// Meter records metrics for a node's syncs. Implementations must be safe for concurrent use and must not block.
 type Meter interface {
-	// SyncEnded counts a run.
+	// SyncEnded counts a finished run.
 	SyncEnded(status syncs.Status)
-	// SyncRemoved counts source files that a run has removed or archived.
+	// SyncRemoved counts the source files that a run removed or archived.
 	SyncRemoved(files int64)
-	// SyncHealth sets the health of a sync of this node; nil removes it.
+	// SyncHealth sets the health metrics for a sync on this node. A nil health removes them.
 	SyncHealth(name string, health *syncs.Health)
 }

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// withhold applies the rules of done files to a page that was just planned.
+// withhold applies the done file rules to a newly planned page.
 func (p *planner) withhold(ctx context.Context, page *plan.Page) error {
 	found, err := p.lister.FindDoneFiles(ctx, p.rules.NeededDoneFiles(page))
 	if err != nil {
@@ -29,7 +29,7 @@ func (p *planner) withhold(ctx context.Context, page *plan.Page) error {
 	return nil
 }
 
-// releasePage takes the place of preparePage in the steps for done files.
+// releasePage replaces preparePage in the steps that handle done files.
 func (w *worker) releasePage(ctx context.Context, c *syncs.PreparePage) (syncs.Result, *errcode.Error) {
 	var entries []plan.Entry
 	failure := w.cfg.UsePages(ctx, func() (err error) {
@@ -50,7 +50,7 @@ func (w *worker) releasePage(ctx context.Context, c *syncs.PreparePage) (syncs.R
 	return result, failure
 }
 
-// releaseDoneFiles gives an action to each done file among the entries that need not wait for its files.
+// releaseDoneFiles assigns an action to each done file in entries that does not have to wait for its data files.
 func (w *worker) releaseDoneFiles(ctx context.Context, pass *syncs.Pass, index plan.Table, entries []plan.Entry) error {
 	if pass.Spec.DoneFile == "" {
 		return nil
@@ -87,8 +87,8 @@ func (w *worker) releaseDoneFiles(ctx context.Context, pass *syncs.Pass, index p
 	})
 }
 
-// entriesAfter yields the pages of a table that have paths beyond after. It skips lost pages, so their
-// files count as not copied.
+// entriesAfter yields a table's pages that contain paths greater than after. It skips lost pages, so their files count
+// as not copied.
 func (w *worker) entriesAfter(ctx context.Context, table plan.Table, after string) iter.Seq2[[]plan.Entry, error] {
 	return func(yield func([]plan.Entry, error) bool) {
 		for page, err := range w.pages.Pages(ctx, table, pages.Query{After: after}) {

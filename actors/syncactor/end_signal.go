@@ -2,14 +2,14 @@ package syncactor
 
 import "sync"
 
-// Endings tells watchers that a run has ended on this node. That is only a hint to look again: it may
-// concern any sync, and runs also end on other nodes. The zero value is ready for concurrent use.
+// Endings notifies watchers when a run finishes on this node. This is only a hint to poll again: the run may belong to
+// any sync, and runs also finish on other nodes. The zero value is ready to use and safe for concurrent use.
 type Endings struct {
 	mu   sync.Mutex
-	next chan struct{} // guarded by mu; nil while nobody waits
+	next chan struct{} // guarded by mu; nil if there are no waiters
 }
 
-// NextEnd returns a channel that is closed when the next run of any sync ends on this node.
+// NextEnd returns a channel that is closed the next time any sync run finishes on this node.
 func (e *Endings) NextEnd() <-chan struct{} {
 	e.mu.Lock()
 	defer e.mu.Unlock()

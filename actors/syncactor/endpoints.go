@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// stepContext returns the context for requests to the ends of a run. A run stops at its first refused
-// login, but tries a login again that was refused before its step began.
+// stepContext returns the context for requests to a run's source and destination. A run stops at its first rejected
+// login, but retries a login that was rejected before the current step began.
 func stepContext(ctx context.Context, pass *syncs.Pass) context.Context {
 	return backend.Retried(ctx, pass.Began)
 }
@@ -38,7 +38,7 @@ func (w *worker) pinSource(ctx context.Context, pass *syncs.Pass) (syncs.Result,
 	return syncs.SourcePinned{Source: url}, nil
 }
 
-// findDisks returns the disks that hold the local folders of a sync now.
+// findDisks returns the disks that currently hold a sync's local folders.
 func findDisks(stores ends.Stores, spec *plan.Spec) request.Disks {
 	return stores.FindDisks(&spec.Template, spec.Template.Destination.Path())
 }
@@ -49,7 +49,7 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 		return nil, failure
 	}
 	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
-	if err != nil { // the planner and the batches report it, or wait
+	if err != nil { // the planner and the batches report the error or wait
 		w.confirmMounts = func(context.Context) *errcode.Error { return nil }
 		return syncs.MountsChecked{Mounts: c.Run.Mounts, Disks: findDisks(w.cfg.Stores, c.Spec), Remotes: remotes}, nil
 	}
@@ -61,7 +61,7 @@ func (w *worker) checkMounts(ctx context.Context, c *syncs.CheckMounts) (syncs.R
 		syncer.Mounts().AwaitRoots(ctx)
 		return syncer.Mounts().CheckStillMounted(mounted)
 	}
-	if !c.Run.DryRun && !w.destination.MayBeReplaced() { // a change between two steps counts too
+	if !c.Run.DryRun && !w.destination.MayBeReplaced() { // also detect a change between two steps
 		w.destination = syncer.WatchDestination()
 	}
 	return syncs.MountsChecked{Mounts: known, Disks: findDisks(w.cfg.Stores, c.Spec), FolderErrors: folderErrs, Remotes: remotes}, failure
@@ -78,7 +78,7 @@ func (w *worker) confirmEnds(ctx context.Context, c *syncs.ConfirmMounts) (syncs
 	return syncs.MountsConfirmed{Remotes: remotes}, err
 }
 
-// confirmDestination fails if the destination folder has been replaced by one that lacks a copy.
+// confirmDestination returns an error if the destination folder was replaced by one that is missing a copied file.
 func (w *worker) confirmDestination(ctx context.Context, done plan.Table) *errcode.Error {
 	if !w.destination.MayBeReplaced() {
 		return nil
@@ -94,10 +94,10 @@ func (w *worker) confirmDestination(ctx context.Context, done plan.Table) *errco
 	return nil
 }
 
-// sampleSize is how many files show whether a folder still has its content.
+// sampleSize is the number of files sampled to check that a folder still has its content.
 const sampleSize = 100
 
-// sampleIndex returns the first files below a folder that an index has, as far as it can be read.
+// sampleIndex returns the first synced files under folder in an index. It stops at the first unreadable page.
 func (w *worker) sampleIndex(ctx context.Context, index plan.Table, folder string) (sample []plan.Entry) {
 	for page, err := range w.pages.Pages(ctx, index, pages.Query{After: folder}) {
 		if err != nil {
@@ -135,12 +135,12 @@ func (w *worker) finishFolders(ctx context.Context, c *syncs.FinishFolders, repo
 	return finished
 }
 
-// removedPaths yields the paths in a table whose sources were removed, as far as it can be read.
+// removedPaths yields the paths in a table whose source files were removed. It skips unreadable pages.
 func (w *worker) removedPaths(ctx context.Context, table plan.Table) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		query := pages.Query{Where: func(c plan.Counts) bool { return c.Removed > 0 }}
 		for page, err := range w.pages.Pages(ctx, table, query) {
-			if err != nil { // its folders stay, which does no harm
+			if err != nil { // harmless: the page's folders are just not removed
 				continue
 			}
 			for _, e := range page.Entries {

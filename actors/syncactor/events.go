@@ -19,20 +19,20 @@ import (
 	"godwit/transfer/task"
 )
 
-// This file executes the calls that concern the events of a move.
+// This file implements the calls that create and check a move's events.
 
 const (
-	// announceRetry is the wait after the events of a move could not be created.
+	// announceRetry is the delay before retrying when a move's events could not be created.
 	announceRetry = 10 * time.Second
-	// tryTimeout limits the requests for extra attempts, so that tasks that cannot be reached do not hold up a run.
+	// tryTimeout limits the time spent requesting task retries, so that unreachable tasks do not delay a run.
 	tryTimeout = 10 * time.Second
-	// confirmTimeout limits the look at the copies of one page, so that a silent server cannot keep a run
-	// from ending.
+	// confirmTimeout limits the time spent verifying one page of copies, so that an unresponsive server cannot keep a
+	// run from finishing.
 	confirmTimeout = 2 * time.Minute
 )
 
-// announce creates the events for the files that have arrived, and returns their number. It never gives up,
-// because their sources may be gone.
+// announce creates the events for newly arrived files and returns the number of events. It retries until ctx is done,
+// because the source files may already be gone.
 func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, table plan.Table) int {
 	for {
 		events, err := w.createEvents(ctx, arrivals, table)
@@ -46,13 +46,13 @@ func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, tab
 	}
 }
 
-// createEvents is one attempt of announce. If a page is lost, the events still count its files.
+// createEvents makes one attempt for announce. If a page is lost, its files are still included in the events' counts.
 func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement, table plan.Table) (events int, _ error) {
 	for event, err := range arrivals.Events(w.arrivals(ctx, table, arrivals.After())) {
 		if err == nil {
 			err = w.createTask(ctx, &event)
 		}
-		if err != nil && !record.IsUnreadable(backend.AsError(err)) { // an unreadable task exists
+		if err != nil && !record.IsUnreadable(backend.AsError(err)) { // unreadable implies that the task exists
 			return 0, err
 		}
 		events++
@@ -60,7 +60,7 @@ func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement,
 	return events, nil
 }
 
-// createTasks creates tasks, and logs those that cannot be created.
+// createTasks creates the given tasks and logs any failures.
 func (w *worker) createTasks(ctx context.Context, tasks ...task.State) {
 	for _, t := range tasks {
 		if err := w.createTask(ctx, &t); err != nil {
@@ -73,7 +73,7 @@ func (w *worker) createTask(ctx context.Context, state *task.State) error {
 	return groups.TaskCreator{Config: w.cfg.Config.Config, Cluster: w.cfg.Cluster}.Create(ctx, state, w.flush)
 }
 
-// arrivals yields the pages of a table that may have arrivals after a path.
+// arrivals yields a table's pages that may contain newly arrived files after the given path.
 func (w *worker) arrivals(ctx context.Context, table plan.Table, after string) iter.Seq2[[]plan.Entry, error] {
 	table = slices.DeleteFunc(slices.Clone(table), func(ref plan.PageRef) bool { return ref.Counts.Arrived == 0 })
 	lost := func(err error) { w.warn(ctx, "failed to announce files", backend.StoreError(err)) }
@@ -89,10 +89,10 @@ func (w *worker) findEventEnd(ctx context.Context, c *syncs.FindEventEnd) (syncs
 	return syncs.EventEndFound{Last: last}, err
 }
 
-// checkEvents finds the first open event.
+// checkEvents finds the first event that is not delivered yet.
 func (w *worker) checkEvents(ctx context.Context, c *syncs.CheckEvents) syncs.EventsChecked {
 	if c.TryAgain != "" {
-		_ = groups.TryTaskAgain(ctx, w.cfg.Cluster, c.TryAgain) // the task still follows its plan
+		_ = groups.TryTaskAgain(ctx, w.cfg.Cluster, c.TryAgain) // the task is still retried on its own schedule
 	}
 	for _, series := range c.Events {
 		for open := range w.openEvents(ctx, series) {
@@ -118,8 +118,8 @@ func (w *worker) tryEvents(ctx context.Context, c *syncs.TryEvents) (tried syncs
 	return tried
 }
 
-// openEvents yields the tasks of a series that have not ended, or that have failed to deliver files. A task that
-// cannot be reached has not ended, and is the last. A task that cannot be read is never delivered.
+// openEvents yields the tasks in a series that are unfinished or failed to deliver files. An unreachable task counts as
+// unfinished and stops the iteration. An unreadable task is skipped, since it can never be delivered.
 func (w *worker) openEvents(ctx context.Context, series syncs.EventSeries) iter.Seq[syncs.EventsChecked] {
 	return func(yield func(syncs.EventsChecked) bool) {
 		for part := series.Part; ; part++ {
@@ -170,7 +170,7 @@ func (w *worker) confirmArrivals(ctx context.Context, c *syncs.ConfirmArrivals) 
 	return syncs.ArrivalsConfirmed{Table: table}, err
 }
 
-// reachDestination returns nil if a look at the destination would fail, or would see the wrong disk.
+// reachDestination returns a Syncer for checking the destination, or nil if the check would fail or see the wrong disk.
 func (w *worker) reachDestination(ctx context.Context, c *syncs.ConfirmArrivals) *syncio.Syncer {
 	if c.Unmounted {
 		return nil
@@ -187,15 +187,15 @@ func (w *worker) reachDestination(ctx context.Context, c *syncs.ConfirmArrivals)
 	return syncer
 }
 
-// copyCheck is one pass over the arrivals of a run.
+// copyCheck verifies a run's newly arrived files in a single pass.
 type copyCheck struct {
 	*worker
 	plan.Confirmation
-	// syncer is nil if the destination cannot be asked.
+	// syncer is nil if the destination cannot be checked.
 	syncer *syncio.Syncer
 }
 
-// settle returns the page that takes the place of a page.
+// settle verifies the copies in a page and returns the updated page, or the same one if nothing changed.
 func (c *copyCheck) settle(ctx context.Context, ref plan.PageRef) (plan.PageRef, error) {
 	if ref.Counts.Arrived == 0 || ref.Last <= c.After {
 		return ref, nil

@@ -19,18 +19,18 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file reads and stores the long lists of a sync; see [syncs.State.LongLists]. A list is stored before any
-// record names it, and is removed after the first record that does not.
+// This file reads and stores a sync's long lists; see [syncs.State.LongLists]. A list is stored before the record
+// references it, and is removed only after a record without the reference is written.
 
-// listState says whether the sync has its long lists.
+// listState tracks the loading of a sync's long lists.
 type listState struct {
 	unread, reading bool
-	// held has the requests that wait for the lists.
+	// held stashes the requests that are waiting for the lists.
 	held []message.Stashed
 }
 
 type (
-	// storeList and removeList are effects for which later effects wait.
+	// storeList and removeList are effects that block the queue until they finish.
 	storeList struct {
 		name string
 		list plan.List
@@ -41,7 +41,7 @@ type (
 	listsRead    struct {
 		lists map[string]plan.List
 		err   *errcode.Error
-		// first is the event that has waited for the lists, or nil.
+		// first is the event to apply once the lists are loaded, or nil.
 		first syncs.Event
 	}
 )
@@ -52,8 +52,8 @@ func (a *syncActor) pages() *pages.Store {
 	return pages.Open(a.cfg.Pages, pages.Prefix(a.At.ID, a.sync.Created))
 }
 
-// holdForLists holds a request if it needs lists that have not been read. A look at an idle sync does not, or else
-// "godwit status" would read the lists of all earlier commands into memory.
+// holdForLists stashes a request if it needs lists that are not loaded yet. Reading an idle sync does not load them;
+// otherwise "godwit status" would load the lists of all earlier commands into memory.
 func (a *syncActor) holdForLists(ctx actor.Context, r *message.EntityRequest, to *actor.PID) (held bool) {
 	mayRun := slices.Contains([]string{message.OpCreate, message.OpRun, message.OpResume, message.OpApprove}, r.Op)
 	if a.lists.unread && mayRun && !a.lists.reading {
@@ -84,8 +84,8 @@ func (a *syncActor) onListsRead(ctx actor.Context, read listsRead) {
 		if pages.IsLost(err.Err) {
 			err = record.Unreadable(a.At, errListLost)
 		}
-		if read.first != nil { // the unfinished work cannot continue
-			// The shard hears of it first, so that a request which is repeated at once finds a new actor.
+		if read.first != nil { // the unfinished run cannot continue
+			// Notify the shard first, so that an immediate retry of the request reaches a new actor.
 			ctx.Send(a.Reports, &entity.Faulty{At: a.At, Err: err})
 			a.Close(ctx, err)
 		}
@@ -111,12 +111,12 @@ func (a *syncActor) refuseHeld(ctx actor.Context, err *errcode.Error) {
 	a.lists.reading = false
 }
 
-// queueListChanges queues the effects that make the stored lists follow an event.
+// queueListChanges queues the effects that store new lists and remove unused ones after an event.
 func (a *syncActor) queueListChanges(before map[string]plan.List) {
 	after := a.sync.LongLists()
 	for name, list := range after {
 		if _, stored := before[name]; !stored {
-			// A write that is queued already would record the present state, so the list goes first.
+			// An already queued write would save the current state, so the list must be stored first.
 			a.Pending = slices.Insert(a.Pending, 0, any(storeList{name, list}))
 		}
 	}
@@ -147,7 +147,7 @@ func (a *syncActor) removeList(ctx actor.Context, e removeList) {
 	})
 }
 
-// onListsChanged gives up a state whose list could not be stored. The next actor begins with the record.
+// onListsChanged discards the in-memory state if a list could not be stored. The sync is then reloaded from its record.
 func (a *syncActor) onListsChanged(ctx actor.Context, changed listsChanged) {
 	if changed.err != nil {
 		a.Lose(ctx, changed.err)
@@ -156,7 +156,7 @@ func (a *syncActor) onListsChanged(ctx actor.Context, changed listsChanged) {
 	}
 }
 
-// dropLongScopes removes the paths from the scopes of a record that name their list.
+// dropLongScopes removes the inline paths from each scope in b that references a long list.
 func dropLongScopes(b *recordpb.Sync) {
 	scopes := []*recordpb.SyncScope{b.GetQueuedScope(), b.GetPreview().GetRun().GetScope()}
 	for _, run := range b.GetRuns() {
@@ -170,7 +170,7 @@ func dropLongScopes(b *recordpb.Sync) {
 	}
 }
 
-// batchSpec returns the settings for the batch that works on a page.
+// batchSpec returns the settings for the batch that executes a page.
 func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page plan.PageRef) (plan.Spec, *errcode.Error) {
 	spec := pass.StepSpec()
 	if spec.LongList.Name == "" {
@@ -184,8 +184,8 @@ func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page plan.Page
 	return *spec.ForPage(entries, pass.Rules()), failure
 }
 
-// readList completes the settings in a state that the owner has shown. It leaves out the paths of runs, which the
-// owner may remove at any moment.
+// readList loads the long list for the settings in a state returned by the sync's owner. It omits the runs' paths,
+// which the owner may remove at any moment.
 func (s *Requests) readList(ctx context.Context, state *syncs.State) error {
 	settings := syncs.State{Spec: state.Spec}
 	lists, err := s.pagesOf(state).Lists(ctx, settings.LongLists())
@@ -199,8 +199,8 @@ func (s *Requests) readList(ctx context.Context, state *syncs.State) error {
 	return nil
 }
 
-// restoreList stores the long list of a repeated command again if the record of its sync names that list, and reports
-// whether it did. Otherwise a lost list would cost the user the sync with its index. See TestRepeatedCommandRestoresItsList.
+// restoreList stores a repeated command's long list again if the sync's record references it, and reports whether it
+// did. Otherwise losing a list would make the sync and its index unusable. See TestRepeatedCommandRestoresItsList.
 func (s *Requests) restoreList(ctx context.Context, spec *plan.Spec) bool {
 	state, err := s.read(ctx, spec.Name)
 	if err != nil {

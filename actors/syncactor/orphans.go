@@ -13,13 +13,14 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// A rollback of the state store can lose the only record that names a partial file, and no node need notice that.
-// So each run looks for such orphans: in its listing of the destination, and at its end beside its large files.
+// A state store rollback can lose the only record that references a partial file, possibly without any node noticing.
+// Each run therefore looks for such orphans while listing the destination, and again at the end in the folders that
+// hold its large files.
 
-// orphanProblem is logged if an orphan may have stayed.
+// orphanProblem is logged if an orphaned file may have been left behind.
 const orphanProblem = "failed to remove orphaned partial files"
 
-// removesOrphans reports whether a run looks for orphans.
+// removesOrphans reports whether a run looks for orphaned partial files.
 func (w *worker) removesOrphans(spec *plan.Spec, run *syncs.Run) bool {
 	return w.cfg.MayRollBack && !run.DryRun && spec.Template.Destination.Scheme().IsLocal()
 }
@@ -36,8 +37,8 @@ func (w *worker) orphanRemover(ctx context.Context, syncer *syncio.Syncer) func(
 	}
 }
 
-// isOrphan reports whether a partial file belongs to a transfer of this sync that has no record. A record is
-// created before its partial file, and a later transfer with the same id has another file.
+// isOrphan reports whether a partial file belongs to one of this sync's transfers that has no record. This is safe
+// because a record is created before its partial file, and a later transfer with the same ID uses a different file.
 func (w *worker) isOrphan(ctx context.Context, p syncio.Partial) bool {
 	id, own := syncid.Marked(w.cfg.ClusterID, w.name, p.Path, p.Mark)
 	if !own {
@@ -47,7 +48,7 @@ func (w *worker) isOrphan(ctx context.Context, p syncio.Partial) bool {
 	return err != nil && err.Code == errcode.NotFound
 }
 
-// removeOrphans searches the folders in which an ended run may have had transfers.
+// removeOrphans removes orphaned partial files from the folders in which a finished run may have had transfers.
 func (w *worker) removeOrphans(ctx context.Context, spec *plan.Spec, run *syncs.Run) error {
 	if !w.removesOrphans(spec, run) {
 		return nil
@@ -86,7 +87,7 @@ func (w *worker) foldersOfTransfers(ctx context.Context, run *syncs.Run) (map[st
 	return folders, nil
 }
 
-// mayHaveTransfers reports whether a large file may be among those that a run has tried to copy.
+// mayHaveTransfers reports whether the files that a run tried to copy may include a large file.
 func mayHaveTransfers(c plan.Counts) bool {
 	tried := c.Pending.Bytes
 	for _, outcome := range []plan.Outcome{plan.New, plan.Changed, plan.Failed, plan.Unstable, plan.Vanished} {

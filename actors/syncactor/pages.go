@@ -116,7 +116,7 @@ func (w *worker) completeIndex(ctx context.Context, c *syncs.CompleteIndex) (syn
 	return syncs.IndexCompleted{Index: index}, err
 }
 
-// cutPage stores the entries of a page that follow a path, as a page of a run.
+// cutPage stores a new page for run, containing the entries of ref whose paths are greater than after.
 func (w *worker) cutPage(ctx context.Context, run int64, ref plan.PageRef, after string) (plan.PageRef, error) {
 	entries, err := w.pages.Get(ctx, ref)
 	if err != nil {
@@ -126,7 +126,8 @@ func (w *worker) cutPage(ctx context.Context, run int64, ref plan.PageRef, after
 	return w.pages.Put(ctx, run, entries)
 }
 
-// rewriteIndex omits the pages that it cannot read. Their files do not belong to the sync afterwards.
+// rewriteIndex rebuilds the index from a previous source's index. It skips unreadable pages, so the sync stops tracking
+// their files.
 func (w *worker) rewriteIndex(ctx context.Context, c *syncs.RewriteIndex) (result syncs.IndexRewritten) {
 	const problem = "file index of the previous source is incomplete"
 	lost := func(err error) { w.warn(ctx, problem, backend.StoreError(err)) }

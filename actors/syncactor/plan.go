@@ -17,14 +17,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// previewConnections is how many files a dry run compares at a time. It has no slot, so it uses few
-// connections.
+// previewConnections is the number of files that a dry run compares concurrently. It is low because a dry run holds no
+// slot.
 const previewConnections = 8
 
-// maxPageDelay is the longest backoff of a listing that waits for its next page.
+// maxPageDelay is the maximum backoff when a listing retries a page.
 const maxPageDelay = 30 * time.Second
 
-// lister returns the Lister of a plan, which divides large buckets by the index of the last run.
+// lister returns the Lister for planning. It uses the last run's index to split large buckets into ranges.
 func (w *worker) lister(syncer *syncio.Syncer, c *syncs.StartPlan, report func(any)) *syncio.Lister {
 	lister := syncer.Lister()
 	lister.SplitPoints = w.pages.SplitPoints(c.Index)
@@ -43,8 +43,8 @@ func listingPolicy(spec *plan.Spec) retry.Policy {
 	}
 }
 
-// plan plans a run from its cursor, and reports each page when it is stored. It returns nil only if the
-// plan is complete.
+// plan plans a run starting at its cursor, and reports each page once it is stored. It returns nil only if the plan is
+// complete.
 func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any)) *errcode.Error {
 	ctx = stepContext(ctx, &c.Pass)
 	rules := c.Rules()
@@ -54,7 +54,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 		return backend.AsError(err)
 	}
 	syncer.Emptied = c.Emptied
-	if after == "" && !c.Apart { // a move that has begun has passed this check
+	if after == "" && !c.Apart { // a move in progress already passed this check
 		if err := syncer.CheckSourceLink(ctx); err != nil {
 			return backend.AsError(err)
 		}
@@ -87,11 +87,11 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	if !c.Run.DryRun {
 		planned = w.withVariants(ctx, planned)
 	}
-	if !c.Run.DryRun && !c.Spec.HasRunLimit() { // otherwise no two batches run at a time
+	if !c.Run.DryRun && !c.Spec.HasRunLimit() { // with a run limit, batches run one at a time
 		planned = plan.Split(planned, w.cfg.Nodes(), time.Now)
 	}
 	for page, err := range planned {
-		if ctx.Err() != nil { // the listings have ended early
+		if ctx.Err() != nil { // the listings are incomplete
 			break
 		}
 		if err != nil {
@@ -144,7 +144,7 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	return nil
 }
 
-// checkEnds refuses to begin a run that would verify nothing, or fill the wrong disk.
+// checkEnds rejects a run that would verify nothing or write to the wrong disk.
 func checkEnds(ctx context.Context, syncer *syncio.Syncer, index plan.Table) *errcode.Error {
 	if index.Counts().HasFiles() {
 		if err := syncer.CheckDestination(ctx); err != nil {
@@ -154,7 +154,7 @@ func checkEnds(ctx context.Context, syncer *syncio.Syncer, index plan.Table) *er
 	return syncer.CheckChecksums(ctx)
 }
 
-// compare compares the files of a dry run as a real run does, within the same rate limits.
+// compare compares a dry run's files as a real run would, with the same rate limits.
 func (w *worker) compare(
 	ctx context.Context, syncer *syncio.Syncer, t *request.Spec, entries []plan.Entry,
 ) *errcode.Error {

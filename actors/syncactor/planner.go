@@ -18,15 +18,15 @@ type planner struct {
 	lister *syncio.Lister
 	rules  *plan.Rules
 	index  plan.Table
-	// input lacks the streams. Its cursor follows the pages that were yielded.
+	// input is a template without the streams. Its cursor advances as pages are yielded.
 	input plan.Input
-	// lost is told of lost pages of the index.
+	// lost is called for each lost index page.
 	lost func(error)
 }
 
 type yieldPage = func(*plan.Page, error) bool
 
-// all yields the pages of a run that lists the source. See [syncs.StartPlan] for first.
+// all yields the pages for a run that lists the whole source. See [syncs.StartPlan] for the meaning of first.
 func (p *planner) all(ctx context.Context, first bool) iter.Seq2[*plan.Page, error] {
 	return func(yield yieldPage) {
 		var hides atomic.Bool
@@ -43,8 +43,8 @@ func (p *planner) all(ctx context.Context, first bool) iter.Seq2[*plan.Page, err
 	}
 }
 
-// named yields the pages of a run that covers only the sorted paths. It reads only those pages of the
-// index that it has to change.
+// named yields the pages for a run that covers only the given sorted paths. It reads only the index pages that need to
+// change.
 func (p *planner) named(ctx context.Context, paths []string) iter.Seq2[*plan.Page, error] {
 	return func(yield yieldPage) {
 		if p.rules.DoneFile != "" {
@@ -64,7 +64,7 @@ func (p *planner) named(ctx context.Context, paths []string) iter.Seq2[*plan.Pag
 				rest = nil
 			}
 			mayBeBegun := start != "" && start == p.input.From.After
-			if err != nil || len(own) > 0 || ref.Counts.Removed > 0 || mayBeBegun { // merge meets the error again
+			if err != nil || len(own) > 0 || ref.Counts.Removed > 0 || mayBeBegun { // merge hits the same error and handles it
 				if !p.merge(ctx, p.lister.NamedSource(ctx, own), plan.Table{ref}, yield) {
 					return
 				}
@@ -79,7 +79,7 @@ func (p *planner) named(ctx context.Context, paths []string) iter.Seq2[*plan.Pag
 	}
 }
 
-// splitAfter splits sorted paths into those up to and including last, and the others.
+// splitAfter splits sorted paths into those up to and including last, and the rest.
 func splitAfter(paths []string, last string) (through, after []string) {
 	i, found := slices.BinarySearch(paths, last)
 	if found {
@@ -88,7 +88,7 @@ func splitAfter(paths []string, last string) (through, after []string) {
 	return paths[:i], paths[i:]
 }
 
-// merge yields the pages for files of the source and a part of the index, and reports whether to continue.
+// merge yields the pages that result from merging source files with part of the index. It reports whether to continue.
 func (p *planner) merge(ctx context.Context, source iter.Seq[plan.File], index plan.Table, yield yieldPage) bool {
 	input := p.input
 	input.Index = p.pages.Index(ctx, index, input.From.After, p.lost)

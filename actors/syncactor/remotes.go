@@ -13,10 +13,10 @@ import (
 	"godwit/transfer/remote"
 )
 
-// readRemotes returns the present settings of the remotes of a sync.
+// readRemotes returns the current settings of a sync's remotes.
 func readRemotes(ctx context.Context, stores ends.Stores, spec *plan.Spec) (remotes plan.Remotes, err error) {
 	t := spec.Template
-	t.ID = record.SyncWorkID(spec.Name) // it selects the namespace, and a new sync has none yet
+	t.ID = record.SyncWorkID(spec.Name) // selects the namespace; a new sync has no ID yet
 	read := func(name string) (*remote.Remote, error) {
 		if name == "" {
 			return nil, nil
@@ -34,8 +34,8 @@ func readRemotes(ctx context.Context, stores ends.Stores, spec *plan.Spec) (remo
 	return remotes, err
 }
 
-// awaitRemotes is like readRemotes, but waits for the state store, and until no node logs in as the
-// earlier user of a remote that was just changed.
+// awaitRemotes is like readRemotes, but retries while the state store is unavailable. If a remote just changed, it also
+// waits until no node can still log in as the previous user.
 func (w *worker) awaitRemotes(ctx context.Context, spec *plan.Spec) (plan.Remotes, *errcode.Error) {
 	policy := retry.Soon(retry.Forever, backend.IsTransient, w.cfg.Random)
 	remotes, err := retry.Get(ctx, policy, func() (plan.Remotes, error) { return readRemotes(ctx, w.cfg.Stores, spec) })
@@ -56,8 +56,8 @@ func (w *worker) awaitRemotes(ctx context.Context, spec *plan.Spec) (plan.Remote
 	return remotes, nil
 }
 
-// UsersOf returns the names of the syncs in the namespace of ctx that use a remote, and of those that
-// may do so because their records are unreadable.
+// UsersOf returns the names of the syncs in ctx's namespace that use a remote. It also returns the syncs that might use
+// it, but whose records are unreadable.
 func (s *Requests) UsersOf(ctx context.Context, remote string) (names, unreadable []string, _ error) {
 	all, err := s.all(ctx)
 	for _, state := range all {

@@ -12,7 +12,7 @@ import (
 func (w *worker) renameFolders(ctx context.Context, c *syncs.RenameFolders) (syncs.Result, *errcode.Error) {
 	ctx = stepContext(ctx, &c.Pass)
 	syncer, err := w.cfg.NewSyncer(c.Spec, c.Rules())
-	if err != nil { // the planner reports it, or waits
+	if err != nil { // the planner reports the error or waits
 		return syncs.FoldersRenamed{}, nil
 	}
 	var renamed syncs.FoldersRenamed

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// reportEnd logs an ended run, and exports its span. The next owner does so again if this one stops
-// before it has wrapped up the run, because a second line is better than none. It returns the cause that it has logged.
+// reportEnd logs a finished run, exports its span, and returns the logged cause. If this owner stops before wrapping up
+// the run, the next owner reports it again, since a duplicate is better than a missing entry.
 func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) plan.Failure {
 	run := &end.Run
 	cause := w.causeOf(ctx, run)
@@ -29,11 +29,11 @@ func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) plan.Failure 
 	return cause
 }
 
-// causeOf returns the error of a run or, if it is incomplete, its most frequent failure. The result is
-// the zero value if there is neither.
+// causeOf returns a run's error or, if the run is incomplete, its most frequent failure. It returns the zero value if
+// there is neither.
 func (w *worker) causeOf(ctx context.Context, run *syncs.Run) plan.Failure {
 	if run.Status == syncs.StatusIncomplete {
-		// If the report cannot be read, the counts still say that files have failed.
+		// If the report cannot be read, the counts still show that files failed.
 		failures, _ := w.pages.Failures(ctx, run.Number, run.Table, run.FolderErrors)
 		if len(failures) > 0 {
 			return failures[0]

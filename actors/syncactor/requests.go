@@ -22,8 +22,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Requests has the requests for the syncs of all nodes. It is safe for concurrent use. The states
-// that it returns contain secrets, and its errors are *errcode.Error.
+// Requests sends requests to syncs on any node. It is safe for concurrent use. The states that it returns contain
+// secrets, and its errors are *errcode.Error.
 type Requests struct {
 	*Endings
 	Explainer
@@ -34,33 +34,32 @@ type Requests struct {
 	Stores  ends.Stores
 	Pages   pages.Objects
 	Records *record.Store
-	// RequireFormat refuses a record format that some node cannot run.
+	// RequireFormat returns an error if any node does not support the given record format.
 	RequireFormat func(format func() uint32) *errcode.Error
 	// Namespaces is nil if there is only the default namespace.
 	Namespaces namespace.Directory
-	// OnDemand is set if the node runs only for the duration of commands.
+	// OnDemand is set if the node runs only while commands use it.
 	OnDemand bool
 }
 
-// Explainer finds out what holds back a run.
+// Explainer determines what is slowing down a run.
 type Explainer interface {
-	// SyncLimits returns the quotas and limits that hold back the files of a sync.
+	// SyncLimits returns the quotas and limits that are delaying a sync's files.
 	SyncLimits(ctx context.Context, name string) []string
 }
 
-// Create records a sync, whose spec must be normalized. If a sync of that name exists, it must have
-// the same settings, unless replace is set. If run is set, Create also requests a run, as
-// [Requests.Run] does. With replace and spec.DryRun it starts a [syncs.Preview] and stores no settings; see
-// CreateSyncRequest for the exceptions.
+// Create creates a sync from a normalized spec. If a sync with that name exists, it must have the same settings, unless
+// replace is set. If run is set, Create also requests a run, as [Requests.Run] does. With replace and spec.DryRun it
+// starts a [syncs.Preview] and stores no settings; see CreateSyncRequest for the exceptions.
 func (s *Requests) Create(ctx context.Context, spec *plan.Spec, replace, run bool) (*syncs.State, error) {
 	return s.create(ctx, spec, &recordpb.SyncCall{Replace: replace, Run: run})
 }
 
-// updateAttempts is how often Update begins again because of concurrent changes.
+// updateAttempts is the maximum number of attempts that Update makes in the face of concurrent changes.
 const updateAttempts = 5
 
-// Update replaces the settings of a sync with the normalized result of change, which is called again if
-// another request has changed them meanwhile.
+// Update replaces a sync's settings with the result of change, which must be normalized. change is called again if
+// another request modified the settings concurrently.
 func (s *Requests) Update(ctx context.Context, name string, change func(*plan.Spec) (*plan.Spec, error)) (*syncs.State, error) {
 	for attempt := 1; ; attempt++ {
 		old, err := s.getWhole(ctx, name)
@@ -84,7 +83,7 @@ func (s *Requests) Update(ctx context.Context, name string, change func(*plan.Sp
 	}
 }
 
-// create adds the settings to a call, and sends it.
+// create adds the settings to call and sends it.
 func (s *Requests) create(ctx context.Context, spec *plan.Spec, call *recordpb.SyncCall) (*syncs.State, error) {
 	own := *spec
 	if err := s.check(ctx, spec); err != nil {
@@ -93,7 +92,7 @@ func (s *Requests) create(ctx context.Context, spec *plan.Spec, call *recordpb.S
 	if err := s.RequireFormat(func() uint32 { return record.SyncFormat(spec) }); err != nil {
 		return nil, err
 	}
-	if len(call.GetBasedOn()) == 0 { // an update keeps the servers, whatever the environment of its command
+	if len(call.GetBasedOn()) == 0 { // an update keeps the servers, regardless of the caller's environment
 		own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
 	}
 	found := findDisks(s.Stores, &own)
@@ -129,7 +128,7 @@ func (s *Requests) check(ctx context.Context, spec *plan.Spec) error {
 		return err
 	}
 	if err := rules.Check(ctx, &file); err != nil {
-		return cmp.Or(rules.Check(ctx, &spec.Template), err) // name the folder instead of the example
+		return cmp.Or(rules.Check(ctx, &spec.Template), err) // report the folder, not the sample file
 	}
 	if err := rules.CheckTask(spec.Task); err != nil {
 		return err
@@ -180,7 +179,7 @@ func (s *Requests) Get(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpGet)
 }
 
-// getWhole is like Get, but also returns the sealed settings and a part of the work in progress.
+// getWhole is like Get, but also returns the encrypted settings and part of the in-progress state.
 func (s *Requests) getWhole(ctx context.Context, name string) (*syncs.Sync, error) {
 	res := &recordpb.Sync{}
 	if err := entity.Ask(ctx, s.Router, syncAt(name), message.OpGet, &recordpb.SyncCall{}, res); err != nil {
@@ -193,8 +192,8 @@ func (s *Requests) getWhole(ctx context.Context, name string) (*syncs.Sync, erro
 	return &syncs.Sync{State: *state, Work: record.DecodeSyncWork(res.GetWork()), Sealed: syncs.Sealed{Sync: res.GetSealed()}}, nil
 }
 
-// getOrRead is like Get, but returns the recorded state of a sync whose owner this node cannot ask, as
-// when commands and a service share a data folder.
+// getOrRead is like Get, but falls back to the stored state if this node cannot contact the sync's owner, as when
+// commands and a service share a data folder.
 func (s *Requests) getOrRead(ctx context.Context, name string) (*syncs.State, error) {
 	state, err := s.Get(ctx, name)
 	if !errcode.Has(err, errcode.NotOwner) {
@@ -203,7 +202,7 @@ func (s *Requests) getOrRead(ctx context.Context, name string) (*syncs.State, er
 	return s.read(ctx, name)
 }
 
-// read returns the recorded state of a sync.
+// read returns a sync's stored state.
 func (s *Requests) read(ctx context.Context, name string) (*syncs.State, error) {
 	rec, failure := s.Records.ReadEntity(ctx, syncAt(name))
 	if failure != nil {
@@ -219,17 +218,17 @@ func (s *Requests) read(ctx context.Context, name string) (*syncs.State, error) 
 	return s.decode(name, recorded)
 }
 
-// List returns the first syncs in the namespace of ctx after a name, and whether there are more.
-// Drafts are included. A sync that was set aside has only its name, and a failed run with the reason.
+// List returns up to limit syncs in ctx's namespace, starting after the given name, and reports whether there are more.
+// Drafts are included. A quarantined sync has only its name and a failed run that holds the reason.
 func (s *Requests) List(ctx context.Context, after string, limit int) ([]*syncs.State, bool, error) {
 	return entity.Page(ctx, s.Lister, record.KindSync, after, limit, errcode.SyncNotFound, s.getOrRead, func(name string, why *errcode.Error) *syncs.State {
 		return &syncs.State{Spec: plan.Spec{Name: name}, Runs: []syncs.Run{{Status: syncs.StatusFailed, Err: why}}}
 	})
 }
 
-// Run requests a run that lists the source after the call; see [syncs.State.Requested]. An unfinished
-// run is resumed and ends first. A dry run is a [syncs.Preview], and changes nothing else. With
-// files, the run covers only those paths.
+// Run requests a run that lists the source at some point after this call; see [syncs.State.Requested]. An unfinished
+// run is resumed and completed first. A dry run is a [syncs.Preview], and changes nothing else. If files are given, the
+// run covers only those paths.
 func (s *Requests) Run(ctx context.Context, name string, dryRun bool, files ...string) (*syncs.State, error) {
 	call := &recordpb.SyncCall{DryRun: dryRun, Files: files}
 	if !dryRun && len(files) == 0 {
@@ -242,32 +241,32 @@ func (s *Requests) Run(ctx context.Context, name string, dryRun bool, files ...s
 	return s.call(ctx, name, message.OpRun, call)
 }
 
-// Repeat is like [Requests.Run] for a run that no person has asked for; see [syncs.RequestRun].
+// Repeat is like [Requests.Run], but for an automatic run that no user requested; see [syncs.RequestRun].
 func (s *Requests) Repeat(ctx context.Context, name string) (*syncs.State, error) {
 	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{KeepOrder: true})
 }
 
-// Continue is like [Requests.Resume] for a caller that has followed the run; see [syncs.Resume].
+// Continue is like [Requests.Resume], but for a caller that was watching the run; see [syncs.Resume].
 func (s *Requests) Continue(ctx context.Context, name string) (*syncs.State, error) {
 	return s.call(ctx, name, message.OpResume, &recordpb.SyncCall{Followed: true})
 }
 
-// Pause stops the active run and the schedule until Resume.
+// Pause stops the active run and the schedule until Resume is called.
 func (s *Requests) Pause(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpPause)
 }
 
-// Interrupt stops the active run until a command resumes it. Unlike Pause, it records no wish of a user.
+// Interrupt stops the active run until a command resumes it. Unlike Pause, it is not recorded as a user request.
 func (s *Requests) Interrupt(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpInterrupt)
 }
 
-// Resume ends a pause. An unfinished run is followed by a new one.
+// Resume resumes a paused sync. If a run was unfinished, a new one follows it.
 func (s *Requests) Resume(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpResume)
 }
 
-// Cancel ends the active run and drops a queued run.
+// Cancel cancels the active run and any queued run.
 func (s *Requests) Cancel(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpCancel)
 }
@@ -283,7 +282,7 @@ func (s *Requests) Acknowledge(ctx context.Context, name string, run int64) (*sy
 	return s.call(ctx, name, message.OpAcknowledge, &recordpb.SyncCall{AcknowledgedRun: run})
 }
 
-// Delete removes a sync with its index, even if its record is unreadable. The files at the destination stay.
+// Delete removes a sync and its index, even if its record is unreadable. Files at the destination are kept.
 func (s *Requests) Delete(ctx context.Context, name string) error {
 	_, err := s.ask(ctx, name, message.OpDelete)
 	if err != nil && backend.AsError(err).Code.Retryable() {
@@ -292,7 +291,7 @@ func (s *Requests) Delete(ctx context.Context, name string) error {
 	if !syncAt(name).Unreadable(err) {
 		return err
 	}
-	// The batches of the sync remove themselves when they find it gone.
+	// The sync's batches remove themselves once they find that it is gone.
 	owners, err := pages.Owners(ctx, s.Pages)
 	if err != nil {
 		return backend.StoreError(err)
@@ -311,7 +310,7 @@ func (s *Requests) Delete(ctx context.Context, name string) error {
 	return nil
 }
 
-// explainSlowRemoval returns the outcome of a removal that has ended with a temporary error.
+// explainSlowRemoval returns the error to report for a removal that failed with a temporary error.
 func (s *Requests) explainSlowRemoval(ctx context.Context, name string, cause error) error {
 	state, err := s.Get(ctx, name)
 	if err != nil || !state.BeingRemoved() {
@@ -321,7 +320,7 @@ func (s *Requests) explainSlowRemoval(ctx context.Context, name string, cause er
 		"this can take a few minutes if a server is unreachable", namespace.Plain(name))
 }
 
-// all returns the syncs and drafts in the namespace of ctx.
+// all returns all syncs and drafts in ctx's namespace.
 func (s *Requests) all(ctx context.Context) (all []*syncs.State, _ error) {
 	for after := ""; ; {
 		page, more, err := s.List(ctx, after, 100)
@@ -333,7 +332,7 @@ func (s *Requests) all(ctx context.Context) (all []*syncs.State, _ error) {
 	}
 }
 
-// RemoveDrafts removes the drafts in the namespace of ctx, unless it also has a sync.
+// RemoveDrafts removes the drafts in ctx's namespace, unless the namespace also contains a real sync.
 func (s *Requests) RemoveDrafts(ctx context.Context) error {
 	all, err := s.all(ctx)
 	if err != nil || slices.ContainsFunc(all, func(state *syncs.State) bool { return !state.Draft }) {

@@ -12,7 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// CreateBound is like [Requests.Create] with a run, which is bound to a preview of any sync with the same folders.
+// CreateBound is like [Requests.Create] with run set, but binds the run to a preview. The preview may come from any
+// sync with the same folders.
 func (s *Requests) CreateBound(ctx context.Context, spec *plan.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error) {
 	binding, err := s.bind(ctx, spec, preview)
 	if err != nil {
@@ -21,7 +22,7 @@ func (s *Requests) CreateBound(ctx context.Context, spec *plan.Spec, replace boo
 	return s.create(ctx, spec, &recordpb.SyncCall{Replace: replace, Run: true, Binding: binding})
 }
 
-// RunBound is like [Requests.Run], and binds the run to a preview. An unfinished run that it resumes is bound too.
+// RunBound is like [Requests.Run], but binds the run to a preview. An unfinished run that it resumes is bound too.
 func (s *Requests) RunBound(ctx context.Context, name string, preview syncs.PreviewID) (*syncs.State, error) {
 	state, err := s.Get(ctx, name)
 	if err != nil {
@@ -34,7 +35,7 @@ func (s *Requests) RunBound(ctx context.Context, name string, preview syncs.Prev
 	return s.call(ctx, name, message.OpRun, &recordpb.SyncCall{Binding: binding})
 }
 
-// RunFailed is like [Requests.Run] for the files that have failed in the last run. Unless preview is nil, the
+// RunFailed is like [Requests.Run], but covers only the files that failed in the last run. If preview is not nil, the
 // run is bound to it.
 func (s *Requests) RunFailed(ctx context.Context, name string, dryRun bool, preview *syncs.PreviewID) (*syncs.State, error) {
 	state, err := s.Get(ctx, name)

@@ -12,9 +12,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// In this file, changed is nil, or has settings that a remote in the namespace of ctx is about to get.
+// In this file, the parameter changed is either nil or the pending new settings for a remote in ctx's namespace.
 
-// CheckRemoteChange refuses new settings of a remote with which two syncs would delete in one place.
+// CheckRemoteChange rejects a change to a remote that would make two syncs delete files in the same location.
 func (s *Requests) CheckRemoteChange(ctx context.Context, changed *remote.Remote) error {
 	all, err := s.all(ctx)
 	if err != nil {
@@ -40,10 +40,10 @@ func (s *Requests) CheckRemoteChange(ctx context.Context, changed *remote.Remote
 	return nil
 }
 
-// checkOtherNamespaces refuses a sync that would delete in the same place as one of another namespace.
-// Its errors reveal nothing else about that namespace.
+// checkOtherNamespaces rejects a sync that would delete files in the same location as a sync in another namespace. Its
+// errors reveal nothing else about that namespace.
 func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *plan.Spec, changed *remote.Remote) *errcode.Error {
-	if s.Namespaces == nil || !spec.Deletes() || spec.Template.Destination.Scheme().IsLocal() { // no folder has two owners
+	if s.Namespaces == nil || !spec.Deletes() || spec.Template.Destination.Scheme().IsLocal() { // namespaces never share a local folder
 		return nil
 	}
 	for _, other := range s.Namespaces.All() {
@@ -66,8 +66,8 @@ func (s *Requests) checkOtherNamespaces(ctx context.Context, spec *plan.Spec, ch
 	return nil
 }
 
-// findConflict returns the name of another sync that deletes where spec does, or "". Different users of a
-// file server may have different folders at one URL, so they are no rivals.
+// findConflict returns the name of another sync that deletes files in the same location as spec, or "". Syncs that log
+// in as different users do not conflict, because the same URL may map to different folders.
 func (s *Requests) findConflict(ctx context.Context, spec *plan.Spec, changed *remote.Remote, among []*syncs.State) (string, error) {
 	own, user, err := s.locate(ctx, spec, changed)
 	if err != nil {
@@ -88,8 +88,8 @@ func (s *Requests) findConflict(ctx context.Context, spec *plan.Spec, changed *r
 	return "", nil
 }
 
-// locate returns the settings of the next run of a sync, and its user at the destination. A sync that
-// cannot follow its remotes stays where it is.
+// locate returns the settings that a sync's next run would use, and its user name at the destination. If the remotes'
+// current settings cannot be applied, the sync's own settings are returned.
 func (s *Requests) locate(ctx context.Context, spec *plan.Spec, changed *remote.Remote) (_ *plan.Spec, user string, _ error) {
 	remotes, err := readRemotes(ctx, s.Stores, spec)
 	if err != nil && backend.AsError(err).Code.Retryable() {

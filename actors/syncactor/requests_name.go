@@ -11,11 +11,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxFamily is how many syncs of one family are examined. Further ones are found by their derived names.
+// maxFamily is the maximum number of syncs examined in one name family. Any others are found by their derived names.
 const maxFamily = 20
 
-// Name returns the plain name of the sync with which a command does the work of a normalized spec; see
-// [syncs.NameFor]. The name in spec is the one under which release 0.5.0 has recorded that work.
+// Name returns the unqualified name of the sync that a command should use for a normalized spec; see [syncs.NameFor].
+// spec.Name is the name that release 0.5.0 used for the same sync.
 func (s *Requests) Name(ctx context.Context, spec *plan.Spec, command string) (string, error) {
 	own := *spec
 	own.Template.Site = s.Stores.For(ctx).SiteOf(&own.Template)
@@ -33,11 +33,11 @@ func (s *Requests) Name(ctx context.Context, spec *plan.Spec, command string) (s
 	}
 	for _, other := range known {
 		switch list := other.Spec.LongList; {
-		case list.Paths == 0: // checksums are no part of the identity
+		case list.Paths == 0: // checksums are not part of a sync's identity
 		case list == own.LongList:
 			other.Spec.Filter.Files = own.Filter.Files
 		default:
-			// A sync that has lost its paths matches no command, so the work gets another name.
+			// A sync whose path list is lost matches no command, so the command gets a different name.
 			if err := s.readList(ctx, other); err != nil && !syncAt(other.Spec.Name).Unreadable(err) {
 				return "", err
 			}

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// checkEnded refuses a run that does not exist or has not ended.
+// checkEnded returns an error if a run does not exist or is unfinished.
 func checkEnded(name string, run *syncs.Run) error {
 	if run == nil || !run.Status.Ended() {
 		return errcode.Errorf(errcode.State, "sync %s is still running or has no finished run; see 'godwit sync show %[1]s'", name)
@@ -21,7 +21,7 @@ func checkEnded(name string, run *syncs.Run) error {
 	return nil
 }
 
-// entries calls read with the state of a sync, and yields the resulting entries.
+// entries calls read with a sync's state and yields the resulting entries.
 func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.Sync) (iter.Seq2[[]plan.Entry, error], error)) iter.Seq2[[]plan.Entry, error] {
 	return func(yield func([]plan.Entry, error) bool) {
 		state, err := s.getWhole(ctx, name)
@@ -48,8 +48,8 @@ func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.Sy
 	}
 }
 
-// Report yields the entries of a run that have one of the outcomes, or all entries. See
-// [syncs.State.Reported] for the number. Any other run has only its changes.
+// Report yields a run's entries that have one of the given outcomes, or all entries if none are given. See
+// [syncs.State.Reported] for the meaning of number. For other runs, only the changed entries are available.
 func (s *Requests) Report(ctx context.Context, name string, number int64, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
 	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]plan.Entry, error], error) {
 		run := state.Reported(number)
@@ -63,7 +63,7 @@ func (s *Requests) Report(ctx context.Context, name string, number int64, only [
 	})
 }
 
-// Changes yields what a run has changed after a path, even while it proceeds; see [pages.Store.Changes].
+// Changes yields a run's changes after the given path, even while the run is in progress; see [pages.Store.Changes].
 func (s *Requests) Changes(ctx context.Context, name string, number int64, after string, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
 	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]plan.Entry, error], error) {
 		return s.changes(ctx, state, number, after, only)
@@ -79,14 +79,13 @@ func (s *Requests) changes(ctx context.Context, state *syncs.Sync, number int64,
 		return nil, errcode.Errorf(errcode.State, "sync %s has no report for run %d; see 'godwit sync history %[1]s'", namespace.Plain(state.Spec.Name), number)
 	case run.DryRun:
 		run = &syncs.Run{}
-	case !run.Status.Ended() && !state.Work.Announce: // during the wrap-up, an ended run is still shown as running
+	case !run.Status.Ended() && !state.Work.Announce: // a finished run is shown as running until it is wrapped up
 		run = &syncs.Run{Number: run.Number, Status: run.Status, Table: state.Work.Done}
 	}
 	return s.pagesOf(&state.State).Changes(ctx, run, after, only), nil
 }
 
-// Verify compares the destination of a sync with its index. If content is set, Verify also reads
-// the files.
+// Verify compares a sync's destination with its index. If content is set, it also reads the files.
 func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]plan.Entry, error] {
 	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]plan.Entry, error], error) {
 		spec := &state.Spec
@@ -111,7 +110,7 @@ func (s *Requests) Verify(ctx context.Context, name string, content bool) iter.S
 	})
 }
 
-// Failures groups the failures of the last run by code.
+// Failures returns the last run's failures, grouped by error code.
 func (s *Requests) Failures(ctx context.Context, state *syncs.State) ([]plan.Failure, error) {
 	run := state.Last()
 	return s.pagesOf(state).Failures(ctx, run.Number, run.Table, run.FolderErrors)

@@ -11,16 +11,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A sync that is about to become idle is checked every takeoverPoll, for at most takeoverTimeout. If it only
-// cleans up after its run, it gets cleanupTimeout for that.
+// A takeover polls the previous sync every takeoverPoll until it is idle, for at most takeoverTimeout. If that sync is
+// only cleaning up after its run, the takeover waits for cleanupTimeout instead.
 const (
 	cleanupTimeout  = 2 * time.Second
 	takeoverPoll    = 100 * time.Millisecond
 	takeoverTimeout = 20 * time.Second
 )
 
-// takeover makes sure that only one sync deletes in a place; see [syncs.DecideTakeover]. It returns
-// the change with which spec takes over from another sync, or nil.
+// takeover ensures that only one sync deletes files in a location; see [syncs.DecideTakeover]. It returns the source
+// change with which spec takes over from another sync, or nil.
 func (s *Requests) takeover(ctx context.Context, spec *plan.Spec, replace bool) (*plan.SourceChange, error) {
 	if !syncs.MayHaveRivals(spec, replace) {
 		return nil, nil
@@ -40,7 +40,7 @@ func (s *Requests) takeover(ctx context.Context, spec *plan.Spec, replace bool) 
 		case refusal != nil:
 			return nil, refusal
 		case takeover.Change != nil:
-			// The list includes syncs of other owners, which cannot hand over their index.
+			// The list includes syncs owned by other processes, which cannot hand over their index.
 			if _, err := s.Get(ctx, takeover.Change.Predecessor); errcode.Has(err, errcode.NotOwner) {
 				return nil, err
 			}
@@ -54,8 +54,8 @@ func (s *Requests) takeover(ctx context.Context, spec *plan.Spec, replace bool) 
 			}
 			canceled = true
 		case takeover.Cancel && time.Since(began) > cleanupTimeout:
-			// Removing the partial files takes minutes while their server is away, but the index is already final.
-			// Giving up would leave neither sync to deliver anything.
+			// Removing the partial files takes minutes if their server is unreachable, but the index is already final.
+			// Giving up here would leave both syncs stopped.
 			if other, err := s.getWhole(ctx, takeover.Busy); err == nil && other.Work.Announce && !other.Queued {
 				change := other.Handover(spec)
 				change.PredecessorCanceled = true

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// withVariants chooses the ids for the transfers of a plan. Only a plan with a large file lists the
-// transfers that exist.
+// withVariants chooses the IDs for a plan's transfers. Existing transfers are listed only if the plan contains a large
+// file.
 func (w *worker) withVariants(ctx context.Context, planned iter.Seq2[*plan.Page, error]) iter.Seq2[*plan.Page, error] {
 	var variants *syncid.Variants
 	choose := func(entries []plan.Entry) (err error) {

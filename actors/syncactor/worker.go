@@ -19,21 +19,20 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// worker executes the calls of one activity, one at a time, and its planner beside them. Both run outside
-// the actor.
+// worker executes one activity's calls sequentially, and runs its planner concurrently. Both run outside the actor.
 type worker struct {
-	// ctx ends with the activity.
+	// ctx is canceled when the activity finishes.
 	ctx    context.Context
 	cancel context.CancelFunc
 
 	cfg *Config
-	// name is the name of the sync, and prefix is where its pages are.
+	// name is the sync's name, and prefix is the key prefix for its pages.
 	name, prefix string
 	pages        *pages.Store
 	spans        tracing.Runs
 	flush        owner.Flush
 	checkpointed lastCheckpoint
-	// confirmMounts fails if a disk has been unmounted since checkMounts.
+	// confirmMounts returns an error if a disk was unmounted since checkMounts.
 	confirmMounts func(context.Context) *errcode.Error
 	destination   syncio.FolderWatch
 }
@@ -46,7 +45,7 @@ func newWorker(ctx context.Context, cfg *Config, name string, created time.Time)
 	return w
 }
 
-// execute executes a call and returns its result. It passes earlier events to report.
+// execute executes a call and returns its result. It passes intermediate events to report.
 func (w *worker) execute(ctx context.Context, call syncs.Call, report func(any)) syncs.Result {
 	var result syncs.Result = syncs.CallEnded{}
 	var err *errcode.Error
@@ -62,7 +61,7 @@ func (w *worker) execute(ctx context.Context, call syncs.Call, report func(any))
 	case syncs.FinishFolders:
 		result = w.finishFolders(ctx, &c, report)
 	case syncs.FindFailures:
-		failures, _ := w.pages.Failures(ctx, c.Run, c.Table, c.FolderErrors) // without a report, the run ends as incomplete
+		failures, _ := w.pages.Failures(ctx, c.Run, c.Table, c.FolderErrors) // without a report, the run is marked incomplete
 		result = syncs.FailuresFound{Failures: failures}
 	case syncs.PollBatches:
 		result = w.pollBatches(ctx, &c)
@@ -121,7 +120,8 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 		return
 	}
 	w.cfg.tellBatches(ctx, c.Batches, message.OpDelete)
-	// The tasks come first, because a successor may remove this sync while its transfers wait for their server.
+	// Create the tasks first, because a successor may remove this sync while its transfers are waiting for their
+	// server.
 	w.createTasks(ctx, c.Tasks...)
 	w.createTasks(ctx, c.Notices.Tasks(cause)...)
 	if c.RemoveTransfers {
@@ -133,7 +133,7 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 	if err := w.removeOrphans(ctx, c.Spec, &c.Ended.Run); err != nil {
 		w.warn(ctx, orphanProblem, backend.AsError(err))
 	}
-	w.detectRollback(ctx) // an older record needs the pages that the sweep removes
+	w.detectRollback(ctx) // a rolled-back record would need the pages swept below
 	w.tryPages(ctx, "failed to remove old sync pages", func() error { return w.pages.Sweep(ctx, c.Through, c.Keep...) })
 }
 
@@ -141,7 +141,7 @@ func (w *worker) removeTransfers(ctx context.Context) {
 	w.cfg.Transfers.RemoveAll(ctx, syncid.Prefix(w.name))
 }
 
-// removeSync deletes another sync, and retries while it cannot be reached.
+// removeSync deletes another sync, retrying while it is unreachable.
 func (w *worker) removeSync(ctx context.Context, name string) {
 	for {
 		err := entity.Ask(ctx, w.cfg.Cluster, syncAt(name), message.OpDelete, &recordpb.SyncCall{}, nil)
@@ -160,7 +160,7 @@ func (w *worker) warn(ctx context.Context, problem string, err *errcode.Error) {
 	w.cfg.warn(ctx, w.name, problem, err)
 }
 
-// warn logs a problem of a sync, unless err is nil or ctx has ended.
+// warn logs a problem with a sync, unless err is nil or ctx is done.
 func (c *Config) warn(ctx context.Context, sync, problem string, err *errcode.Error) {
 	if err != nil && ctx.Err() == nil {
 		c.Logger.WarnContext(ctx, "sync error",

@@ -79,7 +79,7 @@ func (t *taskActor) Receive(ctx actor.Context) {
 // Load decodes the task's record. body is nil if the task does not exist.
 func (t *taskActor) Load(ctx actor.Context, body []byte) error {
 	entity.StopTimers(t.timer)
-	t.awaited = nil // the wait ended with the previous scope
+	t.awaited = nil // the wait was canceled with the previous scope
 	t.body = &recordpb.Task{}
 	t.exists = body != nil
 	if !t.exists {
@@ -120,7 +120,7 @@ func (t *taskActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *a
 	case task.Event:
 		return t.answerAfter(to, msg)
 	case cancelWaiting:
-		if t.state.Attempts > 0 || t.state.Spec.Kind != task.Exec { // a former owner may have sent an unrecorded request
+		if t.state.Attempts > 0 || t.state.Spec.Kind != task.Exec { // a previous owner may have sent a request without recording it
 			return errcode.Errorf(errcode.State, "task may have started")
 		}
 		return t.answerAfter(to, task.Cancel{})

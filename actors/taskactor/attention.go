@@ -10,7 +10,7 @@ import (
 // Attention returns why the task needs attention, or nil.
 func (t *taskActor) Attention() *errcode.Error { return t.state.Attention() }
 
-// logFailure logs the end of an attempt that has failed. The argument before is the phase before the event.
+// logFailure logs a failed attempt. before is the task's phase before the event.
 func (t *taskActor) logFailure(ev task.Event, before task.Phase) {
 	s := &t.state
 	_, interrupted := ev.(task.Interrupted)
@@ -24,7 +24,7 @@ func (t *taskActor) logFailure(ev task.Event, before task.Phase) {
 	case s.OfSync():
 		trigger = slog.String("sync", s.Spec.Tag)
 	}
-	// The subject of the error is omitted, because the path of a webhook may be a secret.
+	// The error's subject is omitted, because a webhook's path may be a secret.
 	logger := t.cfg.Logger.With(slog.String("task", s.ID), trigger, slog.Int("attempts", s.Attempts),
 		slog.String("code", string(s.Err.Code)), slog.String("error", s.Err.Message))
 	if s.Phase.Ended() {

@@ -31,7 +31,7 @@ import (
 // larger event without its members, and a command receives it as a stream.
 const maxEvent = 16 << 20
 
-// Deliverer makes attempts of tasks. It is safe for concurrent use.
+// Deliverer executes task attempts. It is safe for concurrent use.
 type Deliverer struct {
 	// Node is the name of this node.
 	Node    string
@@ -40,29 +40,28 @@ type Deliverer struct {
 	Records *record.Store
 	Actions Actions
 	Logger  *slog.Logger
-	// HostRules returns the current limits of hosts. It must not block.
+	// HostRules returns the current per-host limits. It must not block.
 	HostRules func() *hostlimit.Rules
 
-	semaphores sync.Map // by host or command, and limit
+	semaphores sync.Map // keyed by host or command, and limit
 }
 
-// Intake creates the transfers of tasks.
+// Intake creates the transfers that tasks submit.
 type Intake interface {
-	// CreateAccepted records a new transfer, whatever the quota of waiting transfers, or returns the
-	// existing one with this id if the specs are the same.
+	// CreateAccepted creates a transfer, bypassing the quota on waiting transfers. If a transfer with the same ID and
+	// spec exists, it is returned instead.
 	CreateAccepted(ctx context.Context, spec request.Spec, start, replace bool) (_ *record.View, created bool, _ error)
 }
 
-// deliveryOutcome is the result of an attempt. Submitted has the transfers that the attempt
-// created.
+// deliveryOutcome is the result of an attempt. Submitted lists the transfers that the attempt created.
 type deliveryOutcome struct {
 	Number    int
 	Attempt   task.Attempt
 	Submitted []string
 }
 
-// attempt makes the attempt with the given number. If ctx ends, the outcome is unknown, and the
-// next owner repeats the attempt under the same id.
+// attempt executes the attempt with the given number. If ctx is canceled, the outcome is unknown, and the next owner
+// repeats the attempt with the same ID.
 func (d *Deliverer) attempt(ctx context.Context, t *task.State, number int) *deliveryOutcome {
 	out := &deliveryOutcome{Number: number, Attempt: task.Attempt{Start: time.Now().UTC(), Node: d.Node}}
 	ctx = caller.WithNamespace(ctx, namespace.Of(t.ID))
@@ -80,8 +79,7 @@ func (d *Deliverer) attempt(ctx context.Context, t *task.State, number int) *del
 	return out
 }
 
-// sendWebhook sends the event to the receiver, and falls back to simpler forms if the receiver
-// refuses the first form.
+// sendWebhook sends the event to the receiver, falling back to simpler formats if the receiver rejects it.
 func (d *Deliverer) sendWebhook(ctx context.Context, t *task.State, out *deliveryOutcome) {
 	if t.HasEventData() {
 		event, err := d.Actions.Notice(t.ID, t.Created, t)
@@ -124,7 +122,7 @@ func renderError(err error) *errcode.Error {
 	return errcode.Errorf(errcode.Internal, "failed to render event: %v", err)
 }
 
-// send sends an event. It is delivered if the status of the response is 2xx.
+// send posts an event to a webhook. Any 2xx response counts as delivered.
 func (d *Deliverer) send(ctx context.Context, to request.Webhook, how task.Hook, event webhook.Event, out *deliveryOutcome) {
 	if d.Actions.Deliver == nil {
 		out.Attempt.Err = errcode.Errorf(errcode.Internal, "webhooks are not supported on this node")
@@ -227,19 +225,19 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 	}
 }
 
-// attentionIn returns the code of the attention in the data of an event, or "".
+// attentionIn returns the attention code in an event's data, or "".
 func attentionIn(data []byte) errcode.Code {
 	var work struct {
 		Attention struct {
 			Code errcode.Code `json:"code"`
 		} `json:"attention"`
 	}
-	_ = json.Unmarshal(data, &work) // the node has encoded the data
+	_ = json.Unmarshal(data, &work) // this node encoded the data
 	return work.Attention.Code
 }
 
-// submitAll creates a transfer for each completed member. Their ids are derived from task and
-// member, so that repeated attempts create no duplicates. A refused transfer does not stop the others.
+// submitAll creates a transfer for each completed member. The IDs are derived from the task and the member, so that
+// retries create no duplicates. A rejected transfer does not stop the others.
 func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryOutcome) {
 	c, err := d.groupOf(ctx, t)
 	if err != nil {
@@ -262,7 +260,7 @@ func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryO
 		switch {
 		case err == nil:
 			out.Submitted = append(out.Submitted, id)
-		case ctx.Err() != nil, err.Code.Retryable(): // during an outage, each further member would wait for the same error
+		case ctx.Err() != nil, err.Code.Retryable(): // during an outage, all other members would fail too
 			return err
 		default:
 			refused.Add(m.Spec.ID, err)
@@ -287,9 +285,9 @@ func (d *Deliverer) submit(ctx context.Context, t *task.State, m *transfer.State
 	return spec.ID, nil
 }
 
-// sendNotice writes a notification to the log, or sends it to the webhook of its channel.
+// sendNotice writes a notification to the log, or sends it to its channel's webhook.
 func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *deliveryOutcome) {
-	if t.CompletionGroup != "" { // a group knows only the phases of its members
+	if t.CompletionGroup != "" { // the group tracks only phases, so add member warnings here
 		told := *t
 		told.Spec.Text = request.WithWarning(t.Spec.Text, d.memberWarnings(ctx, t.CompletionGroup))
 		t = &told
@@ -318,6 +316,6 @@ func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *delivery
 		out.Attempt.Err = renderError(err)
 		return
 	}
-	// A channel is a webhook of the operator, so the node calls it with its own permissions.
+	// A channel's webhook is configured by the operator, so the node calls it with its own permissions.
 	d.send(caller.WithNamespace(ctx, namespace.Default), to, task.Hook{Headers: t.Spec.Headers}, event, out)
 }

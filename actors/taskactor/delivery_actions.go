@@ -14,35 +14,35 @@ import (
 	"godwit/transfer/task"
 )
 
-// Actions has the functions that tasks need. Each may be nil if this node does not support it.
-// Deliver and Run act with the permissions of their context's namespace.
+// Actions holds the functions that tasks need. Each may be nil if this node does not support it. Deliver and Run use
+// the permissions of their context's namespace.
 type Actions struct {
 	// Deliver sends a webhook. *webhook.Client has a matching method.
 	Deliver func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error)
-	// Run runs one of the commands that the node's configuration names.
+	// Run runs one of the commands defined in the node's configuration.
 	Run func(ctx context.Context, c Command) CommandResult
-	// Limit returns the maximum number of concurrent runs of a command, or 0 if there is none.
+	// Limit returns the maximum number of concurrent runs of a command, or 0 for no limit.
 	Limit func(command string) int
-	// Channel returns the webhook for the notifications of a channel.
+	// Channel returns the webhook for a notification channel.
 	Channel func(name string) (request.Webhook, bool)
-	// Member renders a member of a group for Finished.
+	// Member renders a group member for Finished.
 	Member func(*record.View) ([]byte, error)
 	// Finished returns the event for a finished group, including all its members. Summary returns
 	// the same event with a link to the members instead.
 	Finished func(id string, at time.Time, c *groups.Completion, members [][]byte) (webhook.Event, error)
 	Summary  func(id string, at time.Time, c *groups.Completion) (webhook.Event, error)
-	// Notice returns the event for a notification, or for a task that has the data of its event.
+	// Notice returns the event for a notification, or for a task that carries its own event data.
 	Notice func(id string, at time.Time, t *task.State) (webhook.Event, error)
 }
 
 // Command is one run of a command.
 type Command struct {
-	// Name is the name of the command in the node's configuration, and Task the id of its task.
+	// Name is the command's name in the node's configuration. Task is the task's ID.
 	Name, Task string
 	Attempt    int
-	// Group is the id of the task's completion group, or "".
+	// Group is the ID of the task's completion group, or "".
 	Group string
-	// Attention is the code of why the work that the task reports needs attention, or "".
+	// Attention is the error code that explains why the reported job needs attention, or "".
 	Attention errcode.Code
 	Input     io.Reader
 }
@@ -51,15 +51,14 @@ type Command struct {
 type CommandResult struct {
 	Exit    int
 	HasExit bool
-	// Output is the end of its output.
+	// Output is the tail of the command's output.
 	Output string
-	// Err is nil if it exited with 0.
+	// Err is nil if the command exited with status 0.
 	Err *errcode.Error
 }
 
-// Guarded returns actions that do not send or run anything while check fails, because a stale owner
-// must not act. Each action calls busy when it starts, and calls the returned function when it
-// ends.
+// Guarded returns actions that do not send or run anything while check fails, which fences off a stale owner. Each
+// action calls busy when it starts, and calls the returned function when it finishes.
 func (o Actions) Guarded(check func(ctx context.Context, op, name string) error, busy func() (done func())) Actions {
 	deliver := o.Deliver
 	run := o.Run

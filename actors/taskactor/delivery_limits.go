@@ -9,10 +9,11 @@ import (
 	"godwit/transfer/task"
 )
 
-// hostRequests is the default limit on the concurrent webhook requests of a node to one host.
+// hostRequests is the default limit on a node's concurrent webhook requests to one host.
 const hostRequests = 8
 
-// semaphore returns the semaphore of a task's host or command. A reload that changes a limit selects a new one.
+// semaphore returns the semaphore for a task's host or command. If a configuration reload changes the limit, a new
+// semaphore is used.
 func (d *Deliverer) semaphore(spec *task.Spec) chan struct{} {
 	host := hostlimit.KeyOf(place.Of(spec.URL))
 	if spec.Kind == task.Notification && d.Actions.Channel != nil {

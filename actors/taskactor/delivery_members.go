@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// pageSize is how many members are in memory at a time, and parallelReads is how many are read
+	// pageSize is the number of members held in memory at a time. deliveryParallelReads is the number read
 	// concurrently.
 	pageSize              = 256
 	deliveryParallelReads = 16
@@ -35,13 +35,14 @@ const (
 // report is the data that a task delivers about its group.
 type report struct {
 	group *groups.Completion
-	// members has the rendered members. It is empty if their size in bytes exceeds the limit.
+	// members holds the rendered members. It is empty if their total size exceeds the limit.
 	members [][]byte
 	size    int
-	// trace is the trace that all counted members belong to, "" if there are several.
+	// trace is the trace shared by all counted members, or "" if they belong to different traces.
 	trace   string
 	counted int
-	// attention is the code of a rollback warning, or else of the first member that needs attention, or "".
+	// attention is the error code of the rollback warning or, failing that, of the first member that needs attention.
+	// It may be empty.
 	attention errcode.Code
 }
 
@@ -83,7 +84,7 @@ func (r *report) count(member *transfer.State) {
 	}
 }
 
-// report reads the group of a task, and renders its members unless they take more than limit bytes.
+// report reads a task's group and renders its members, unless they exceed limit bytes.
 func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*report, *errcode.Error) {
 	c, err := d.groupOf(ctx, t)
 	if err != nil {
@@ -119,22 +120,22 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 	return r, err
 }
 
-// checkEnded postpones a task while a member is unfinished that had ended when the group fired. That
-// happens if the state store has gone back in time.
+// checkEnded postpones a task if a member that was finished when the group fired is unfinished again. This happens
+// after a state store rollback.
 func (d *Deliverer) checkEnded(ctx context.Context, c *groups.Completion, member *transfer.State) *errcode.Error {
 	id := member.Spec.ID
 	if member.Phase.Terminal() || c.State.Spec.Policy == completion.Quorum {
 		return nil
 	}
 	idle := member.Phase == transfer.PhaseIdle && member.Spec.CompletionGroup == c.State.Spec.ID
-	if idle && c.State.Spec.StartOnEnable { // a group that has fired starts no members
-		_, _ = d.Cluster.Request(ctx, &message.Command{ID: id, Event: transfer.Start{}}) // the next attempt repeats it
+	if idle && c.State.Spec.StartOnEnable { // a group does not start members after it fires
+		_, _ = d.Cluster.Request(ctx, &message.Command{ID: id, Event: transfer.Start{}}) // the next attempt retries it
 	}
 	return errcode.Errorf(errcode.StoreUnavailable, "state store lost the result of transfer %s: waiting for it to finish again", id)
 }
 
-// streamMembers calls use with a reader of the rendered members, separated by commas. Members are
-// read on demand. If a member cannot be read, the context of use ends, and the reason is returned.
+// streamMembers calls use with a reader of the rendered members, separated by commas. Members are read on demand. If a
+// member cannot be read, the context passed to use is canceled and the error is returned.
 func (d *Deliverer) streamMembers(ctx context.Context, c *groups.Completion, use func(context.Context, io.Reader)) *errcode.Error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -165,7 +166,7 @@ func (d *Deliverer) streamMembers(ctx context.Context, c *groups.Completion, use
 	return failure.Load()
 }
 
-// groupOf returns the group of a task, with its members.
+// groupOf returns a task's group, including its members.
 func (d *Deliverer) groupOf(ctx context.Context, t *task.State) (*groups.Completion, *errcode.Error) {
 	c, err := d.askGroup(ctx, t.CompletionGroup)
 	if err == nil && completion.TaskID(c.State.Spec.ID, c.State.Run) != t.ID {
@@ -180,8 +181,8 @@ func (d *Deliverer) askGroup(ctx context.Context, id string) (groups.Completion,
 	return groups.ReadCompletion(ctx, d.Cluster, id)
 }
 
-// memberWarnings describes a rollback, or the first member that completed with a warning, or returns "". Errors are
-// ignored, because a notification is still sent after its group has been removed.
+// memberWarnings returns the group's rollback warning, or else the first warning from a member, or "". Errors are
+// ignored, because a notification must be sent even if its group was removed.
 func (d *Deliverer) memberWarnings(ctx context.Context, group string) (text string) {
 	c, _ := d.askGroup(ctx, group)
 	_ = d.Records.Rollbacks.Refresh(ctx)
@@ -195,7 +196,7 @@ func (d *Deliverer) memberWarnings(ctx context.Context, group string) (text stri
 			ns, id := namespace.Split(member.State.Spec.ID)
 			text = id + ": " + namespace.PlainError(ns, warning).Text()
 		}
-		return warning // ends the search
+		return warning // stops the iteration
 	})
 	return text
 }
@@ -210,7 +211,7 @@ func replaced(t *task.State) *errcode.Error {
 	}
 }
 
-// eachMember visits the members in order, up to the first error.
+// eachMember calls visit for each member in order, stopping at the first error.
 func (d *Deliverer) eachMember(ctx context.Context, c *groups.Completion, visit func(*record.View) *errcode.Error) *errcode.Error {
 	for page := range slices.Chunk(slices.Sorted(maps.Keys(c.State.Members)), pageSize) {
 		members, err := d.readMembers(ctx, c, page)
@@ -246,7 +247,7 @@ func (d *Deliverer) readMember(ctx context.Context, c *groups.Completion, id str
 	switch {
 	case err == nil:
 	case record.IsIntact(err):
-		return nil, err // a later attempt reports how the member has really ended
+		return nil, err // a later attempt reports the member's real result
 	case err.Code == errcode.NotFound || err.Code == errcode.Quarantined:
 		return d.removedMemberOr(ctx, c, placeholderMember(id, c.State.Members[id], err))
 	default:
@@ -257,16 +258,16 @@ func (d *Deliverer) readMember(ctx context.Context, c *groups.Completion, id str
 	switch {
 	case reusesID(c, &member.State):
 		return d.removedMemberOr(ctx, c, placeholderMember(id, c.State.Members[id], nil))
-	case member.State.Created.After(c.State.Enabled): // it may be a later transfer with the same id
+	case member.State.Created.After(c.State.Enabled): // may be a later transfer with the same ID
 		return d.removedMemberOr(ctx, c, member)
 	}
 	return member, nil
 }
 
-// keepFailure reports a member that was failed when its group fired as failed until it completes. Otherwise a retry of
-// the member would hide the missing file from the next attempt of the task.
+// keepFailure keeps reporting a member as failed if it had failed when its group fired and has not completed since.
+// Otherwise retrying the member would hide the missing file from the task's next attempt.
 func keepFailure(c *groups.Completion, t *transfer.State) {
-	recorded := c.State.Members[t.Spec.ID] // a group that reached its quorum may not know it
+	recorded := c.State.Members[t.Spec.ID] // may be empty if the group reached its quorum early
 	failed := recorded == transfer.PhaseFailed || (recorded == "" && c.State.Spec.Policy == completion.Quorum && t.Retried.After(c.State.Enabled))
 	rolledBack := t.Phase == transfer.PhaseIdle && t.Spec.CompletionGroup == c.State.Spec.ID // see checkEnded
 	if failed && !rolledBack && t.Phase != transfer.PhaseFailed && t.Phase != transfer.PhaseCompleted {
@@ -275,7 +276,7 @@ func keepFailure(c *groups.Completion, t *transfer.State) {
 	}
 }
 
-// removedMemberOr returns a member as it was when a user removed it, or fallback if that was not saved.
+// removedMemberOr returns the view that was saved when a user removed the member, or fallback if there is none.
 func (d *Deliverer) removedMemberOr(ctx context.Context, c *groups.Completion, fallback *record.View) (*record.View, error) {
 	id := fallback.State.Spec.ID
 	saved, err := d.Records.ReadRemovedMember(ctx, c.State.Spec.ID, id)
@@ -286,14 +287,14 @@ func (d *Deliverer) removedMemberOr(ctx context.Context, c *groups.Completion, f
 	return saved, nil
 }
 
-// reusesID reports whether t is a later transfer with the id of a removed member that was completed or canceled.
+// reusesID reports whether t is a later transfer that reuses the ID of a completed or canceled member that was removed.
 func reusesID(c *groups.Completion, t *transfer.State) bool {
 	recorded := c.State.Members[t.Spec.ID]
 	return (recorded == transfer.PhaseCompleted || recorded == transfer.PhaseCanceled) && t.Phase != recorded && t.Created.After(c.State.Enabled)
 }
 
-// placeholderMember returns a member that has only its id, and the phase in which its group last saw it.
-// That phase is unknown if the group reached its quorum without the member.
+// placeholderMember returns a member with only its ID and the last phase that its group saw. The phase is unknown if
+// the group reached its quorum without the member.
 func placeholderMember(id string, phase transfer.Phase, why *errcode.Error) *record.View {
 	view := record.Unusable(id, why)
 	if phase != transfer.PhaseFailed {

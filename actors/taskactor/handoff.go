@@ -9,13 +9,13 @@ import (
 )
 
 type (
-	// graceOver ends the attempt of a task that is being stopped.
+	// graceOver cancels a stopping task's attempt once the grace period expires.
 	graceOver struct{}
 	// release is the effect that tells the shard that it may stop the actor.
 	release struct{}
 )
 
-// setClosed holds back further attempts, or makes up for the one that was held back.
+// setClosed blocks or unblocks further attempts. Unblocking starts any attempt that was deferred.
 func (t *taskActor) setClosed(ctx actor.Context, closed bool) {
 	opens := t.closed && !closed
 	t.closed = closed
@@ -28,8 +28,8 @@ func (t *taskActor) setClosed(ctx actor.Context, closed bool) {
 // runs reports whether an attempt is in progress.
 func (t *taskActor) runs() bool { return t.Owns() && t.exists && t.state.Phase == task.PhaseRunning }
 
-// onStopAll ends the attempt, and releases the task when the outcome is recorded. The next owner would otherwise
-// take the attempt for one that has crashed its node, and count it as failed.
+// onStopAll cancels the running attempt, and releases the task once the outcome is persisted. Otherwise the next owner
+// would assume that the attempt crashed its node, and count it as failed.
 func (t *taskActor) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	t.closed = true
 	t.stopping = true
@@ -39,21 +39,22 @@ func (t *taskActor) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	case !t.runs():
 		t.Queue(release{})
 		t.Step(ctx)
-	case t.state.Spec.Kind == task.Exec: // a command has its grace period after the signal
+	case t.state.Spec.Kind == task.Exec: // a command's grace period starts after the signal
 		t.interrupt()
 	default:
 		t.Later(ctx, msg.Grace, graceOver{})
 	}
 }
 
-// interrupt cancels the attempt, if one has begun.
+// interrupt cancels the running attempt, if any.
 func (t *taskActor) interrupt() {
 	if t.stop != nil {
 		t.stop()
 	}
 }
 
-// onOutcome applies the outcome of an attempt. Any failure during a stop may be due to the stop.
+// onOutcome applies an attempt's outcome. A failure during shutdown counts as an interruption, since the shutdown may
+// have caused it.
 func (t *taskActor) onOutcome(msg *deliveryOutcome) {
 	if t.stopping && msg.Attempt.Err != nil {
 		t.report(task.Interrupted{Number: msg.Number, Attempt: msg.Attempt})

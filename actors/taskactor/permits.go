@@ -13,7 +13,7 @@ import (
 // pending: it does not delay a handoff or a shutdown, and loses no attempt in a crash. Each host and command has a
 // channel as its semaphore, so permits are granted in FIFO order.
 
-// permit allows one attempt. It is released when the actor's scope ends, unless it was detached.
+// permit allows one attempt. It is released when the actor's scope is canceled, unless it was detached.
 type permit struct {
 	semaphore chan struct{}
 	stop      func() bool

@@ -25,7 +25,7 @@ type (
 	deleteTask    struct{}
 )
 
-// decodeRequest converts a request from the form in which it is sent between nodes.
+// decodeRequest converts a request from its wire format.
 func decodeRequest(r *message.EntityRequest) (any, *errcode.Error) {
 	switch r.Op {
 	case message.OpCreate:

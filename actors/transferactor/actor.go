@@ -40,11 +40,11 @@ type transferActor struct {
 	slot   slot       // the resources that the scheduler granted (requests.go)
 
 	progress  progress  // measurements for the scheduler (progress.go)
-	reporting reporting // what watchers, the shard and traces were last told (reporting.go)
+	reporting reporting // the last state sent to watchers, the shard and traces (reporting.go)
 
-	takeover takeover // taking the transfer over from its previous owner (takeover.go)
-	handoff  handoff  // handing it off to its next owner (handoff.go)
-	removal  removal  // removing partial uploads and the record (cleanup.go)
+	takeover takeover // takeover from the previous owner (takeover.go)
+	handoff  handoff  // handoff to the next owner (handoff.go)
+	removal  removal  // removal of partial uploads and the record (cleanup.go)
 }
 
 // New returns the actor for a transfer.

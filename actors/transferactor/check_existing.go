@@ -14,14 +14,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// keptCheck examines an existing destination that the transfer would keep.
+// keptCheck examines an existing destination file that the transfer would keep instead of overwriting.
 type keptCheck struct {
 	stores ends.Stores
 	spec   request.Spec
 	at     backend.Location
 }
 
-// keptCheck returns nil unless [transfer.State.ExaminesKept] or [request.Spec.ComparesExisting].
+// keptCheck returns the check if [transfer.State.ExaminesKept] or [request.Spec.ComparesExisting] is true, and nil
+// otherwise.
 func (t *transferActor) keptCheck() *keptCheck {
 	if !t.state.ExaminesKept() && !t.state.Spec.ComparesExisting() {
 		return nil
@@ -38,7 +39,8 @@ func (t *transferActor) newKeptCheck() *keptCheck {
 	return k
 }
 
-// review replaces a report that the destination exists, and returns any other event as it is. k may be nil.
+// review replaces a "destination exists" event with the result of examining the file. It returns other events
+// unchanged. k may be nil.
 func (k *keptCheck) review(ctx context.Context, ev transfer.Event) transfer.Event {
 	if k == nil || !reportsExisting(ev) {
 		return ev
@@ -57,7 +59,8 @@ func (k *keptCheck) review(ctx context.Context, ev transfer.Event) transfer.Even
 	return storeFailed(err)
 }
 
-// beforeFetching examines the destination under [transfer.State.KeepsEqual]. A file that cannot be read is not kept.
+// beforeFetching examines the destination before a download, when [transfer.State.KeepsEqual] is true. An unreadable
+// file is not kept.
 func (k *keptCheck) beforeFetching(ctx context.Context) transfer.Event {
 	examined, err := k.examine(ctx)
 	if err != nil {
@@ -66,7 +69,8 @@ func (k *keptCheck) beforeFetching(ctx context.Context) transfer.Event {
 	return examined
 }
 
-// reportsExisting includes the events for a file that another writer has created while the transfer ran.
+// reportsExisting reports whether ev says that the destination exists. This includes a file that another writer created
+// while the transfer was running.
 func reportsExisting(ev transfer.Event) bool {
 	switch ev := ev.(type) {
 	case transfer.DestinationExists:
@@ -79,7 +83,8 @@ func reportsExisting(ev transfer.Event) bool {
 	return false
 }
 
-// compare fails with dest.exists unless the destination has the content of the source, or the error is temporary.
+// compare checks that the destination has the same content as the source. If it differs or cannot be compared, compare
+// fails with dest.exists. Temporary errors are returned unchanged.
 func (k *keptCheck) compare(ctx context.Context) (examined transfer.KeptExamined, _ error) {
 	proof, err := k.stores.FindCopy(ctx, &k.spec)
 	switch {
@@ -114,7 +119,7 @@ func (k *keptCheck) examine(ctx context.Context) (examined transfer.KeptExamined
 		algorithms = append(algorithms, sum.Algorithm)
 	}
 	digester := content.NewDigester(algorithms...)
-	for err == nil && ctx.Err() == nil { // a local file is read regardless of ctx
+	for err == nil && ctx.Err() == nil { // reading a local file ignores ctx
 		var n int64
 		n, err = io.CopyN(digester, resp.Body, backend.StreamBuffer)
 		examined.Size += n

@@ -26,16 +26,16 @@ type newerCheck struct {
 	submission evidence.Submission
 	stores     ends.Stores
 	spec       request.Spec
-	// at is the file that the transfer writes, and replaces means that an existing one would be lost.
+	// at is the file that the transfer writes. replaces is set if an existing file would be overwritten.
 	at       backend.Location
 	replaces bool
-	// tokens mark the files that a download has published itself.
+	// tokens identify the files that this download published itself.
 	tokens transfer.Tokens
 	// replaceable is [transfer.State.Replaceable].
 	replaceable string
 }
 
-// newerCheck returns nil unless the transfer may be delayed.
+// newerCheck returns the check, or nil if the transfer cannot be delayed.
 func (t *transferActor) newerCheck() *newerCheck {
 	s := &t.state
 	if !s.MayBeDelayed() {
@@ -51,8 +51,8 @@ func (t *transferActor) newerCheck() *newerCheck {
 	return n
 }
 
-// destinationSubmission returns the order that limits what the transfer may replace now. Its Waited is false if there is
-// nothing to check.
+// destinationSubmission returns the submission that limits which files the transfer may replace now. Its Delayed field
+// is false if there is nothing to check.
 func (n *newerCheck) destinationSubmission() evidence.Submission {
 	if n == nil || !n.replaces {
 		return evidence.Submission{}
@@ -60,8 +60,8 @@ func (n *newerCheck) destinationSubmission() evidence.Submission {
 	return n.submission.ForDestination(n.spec.RetryFor, time.Now())
 }
 
-// forWrite returns the context for the write that follows the check of the destination, and repeats it after a long
-// wait. The arguments are those of [newerCheck.destination].
+// forWrite returns the context for the write that follows the destination check. If that write has to wait for a long
+// time, the check is repeated. The arguments are the same as for [newerCheck.destination].
 func (n *newerCheck) forWrite(ctx context.Context, size int64, crc func(context.Context, int64) (uint64, error)) context.Context {
 	if n == nil || !n.replaces {
 		return ctx
@@ -69,7 +69,7 @@ func (n *newerCheck) forWrite(ctx context.Context, size int64, crc func(context.
 	return hostgate.WithCheckedWrites(ctx, func(ctx context.Context) error { return n.destination(ctx, size, crc) })
 }
 
-// putsOverHTTP reports whether the destination is a web server, which decides itself what an upload replaces.
+// putsOverHTTP reports whether the destination is a web server, where the server decides what an upload replaces.
 func (n *newerCheck) putsOverHTTP() bool {
 	return n.spec.Direction == request.Upload && !n.at.Scheme().ServesFiles()
 }
@@ -90,9 +90,10 @@ func (n *newerCheck) destination(ctx context.Context, size int64, crc func(conte
 	}
 	if n.replaceable != "" {
 		if n.replaceable == backend.WithoutChangeTime(there.ETag) {
-			return nil // at most its mode, links or attributes have changed
+			return nil // at most its mode, links or attributes changed
 		}
-		// This is another file, so its status time counts even if the delay is only presumed. It shows a rename or cp -p.
+		// This is a different file, so check its ctime even if the delay is only presumed. The ctime reveals a rename
+		// or cp -p.
 		submission = evidence.Submission{Time: submission.Time, Delayed: true}
 	}
 	to := filecompare.Destination{Backend: store, At: n.at, InPlace: n.spec.Outgoing.InPlace || n.putsOverHTTP()}
@@ -100,11 +101,11 @@ func (n *newerCheck) destination(ctx context.Context, size int64, crc func(conte
 	return r.Check(ctx, submission, &there)
 }
 
-// beforePublishing checks the destination of a download. It returns the context for the write, or an event if there must
-// be none.
+// beforePublishing checks a download's destination. It returns the context for the write, or an event if the write must
+// not happen.
 func (n *newerCheck) beforePublishing(ctx context.Context, to *filecopy.Target) (context.Context, transfer.Event) {
 	size := to.Size
-	if to.NoCRC64 { // the content has not passed through this node, and cannot be compared
+	if to.NoCRC64 { // a server-side copy has no checksum to compare
 		size = content.UnknownSize
 	}
 	crc := func(context.Context, int64) (uint64, error) { return to.CRC64, nil }
@@ -114,10 +115,10 @@ func (n *newerCheck) beforePublishing(ctx context.Context, to *filecopy.Target) 
 	return n.forWrite(ctx, size, crc), nil
 }
 
-// move checks the source of a move, and the destination too if the source may be renamed to it.
+// move checks a move's source, and also its destination if the move may be a rename.
 func (n *newerCheck) move(ctx context.Context, src filemove.File, renames bool) error {
-	// An upload from a disk or a bucket is bound to the version that its command has found. If it failed here, the next
-	// command of an hourly job could not cancel it.
+	// An upload from a disk or a bucket is already pinned to the version that its command found. If it failed here, the
+	// next command in an hourly job could not cancel it.
 	if n == nil || (n.spec.Direction == request.Upload && !n.spec.BetweenServers()) {
 		return nil
 	}
@@ -140,8 +141,8 @@ func (n *newerCheck) move(ctx context.Context, src filemove.File, renames bool) 
 
 var errNewerSource = errors.New("source changed after the transfer was submitted")
 
-// ifTemporary returns the error of a look at a file if another look may succeed. After any other error there is no
-// evidence, as with a missing file or a login that may only write.
+// ifTemporary returns err, the result of a Stat call, if a retry may succeed. Any other error, such as a missing file
+// or a write-only login, is no evidence of a newer file and is ignored.
 func (n *newerCheck) ifTemporary(err error) error {
 	if !backend.IsTransient(err) {
 		return nil
@@ -149,8 +150,8 @@ func (n *newerCheck) ifTemporary(err error) error {
 	if !n.putsOverHTTP() || backend.IsBusy(err) {
 		return err
 	}
-	// An endpoint that takes only uploads may always fail other requests. An upload that is merely queued therefore
-	// proceeds after any error. If the server is down, the upload fails too, and the next attempt checks again.
+	// An upload-only endpoint may always fail other requests. An upload that was merely queued therefore proceeds after
+	// any error. If the server is down, the upload fails too, and the next attempt checks again.
 	status := backend.AsError(err).Status
 	if !n.submission.Delayed || status == http.StatusInternalServerError || status == http.StatusNotImplemented {
 		return nil
@@ -158,7 +159,7 @@ func (n *newerCheck) ifTemporary(err error) error {
 	return err
 }
 
-// yielded returns the event for the error of a check, or otherwise if the error is not about a newer file.
+// yielded returns a Yielded event if err reports a newer file. For any other error it returns the event otherwise.
 func (n *newerCheck) yielded(err error, otherwise transfer.Event) transfer.Event {
 	switch {
 	case errors.Is(err, errNewerSource):

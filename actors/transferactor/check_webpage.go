@@ -19,15 +19,15 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// pageCheck tests the response to one request for a web page in place of the file.
+// pageCheck detects a response that contains a web page instead of the requested file.
 type pageCheck struct {
 	cfg *Config
 	run *fetch.Run
-	// spec is a copy whose source is the URL of the request.
+	// spec is a copy of the transfer's spec, with the request's URL as its source.
 	spec request.Spec
 	// upload is the transfer's own spec if the transfer replaces a file on a file server, or nil.
 	upload *request.Spec
-	// submitted is the time of the transfer's order.
+	// submitted is the time when the transfer was submitted.
 	submitted time.Time
 }
 
@@ -40,7 +40,7 @@ func (t *transferActor) pageCheck(url string) *pageCheck {
 // judge checks whether resp is an unexpected web page, and returns opened with the error or warning set.
 // If the check fails, it returns a failure event. It does not consume resp.Body.
 func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
-	if p.spec.NameLater { // the name comes with the content, because some links work only once
+	if p.spec.NameLater { // take the name from this response, since some URLs work only once
 		name := content.AnswerName(resp.Redacted, p.spec.Source.URL())
 		if name == "" || webpage.JudgeName(p.spec.Source, resp.Redacted) != webpage.Accept {
 			name = p.spec.Source.NameInFolder()
@@ -57,7 +57,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	}
 	switch _, ofSync := syncid.SyncOf(p.spec.ID); {
 	case ofSync && resp.Size > plan.LargeFile:
-		// The sync has compared a large file with its listing, and knows that it is the file even if it contains HTML.
+		// The sync already compared this large file with its listing, so it is the right file even if it contains HTML.
 		check.Listing = webpage.ListedAlike
 	case ofSync:
 		check.Listing = webpage.Listed
@@ -65,7 +65,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	p.run.AwaitSource(1)
 	warning, refusal, err := check.Judge(ctx, resp)
 	p.run.AwaitSource(-1)
-	if p.spec.NameLater && refusal == nil && err == nil && storeErr == nil { // a portal's page must not name the file
+	if p.spec.NameLater && refusal == nil && err == nil && storeErr == nil { // never name the file after a portal page
 		if e := p.cfg.Name(ctx, p.spec, p.submitted); e != nil {
 			return transfer.OpenFailed{Err: backend.AsError(e), Final: !backend.IsTransient(e)}
 		}
@@ -113,6 +113,6 @@ func (p *pageCheck) previousOnServer(ctx context.Context) webpage.Previous {
 	}
 	at := backend.Location{End: p.upload.Destination}
 	at.Place = p.spec.Destination.Place
-	previous, _ := filecopy.ReadPrevious(ctx, server, at) // the upload reports what is wrong with the server
+	previous, _ := filecopy.ReadPrevious(ctx, server, at) // the upload itself reports server errors
 	return previous
 }

@@ -13,15 +13,15 @@ import (
 	"godwit/transfer/place"
 )
 
-// writeCheck keeps a source that its server may deliver only once unopened while the destination cannot take it.
+// writeCheck verifies that the destination is writable before opening a source that its server may deliver only once.
 type writeCheck struct {
-	// to has no backend if there is nothing to check.
+	// to is the destination. Its Backend is nil if there is nothing to check.
 	to filecopy.Target
-	// failure is the error of the destination, or nil.
+	// failure is the destination's error, or nil.
 	failure error
 }
 
-// writeCheck returns the check for one request for the source, or nil if the source needs none.
+// writeCheck returns the check for one source request, or nil if the source needs none.
 func (t *transferActor) writeCheck() *writeCheck {
 	spec := &t.state.Spec
 	if !t.state.SourceScheme().ReadsUnchecked() && !spec.Source.Scheme().ReadsUnchecked() {
@@ -31,7 +31,7 @@ func (t *transferActor) writeCheck() *writeCheck {
 	switch {
 	case spec.Destination.Scheme().ServesFiles():
 		server, err := t.cfg.Stores.Destination(spec)
-		if err != nil { // the upload has reported that
+		if err != nil { // the upload already reported the error
 			return w
 		}
 		w.to = filecopy.Target{Backend: server, At: backend.LocationOf(spec, spec.Destination), InPlace: spec.Outgoing.InPlace}
@@ -45,7 +45,7 @@ func (t *transferActor) writeCheck() *writeCheck {
 	return w
 }
 
-// open opens the source. After an error, [writeCheck.failed] tells whether the destination is the cause.
+// open opens the source. After an error, [writeCheck.failed] reports whether the destination was the cause.
 func (w *writeCheck) open(ctx context.Context, run *fetch.Run, source backend.Opener, req backend.Request) (*backend.Response, error) {
 	if w == nil || w.to.Backend == nil {
 		return run.Open(ctx, source, req)
@@ -53,7 +53,7 @@ func (w *writeCheck) open(ctx context.Context, run *fetch.Run, source backend.Op
 	postponed := false
 	req.BeforeOpen = func(info backend.Info) *errcode.Error {
 		w.to.Size = info.Size
-		postponed = w.to.At.Scheme().ServesFiles() // the check may need the connection that the source has
+		postponed = w.to.At.Scheme().ServesFiles() // the check may need the source's connection
 		if !postponed {
 			w.failure = filecopy.CheckWritable(ctx, w.to)
 		}
@@ -74,13 +74,13 @@ func (w *writeCheck) open(ctx context.Context, run *fetch.Run, source backend.Op
 	return run.Open(ctx, source, req)
 }
 
-// failed returns the event for a check that has failed, and nil otherwise.
+// failed returns the event for a failed check, or nil.
 func (w *writeCheck) failed() transfer.Event {
 	if w == nil || w.failure == nil {
 		return nil
 	}
 	e := backend.AsError(w.failure)
-	if w.to.At.Scheme().ServesFiles() && e.Code.Class() == errcode.Transient { // only a store is awaited without a limit
+	if w.to.At.Scheme().ServesFiles() && e.Code.Class() == errcode.Transient { // only store errors are retried indefinitely
 		return transfer.OpenFailed{Err: e}
 	}
 	return storeFailed(w.failure)

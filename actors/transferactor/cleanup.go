@@ -15,13 +15,13 @@ import (
 // removal tracks the removal of partial uploads and of the record. The actor outlives all pending removals,
 // because a command that reports a result must leave nothing behind.
 type removal struct {
-	pending       int          // uploads that are being removed, or looked up for removal
+	pending       int          // uploads being removed, or looked up for removal
 	stopRequested bool         // the actor stops when pending reaches zero
-	purgers       []*actor.PID // senders of Purge requests, which get a response once the record is deleted
+	purgers       []*actor.PID // Purge senders, notified once the record is deleted
 	recordDeleted bool
 }
 
-// remove aborts an object, or deletes an upload on the server.
+// remove aborts an unfinished object, or deletes an upload on the server.
 func (t *transferActor) remove(ctx actor.Context, e transfer.Remove) {
 	abort := t.abort(e)
 	t.cleanUp(ctx, func(c context.Context) transfer.Event {
@@ -32,7 +32,7 @@ func (t *transferActor) remove(ctx actor.Context, e transfer.Remove) {
 	})
 }
 
-// cleanUp runs work that does not end with the run.
+// cleanUp runs work in a goroutine that is not canceled when the run is halted.
 func (t *transferActor) cleanUp(ctx actor.Context, work func(context.Context) transfer.Event) {
 	t.removal.pending++
 	t.Go(ctx, func(c context.Context) any {
@@ -62,7 +62,7 @@ func (t *transferActor) abort(e transfer.Remove) func(context.Context) *errcode.
 	}
 }
 
-// cleanedUp handles the end of a cleanUp. After the last cleanUp the actor may stop.
+// cleanedUp is called when a cleanUp finishes. After the last one, the actor may stop.
 func (t *transferActor) cleanedUp() {
 	t.removal.pending--
 	if t.removal.stopRequested && t.removal.pending == 0 {
@@ -71,7 +71,7 @@ func (t *transferActor) cleanedUp() {
 	}
 }
 
-// release releases the record, after all removals.
+// release releases the record once all removals are done.
 func (t *transferActor) release(ctx actor.Context) {
 	if t.removal.pending > 0 {
 		t.removal.stopRequested = true

@@ -23,104 +23,100 @@ import (
 	"godwit/transfer/task"
 )
 
-// Config is the configuration that all running transfers of a node share.
+// Config is the configuration shared by all of a node's transfer actors.
 type Config struct {
-	// Self is this incarnation of the node, and Started is when it started. Alone means that the
-	// node has no cluster.
+	// Self identifies this node incarnation, and Started is its start time. Alone is set on a standalone node.
 	Self    ownership.Owner
 	Started time.Time
 	Alone   bool
-	// OnDemand means that transfers of an earlier incarnation stay paused until a user resumes
-	// them.
+	// OnDemand keeps transfers from an earlier incarnation paused until a user resumes them.
 	OnDemand bool
-	// Checkpoint is the shortest time between two writes of progress to the record, for any
-	// destination.
+	// Checkpoint is the minimum interval between progress writes, regardless of the destination.
 	Checkpoint time.Duration
 	Records    *record.Store
 	Stores     ends.Stores
-	// Memory holds small files.
+	// Memory is the memory budget for small files.
 	Memory *admission.Memory
-	// Render returns a transfer as the API shows it, for the event of its webhook.
+	// Render encodes a transfer in its API form, for use in its webhook event.
 	Render func(*record.View) ([]byte, error)
 	// Resolver may be nil.
 	Resolver Resolver
 	Meter    Meter
 	Logger   *slog.Logger
-	// Transferred counts bytes for the rates that users see. It may be nil.
+	// Transferred counts bytes for the transfer rates shown to users. It may be nil.
 	Transferred func(namespace string, kind request.Kind, n int64)
-	// Tracer creates spans for the work on transfers; nil for none.
+	// Tracer creates spans for transfers. It may be nil.
 	Tracer trace.Tracer
 	Random func() float64
 	// Claims decides which records may be written.
 	Claims *ownership.Claims
-	// AwaitLease blocks until the node holds its lease, and fails if this incarnation has ended. It
-	// may be nil.
+	// AwaitLease blocks until the node holds its lease. It fails if this incarnation is over. It may be nil.
 	AwaitLease func(ctx context.Context) error
-	// LeaseIsLate reports whether work is suspended until the state store accepts a renewal. It may be nil.
+	// LeaseIsLate reports whether transfers are suspended until the state store accepts a lease renewal. It may be nil.
 	LeaseIsLate func() bool
 	// DownSince returns when a node stopped responding, or zero if that is not known. It may be nil.
 	DownSince func(node string) time.Time
-	// Crashed is the only incarnation that is considered to have crashed if OnDemand is set.
+	// Crashed is the only incarnation that is treated as crashed when OnDemand is set.
 	Crashed string
 	// Isolation is a semaphore with capacity 1. A transfer that is suspected of crashing nodes holds
 	// it during its isolated run; see isolation.go.
 	Isolation chan struct{}
-	// NewScope returns the scope for an actor of this incarnation.
+	// NewScope returns a new scope for an actor in this incarnation.
 	NewScope func() *owner.Scope
 	// Admission is the actor that grants slots.
 	Admission *actor.PID
 	// Syncing is a semaphore that limits how many small files may be flushed to disk after they
 	// have released their slots.
 	Syncing chan struct{}
-	// Links have the limits that all transfers share.
+	// Links holds the network link limits that all transfers share.
 	Links *admission.Links
-	// Shortage returns the resource that the node lacks for a transfer, "" for none. It may be nil.
+	// Shortage returns the resource that a transfer needs and this node is low on, or "". It may be nil.
 	Shortage func(spec *request.Spec) string
 	// Cordoned reports whether the node must not start new transfers.
 	Cordoned func() bool
-	// Readers connects readers with downloads that run here.
+	// Readers connects reading clients to the downloads running on this node.
 	Readers *fetch.Readers
 	// Share returns the backend from which a transfer reads. That backend may copy the bytes of
 	// another transfer instead of reading from origin, and calls copies when it starts and stops
 	// doing so. Share is nil if transfers do not share downloads.
 	Share func(s *transfer.State, origin backend.Opener, copies func(bool)) backend.Opener
-	// LastType returns the Content-Type of the last completed download to the destination of a
-	// spec, "" if none is known; it may be nil.
+	// LastType returns the Content-Type of the last completed download to a spec's destination, or "" if it is unknown.
+	// It may be nil.
 	LastType func(ctx context.Context, spec *request.Spec) string
-	// KeptFile returns a copy of a completed download of the list of a spec, or nil. It prefers one from the same host.
+	// KeptFile returns a copy of a completed download from the same list as spec, or nil. It prefers one from the same
+	// host.
 	KeptFile func(ctx context.Context, spec *request.Spec) *transfer.State
-	// Name gives a running download the destination of spec, unless that belongs to another file.
+	// Name assigns spec's destination to a running download, unless that destination belongs to another file.
 	Name func(ctx context.Context, spec request.Spec, ordered time.Time) error
 	// Publish delivers a snapshot to watchers. The snapshot must not be changed afterwards.
 	Publish func(id string, s *record.View)
-	// Postpone reports whether a change may be published about a second late. New watchers see it at once.
+	// Postpone reports whether publishing a change may be delayed by about a second. New watchers see the change
+	// immediately.
 	Postpone func(id string) bool
-	// MayRollBack means that the state store can lose its last writes, and with them a whole takeover.
+	// MayRollBack indicates that the state store can lose recent writes, possibly including an entire takeover.
 	MayRollBack bool
-	// CreateTask records a task if there is none with its id.
+	// CreateTask creates a task unless one with the same ID exists.
 	CreateTask func(ctx context.Context, state *task.State, flush owner.Flush) error
-	// Spool has the sources that were written for one transfer only.
+	// Spool holds temporary source files that belong to a single transfer.
 	Spool *spool.Spool
 	// CallTimeout is the timeout of store requests that are not retried, such as removing a spooled
 	// source or reading the record of an unknown transfer.
 	CallTimeout time.Duration
 }
 
-// Meter counts bytes and events of transfers. Implementations must be safe for concurrent use and
-// must not block.
+// Meter records transfer metrics. Implementations must be safe for concurrent use and must not block.
 type Meter interface {
-	// Received counts bytes received from sources. Refetched counts bytes that had to be fetched
-	// again; its reason is "retry", "restart" or "takeover". Sent counts bytes of uploads,
-	// including repeated bytes.
+	// Received counts bytes received from sources. Refetched counts bytes that had to be fetched again; its reason is
+	// "retry", "restart" or "takeover". Sent counts uploaded bytes, including retransmissions.
 	Received(namespace, host string, n int64)
 	Sent(namespace, host string, n int64)
-	// HostFailed counts a failed request; wait is how long the host asked for no requests.
+	// HostFailed counts a failed request. wait is the Retry-After delay that the host requested.
 	HostFailed(host string, wait time.Duration)
 	Refetched(reason string, n int64)
-	// Takeover counts a transfer that was claimed from another owner, for a reason such as
-	// "restart". after is how long after the start of the node the transfer ran again.
+	// Takeover counts a transfer that was claimed from another owner, for a reason such as "restart". after is how long
+	// the transfer took to run again, measured from when the node started or acquired it.
 	Takeover(reason string, after time.Duration)
-	// Waited records how long a transfer waited for a slot, and Ended records how a transfer ended.
+	// Waited records how long a transfer waited for a slot. Ended records a transfer's outcome.
 	Waited(namespace string, priority request.Priority, d time.Duration)
 	Ended(e Outcome)
 }

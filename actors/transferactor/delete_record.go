@@ -14,16 +14,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Deleting a transfer's record.
+// This file deletes a transfer's record.
 
 type (
-	// recordRemoved reports that the record is deleted, or that another owner has written it.
+	// recordRemoved reports that the record was deleted or, if fenced is set, that another owner wrote it.
 	recordRemoved struct{ fenced bool }
-	// Purged reports that the record is deleted.
+	// Purged reports that the record was deleted.
 	Purged struct{ ID string }
 )
 
-// removeRecord deletes the record, as the last effect of a transfer.
+// removeRecord deletes the record. It is a transfer's last effect.
 func (t *transferActor) removeRecord(ctx actor.Context) {
 	key := t.stored.rec.Key
 	version := t.stored.rec.Version
@@ -41,7 +41,7 @@ func (t *transferActor) removeRecord(ctx actor.Context) {
 	})
 }
 
-// onRemoved responds to the requests to delete the transfer. Later requests do not find it.
+// onRemoved responds to the pending delete requests. Later requests get "not found".
 func (t *transferActor) onRemoved(ctx actor.Context, msg *recordRemoved) {
 	if msg.fenced {
 		t.fenced(ctx)
@@ -57,8 +57,8 @@ func (t *transferActor) onRemoved(ctx actor.Context, msg *recordRemoved) {
 	t.Close(ctx, record.NotFound(t.ID))
 }
 
-// returnCreation gives a request to create the transfer back to the shard if the record has been
-// deleted since the shard passed the request on. It reports whether it did.
+// returnCreation sends a create request back to the shard if the record was deleted after the shard forwarded it. It
+// reports whether it did so.
 func (t *transferActor) returnCreation(ctx actor.Context, request any) bool {
 	if _, creates := request.(*message.Create); !creates || !t.removal.recordDeleted {
 		return false
@@ -67,7 +67,7 @@ func (t *transferActor) returnCreation(ctx actor.Context, request any) bool {
 	return true
 }
 
-// refusePurgers refuses the requests to delete the transfer.
+// refusePurgers fails the pending delete requests with err.
 func (t *transferActor) refusePurgers(ctx actor.Context, err *errcode.Error) {
 	for _, pid := range t.removal.purgers {
 		owner.Refuse(ctx, pid, err)

@@ -12,9 +12,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// What a download publishes besides its content, and what it may replace.
+// This file determines the metadata that a download publishes, and which files it may replace.
 
-// target returns the destination with the options that all requests of the download share.
+// target returns the destination, with the options shared by all of the download's requests.
 func (t *transferActor) target() filecopy.Target {
 	spec := &t.state.Spec
 	to := filecopy.Target{Backend: t.store(), At: backend.LocationOf(spec, spec.Destination)}
@@ -34,8 +34,8 @@ func (t *transferActor) original() filecopy.Source {
 	}
 }
 
-// inheritance returns the function that adds the attributes of a moved object to its target. They are read for each
-// request that needs them, so that no record has to hold them.
+// inheritance returns a function that copies a moved object's attributes to its target. The attributes are read for
+// each request that needs them, so that they need not be stored in the record.
 func (t *transferActor) inheritance() func(context.Context, *filecopy.Target) error {
 	spec := &t.state.Spec
 	if !spec.KeepsAttributes() {
@@ -52,7 +52,7 @@ func (t *transferActor) inheritance() func(context.Context, *filecopy.Target) er
 
 func inheritNothing(context.Context, *filecopy.Target) error { return nil }
 
-// attributeCheck returns the function that calls [filecopy.CheckAttributes] for a moved object and its copy.
+// attributeCheck returns a function that calls [filecopy.CheckAttributes] for a moved object and its copy.
 func (t *transferActor) attributeCheck() func(c context.Context, src, dst filemove.File) (*errcode.Error, error) {
 	applies := t.state.Spec.KeepsAttributes()
 	version := t.state.CopiedVersion()
@@ -68,7 +68,7 @@ func (t *transferActor) attributeCheck() func(c context.Context, src, dst filemo
 	}
 }
 
-// writeFailed returns the event for the error of a request that begins or publishes a target.
+// writeFailed returns the event for an error from starting or publishing a target.
 func writeFailed(to *filecopy.Target, err error) transfer.StoreFailed {
 	if to.ReplaceETag != "" && storage.KindOf(err) == storage.ErrMismatch {
 		return overtaken()
@@ -76,13 +76,13 @@ func writeFailed(to *filecopy.Target, err error) transfer.StoreFailed {
 	return storeFailed(to.Explain(err))
 }
 
-// overtaken returns the event for a destination that does not have the version to replace.
+// overtaken returns the event for a destination that is not the version that was to be replaced.
 func overtaken() transfer.StoreFailed {
 	err := errcode.Errorf(errcode.DestExists, "destination object was modified by another writer")
 	return transfer.StoreFailed{Exists: true, Err: err}
 }
 
-// storeFailed returns the event for an error of the store.
+// storeFailed returns the event for a store error.
 func storeFailed(err error) transfer.StoreFailed {
 	kind := storage.KindOf(err)
 	failed := transfer.StoreFailed{

@@ -23,11 +23,11 @@ import (
 	"godwit/transfer/request"
 )
 
-// ioState holds what one effect leaves behind for the next.
+// ioState holds the state that is carried over from one effect to the next.
 type ioState struct {
 	source           backend.Opener  // used by the last Open effect and the requests that follow it
 	copiesFromLeader bool            // the bytes come from another transfer that downloads the same URL
-	moveProbe        *filemove.Probe // confirms that a move has two distinct files; used only by the move's goroutines
+	moveProbe        *filemove.Probe // checks that a move's source and destination differ; used only by its goroutines
 	window           *fetch.Window   // used by the last Fetch effect; nil if the whole file is kept
 	// partsKnown is set once this actor has created the multipart upload or listed its parts. Until then the parts
 	// must not be synced, because a power loss may have dropped some that the record lists.
@@ -75,7 +75,7 @@ func (t *transferActor) onEvent(ctx actor.Context, msg *eventReported) {
 	}
 }
 
-// queue requests a slot. For a member of a transfer group, it first requests a turn in that group.
+// queue requests a slot. A transfer group member first requests a permit from its group.
 func (t *transferActor) queue(ctx actor.Context, e transfer.Queue) {
 	if t.state.Spec.Group != "" {
 		ctx.Send(t.args.Reports, &PermitWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
@@ -94,12 +94,13 @@ func (t *transferActor) queue(ctx actor.Context, e transfer.Queue) {
 	})
 }
 
-// workContext returns the context for requests of the current run. A transfer that runs again after
-// a refused login retries that login.
+// workContext returns the context for the current run's requests. A transfer that runs again after a rejected login
+// retries that login.
 func (t *transferActor) workContext() context.Context {
 	priority := cmp.Compare(request.Offset(request.PriorityDefault), request.Offset(t.state.Spec.Priority))
 	t.run.Job.Set(priority, t.state.Created)
-	// A node knows no refusal from before its start. A command that is repeated at once would ignore its own.
+	// Ignore rejections from before the node started, since it has not cached them. Otherwise a command that is rerun
+	// immediately would also ignore its own rejection.
 	if refused := t.state.LoginRefused(); !refused.IsZero() && !refused.Before(t.cfg.Started) {
 		// Add a second, because the login began shortly after the attempt was recorded.
 		return backend.Retried(t.run.Context(), refused.Add(time.Second))
@@ -107,7 +108,7 @@ func (t *transferActor) workContext() context.Context {
 	return t.run.Context()
 }
 
-// runWork runs I/O whose result is an event of the current run.
+// runWork runs I/O in a goroutine, and applies the resulting event unless the run was halted.
 func (t *transferActor) runWork(ctx actor.Context, work func(context.Context) transfer.Event) {
 	run := t.run
 	workContext := t.workContext()
@@ -136,7 +137,7 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 	if e.Offset > 0 {
 		req.Size = t.state.Gen.Plan.Size
 	}
-	if e.Offset > 0 && !t.state.Spec.HasChecksum() { // else the digest decides whether the answer belongs to what is stored
+	if e.Offset > 0 && !t.state.Spec.HasChecksum() { // with a checksum, the digest detects a changed source instead
 		req.Validator = t.state.Gen.Validator
 	}
 	body := t.storedBody()
@@ -178,12 +179,12 @@ func (t *transferActor) open(ctx actor.Context, e transfer.Open) {
 	})
 }
 
-// checkSource asks whether the source still has the version of the stored bytes.
+// checkSource checks that the source is still the version that the stored bytes came from.
 func (t *transferActor) checkSource(ctx actor.Context) {
 	run := t.run
 	source := t.cfg.Stores.Source(&t.state.Spec)
 	req := RequestFor(&t.state, t.state.Server().URL(), 0, 0)
-	if t.state.SourceScheme().TakesHTTPOptions() { // HTTP has no empty range
+	if t.state.SourceScheme().TakesHTTPOptions() { // HTTP does not support an empty range
 		req.Length = 1
 	}
 	req.Size = t.state.Gen.Plan.Size
@@ -191,15 +192,15 @@ func (t *transferActor) checkSource(ctx actor.Context) {
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		resp, err := run.Open(c, source, req)
 		if err == nil {
-			_ = resp.Body.Close() // the content is not wanted
+			_ = resp.Body.Close() // the body is not needed
 			return transfer.SourceChecked{}
 		}
 		return transfer.SourceChecked{Err: backend.AsError(err)}
 	})
 }
 
-// RequestFor returns a request for length bytes from offset on. The endpoint decides which of the
-// user's headers are sent.
+// RequestFor returns a request for length bytes starting at offset. The endpoint decides which of the user's headers
+// are sent.
 func RequestFor(s *transfer.State, url string, offset, length int64) backend.Request {
 	return backend.Request{
 		URL:               url,
@@ -256,7 +257,7 @@ func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 	inherited := t.stored.epoch > 1
 	mayHaveParts := !t.state.Phase.Terminal() && !t.state.Traits.InOrder
 	do := t.runWork
-	if t.state.Phase.Terminal() { // it is looked for, to be removed
+	if t.state.Phase.Terminal() { // look up the upload only to remove it
 		do = t.cleanUp
 		store = t.cfg.Stores.ForRemoval(&t.state.Spec)
 		inherit = inheritNothing
@@ -269,7 +270,7 @@ func (t *transferActor) begin(ctx actor.Context, e transfer.Begin) {
 		opts.Metadata = to.Metadata
 		opts.Inherited = to.Inherited
 		up, err := store.Begin(c, to.At, opts)
-		if t.cfg.MayRollBack && !opts.Retry && storage.KindOf(err) == storage.ErrExists { // a forgotten owner may have begun
+		if t.cfg.MayRollBack && !opts.Retry && storage.KindOf(err) == storage.ErrExists { // an owner lost in a rollback may have started it
 			inherited = true
 			opts.Retry = true
 			up, err = store.Begin(c, to.At, opts)
@@ -373,7 +374,7 @@ func (t *transferActor) complete(ctx actor.Context, e transfer.Complete) {
 	})
 }
 
-// fetch starts the connections.
+// fetch starts downloading the content.
 func (t *transferActor) fetch(ctx actor.Context) {
 	if t.state.Gen.ServerSide {
 		t.copyParts(ctx)

@@ -10,15 +10,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// firstBytes is the beginning of the content, which another program has already downloaded and
-// stored.
+// firstBytes is a prefix of the content that another program already downloaded.
 type firstBytes struct {
 	*fetch.Prefixed
 	log *slog.Logger
 }
 
-// firstBytes sets t.io.source for the next requests. If the transfer continues from bytes that another
-// program has stored, that source reads those bytes from the store.
+// firstBytes sets t.io.source for the next requests. If the transfer continues another program's partial download, that
+// source reads the existing bytes from the store.
 func (t *transferActor) firstBytes() firstBytes {
 	spec := &t.state.Spec
 	t.io.source = t.cfg.Stores.Source(spec)
@@ -43,8 +42,7 @@ func (t *transferActor) firstBytes() firstBytes {
 	return firstBytes{Prefixed: p, log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
 }
 
-// confirm checks whether the source has the same first bytes. It returns an event if the request
-// must not be made.
+// confirm checks that the source starts with the same bytes. It returns an event if the request must not be sent.
 func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.Event {
 	if f.Prefixed == nil {
 		return nil

@@ -37,7 +37,7 @@ func endsWithRun(e any) bool {
 	return false
 }
 
-// endRun stops the current run and starts a new one. Events of the old run are ignored.
+// endRun stops the current run and starts a new one. Events from the old run are ignored.
 func (t *transferActor) endRun() *fetch.Run {
 	old := t.run
 	old.Stop()
@@ -48,8 +48,8 @@ func (t *transferActor) endRun() *fetch.Run {
 	return old
 }
 
-// awaitStopped waits until all work of a run has ended, so that nothing is written to an upload
-// that is about to be removed or published.
+// awaitStopped blocks the queue until a run's goroutines exit, so that nothing is written to an upload that is about to
+// be removed or published.
 func (t *transferActor) awaitStopped(ctx actor.Context, run *fetch.Run) {
 	if run.Ended() {
 		t.state.OnWire += run.TakeOnWire()

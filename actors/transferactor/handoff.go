@@ -17,7 +17,7 @@ import (
 // handoff tracks the release of a transfer to its next owner.
 type handoff struct {
 	started           bool
-	awaitsPublication bool               // the handoff is waiting until the file has its final name
+	awaitsPublication bool               // waiting for the file to get its final name
 	reason            transfer.EndReason // empty on a standalone node
 	// unsentRun is the last run that skipped an upload request because it was already finishing. The state
 	// counts that request as sent, so the handoff must correct it.
@@ -25,13 +25,13 @@ type handoff struct {
 }
 
 type (
-	partsFinished      struct{} // all parts in flight have finished, or the wait for them timed out
+	partsFinished      struct{} // all in-flight parts finished, or the wait timed out
 	publicationOverdue struct{} // the wait for the file's publication timed out
 	stopSelf           struct{} // the effect that releases the record and stops the actor
 )
 
-// onStopAll stops gracefully: a running transfer is queued again and recorded as released, so that
-// the next owner need not wait.
+// onStopAll stops the transfer gracefully. A running transfer is requeued and marked as released, so that the next
+// owner need not wait.
 func (t *transferActor) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	t.handoff.started = true
 	switch {
@@ -53,8 +53,8 @@ func (t *transferActor) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	}
 }
 
-// publishes reports whether the file may get its final name at any moment. If the transfer were halted now, and a
-// recipient took the file away, the next owner would find nothing and deliver the file again.
+// publishes reports whether the file may get its final name at any moment. If the transfer were halted now and a
+// recipient collected the file, the next owner would find nothing and deliver it again.
 func (t *transferActor) publishes() bool {
 	s := &t.state
 	if s.Phase == transfer.PhaseCompleting {
@@ -71,8 +71,8 @@ func (t *transferActor) endPublicationWait(ctx actor.Context) {
 	}
 }
 
-// finishParts waits for running parts, so that the next owner need not move them again. An upload
-// in one request may finish completely.
+// finishParts waits for in-flight parts, so that the next owner need not transfer them again. A single-request upload
+// is allowed to finish completely.
 func (t *transferActor) finishParts(ctx actor.Context, grace time.Duration) {
 	if p := t.state.Session.Protocol; p == "" || p.Resumes() {
 		t.run.Finish()
@@ -102,8 +102,8 @@ func (t *transferActor) handOver(ctx actor.Context) {
 	t.Step(ctx)
 }
 
-// released tells the shard that it may stop the actor. Later requests are refused, because the next
-// owner must handle them.
+// released tells the shard that it may stop the actor. Later requests are rejected, because the next owner must handle
+// them.
 func (t *transferActor) released(ctx actor.Context) {
 	t.reporting.spans.Released(t.stored.rec, &t.state)
 	t.Close(ctx, record.NotHere(t.ID))

@@ -9,13 +9,13 @@ import (
 	"godwit/transfer/content"
 )
 
-// hashedPrefix has the digests of the first size bytes of a partial file.
+// hashedPrefix holds the digests of the first size bytes of a partial file.
 type hashedPrefix struct {
 	*content.Digester
 	size int64
 }
 
-// newHashedPrefix continues from the recorded state of the digests, or starts at byte 0.
+// newHashedPrefix resumes from the saved digest state, or starts at byte 0 if there is none.
 func newHashedPrefix(s *transfer.State) *hashedPrefix {
 	if d := content.NewDigester(s.Digests()...); s.Gen.HashedBytes > 0 && d.Restore(s.Gen.Hashed) {
 		return &hashedPrefix{d, s.Gen.HashedBytes}

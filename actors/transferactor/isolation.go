@@ -19,24 +19,24 @@ type isolatedRun struct {
 }
 
 type (
-	// isolationDue reports that a trial may begin, isolationSurvived that it has lasted long enough.
+	// isolationDue reports that an isolated run may start. isolationSurvived reports that it ran long enough without a
+	// crash.
 	isolationDue      struct{ isolation *isolatedRun }
 	isolationSurvived struct{ isolation *isolatedRun }
-	// endIsolation is the effect that lets the next trial begin.
+	// endIsolation is the effect that lets the next isolated run start.
 	endIsolation struct{ isolation *isolatedRun }
 )
 
-// ownerDied reports whether the previous owner of a record ended abnormally.
+// ownerDied reports whether a record's previous owner exited abnormally.
 func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 	switch owner := rec.Envelope.GetOwner(); {
 	case owner.GetReleased() || owner.GetIncarnation() == c.Self.Incarnation:
 		return false
 	case c.OnDemand:
-		// Users routinely kill commands, and no transfer resumes without a user, so only a proven
-		// crash counts as a death.
+		// Users routinely kill commands, and no transfer resumes without a user, so only a confirmed crash counts.
 		return owner.GetIncarnation() == c.Crashed
 	case rec.Body.GetSuspicion().GetDeaths() == 0:
-		return true // a first death has no consequence, and is not worth a read of the lease
+		return true // the first crash has no effect, so skip reading the lease
 	default:
 		ctx, cancel := context.WithTimeout(ctx, c.CallTimeout)
 		defer cancel()
@@ -44,15 +44,15 @@ func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 	}
 }
 
-// awaitIsolation makes a transfer that has a slot wait for its trial if it is suspected of crashing
-// nodes. It returns false for other transfers.
+// awaitIsolation makes a transfer that holds a slot wait for an isolated run if it is suspected of crashing nodes. It
+// returns false for other transfers.
 func (t *transferActor) awaitIsolation(ctx actor.Context) bool {
 	delay, needed := t.state.NextTrial()
 	if !needed || t.takeover.isolation != nil {
 		return needed
 	}
 	if t.cfg.OnDemand {
-		delay = 0 // the crashes are proven
+		delay = 0 // the crashes are confirmed
 	}
 	c, end := context.WithCancel(t.Scope)
 	next := &isolatedRun{end: end}
@@ -91,26 +91,26 @@ func (t *transferActor) onIsolationSurvived(ctx actor.Context, msg *isolationSur
 	}
 }
 
-// updateIsolation ends a trial, or the wait for a trial, if the state no longer needs it.
+// updateIsolation stops an isolated run, or the wait for one, once the state does not need it.
 func (t *transferActor) updateIsolation() {
 	if _, needed := t.state.NextTrial(); t.takeover.isolation == nil || t.state.Suspicion.OnTrial || (needed && !t.takeover.isolation.begun) {
 		return
 	}
-	// End the trial only after the pending writes. If the next suspect crashes the node, this
-	// transfer's record must no longer show it as on trial.
+	// Release the semaphore only after the pending writes. If the next suspect crashes the node, this transfer's record
+	// must not show it as still isolated.
 	t.Queue(endIsolation{t.takeover.isolation})
 	if !t.takeover.isolation.begun {
-		t.Queue(transfer.Release{}) // the state does not know of the slot
+		t.Queue(transfer.Release{}) // the state machine does not know about the slot
 	}
 	t.takeover.isolation = nil
 }
 
-// awaitsIsolation reports whether the transfer has a slot and waits for its trial.
+// awaitsIsolation reports whether the transfer holds a slot and is waiting for its isolated run.
 func (t *transferActor) awaitsIsolation() bool {
 	return t.takeover.isolation != nil && !t.takeover.isolation.begun
 }
 
-// stopAwaitingIsolation ends the wait for a trial, for a transfer that loses its slot.
+// stopAwaitingIsolation cancels the wait for an isolated run when the transfer loses its slot.
 func (t *transferActor) stopAwaitingIsolation() {
 	if t.awaitsIsolation() {
 		t.takeover.isolation.end()
@@ -118,7 +118,7 @@ func (t *transferActor) stopAwaitingIsolation() {
 	}
 }
 
-// whyQueued returns why a queued transfer with a slot does not run, "" for other transfers.
+// whyQueued returns the reason why a queued transfer that holds a slot is not running, or "" for other transfers.
 func (t *transferActor) whyQueued() string {
 	if !t.awaitsIsolation() {
 		return ""

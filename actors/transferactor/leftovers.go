@@ -13,16 +13,17 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// A download whose record was lost leaves a partial file that nothing removes. The next download of that destination
-// names the file when it completes, or when the disk is full.
+// A download whose record was lost leaves behind a partial file that is never removed. The next download to that
+// destination reports the file when it completes, or when the disk is full.
 const (
-	// The search reads the folder, so its cost is limited by the size of the download: there is none below
-	// minSearchSize, and it examines one name for each bytesPerName.
+	// The search lists the folder, so its cost is kept proportional to the download's size. It is skipped below
+	// minSearchSize, and examines one name per bytesPerName.
 	minSearchSize = 1 << 20
 	bytesPerName  = 1 << 10
-	// assumedSize replaces an unknown size.
+	// assumedSize is used if the size is unknown.
 	assumedSize = 1 << 30
-	// leftoverAge is how long a partial file must be unchanged if it was written after the transfer was submitted.
+	// leftoverAge is how long a partial file that was written after the transfer was submitted must stay unchanged to
+	// count as a leftover.
 	leftoverAge = time.Minute
 )
 
@@ -34,11 +35,11 @@ type leftoverSearch struct {
 	created time.Time
 	// nonce and upload identify the transfer's own partial files.
 	nonce, upload string
-	// ofSync limits the search to a full disk, because a sync does not show the warnings of its transfers.
+	// ofSync restricts the search to disk-full errors, because a sync does not show its transfers' warnings.
 	ofSync bool
 }
 
-// leftoverSearch returns nil unless the transfer downloads a large file to a disk.
+// leftoverSearch returns the search, or nil unless the transfer downloads a large file to a local disk.
 func (t *transferActor) leftoverSearch() *leftoverSearch {
 	s := &t.state
 	size := s.Gen.Plan.Size
@@ -56,7 +57,7 @@ func (t *transferActor) leftoverSearch() *leftoverSearch {
 	return &leftoverSearch{store, backend.At(s.Spec.Destination.URL()), size, s.Created, s.Nonce, s.Gen.Upload.ID, ofSync}
 }
 
-// review adds the leftovers to an event that reports the result or a full disk. s may be nil.
+// review adds any leftover files to an event that reports completion or a full disk. s may be nil.
 func (s *leftoverSearch) review(ctx context.Context, ev transfer.Event) transfer.Event {
 	if s == nil {
 		return ev

@@ -23,8 +23,8 @@ func (t *transferActor) observe(ctx actor.Context, ev transfer.Event, before *tr
 	t.logChange(before)
 }
 
-// logChange logs a phase change. To keep secrets out of the log, it logs only the host of a URL.
-// The end is logged when it is recorded.
+// logChange logs a phase change. To keep secrets out of the log, it logs only a URL's host. A terminal phase is logged
+// later, once it is persisted.
 func (t *transferActor) logChange(before *transfer.State) {
 	s := &t.state
 	if s.Phase.Status() == before.Phase.Status() {
@@ -35,7 +35,7 @@ func (t *transferActor) logChange(before *transfer.State) {
 	case transfer.PhaseRunning:
 		t.cfg.Meter.Waited(t.namespace(), s.Spec.Priority, t.sinceQueued())
 		if s.Failures > 0 || s.Outages > 0 {
-			return // the line before it said that it is tried again
+			return // the retry was already logged
 		}
 		message = "transfer started"
 	case transfer.PhaseQueued:
@@ -70,13 +70,13 @@ func (t *transferActor) logPhase(message string) {
 	t.cfg.Logger.LogAttrs(context.Background(), slog.LevelInfo, message, append(attrs, errorAttrs(s.Err)...)...) //nolint:sloglint // one of the constants above
 }
 
-// namespace returns the namespace of the transfer.
+// namespace returns the transfer's namespace.
 func (t *transferActor) namespace() string { return namespace.Of(t.ID) }
 
-// sinceQueued returns how long the transfer has waited for its slot.
+// sinceQueued returns how long the transfer waited for its slot.
 func (t *transferActor) sinceQueued() time.Duration {
 	if t.state.Queued.IsZero() {
-		return 0 // a record of an earlier version
+		return 0 // the record was written by an older version
 	}
 	return max(0, time.Since(t.state.Queued))
 }
@@ -93,16 +93,17 @@ type Outcome struct {
 	ID        string
 	Phase     transfer.Phase
 	Direction request.Direction
-	// Host is the server, with the port unless it is the default one.
+	// Host is the server's host name, including any non-default port.
 	Host string
 	// Bytes is the number of bytes stored or confirmed.
 	Bytes int64
-	// Took is the time since the transfer first ran, 0 if it never did.
+	// Took is the time from the transfer's first run until it finished, or 0 if it never ran.
 	Took time.Duration
 	Err  *errcode.Error
 }
 
-// OutcomeOf returns the Outcome of a terminal state; done is the number of bytes stored before.
+// OutcomeOf returns the Outcome for a terminal state. done is the number of bytes that were stored before the transfer
+// finished.
 func OutcomeOf(s *transfer.State, done int64) Outcome {
 	end := Outcome{
 		ID:        s.Spec.ID,
@@ -121,7 +122,7 @@ func OutcomeOf(s *transfer.State, done int64) Outcome {
 	return end
 }
 
-// ReportEnd logs and counts a recorded end.
+// ReportEnd logs and counts an outcome that was persisted.
 func (c *Config) ReportEnd(e Outcome) {
 	c.Meter.Ended(e)
 	level := slog.LevelInfo

@@ -8,43 +8,43 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// PermitWanted requests a turn for a member of a transfer group.
+// PermitWanted requests a permit for a transfer group member.
 type PermitWanted struct {
 	ID        string
 	NotBefore time.Time
 	Started   bool
 }
 
-// PermitRevoked makes a transfer wait for its turn again.
+// PermitRevoked makes a transfer wait for a new permit from its group.
 type PermitRevoked struct{}
 
-// Changed reports a change of a transfer with its new index entry, which the shard may modify. If the transfer has
-// finished, that is already persisted.
+// Changed reports a transfer's new index entry, which the shard may modify. If the entry shows the transfer as
+// finished, that state is already persisted.
 type Changed struct{ Entry *index.Entry }
 
-// RunEnded reports that a record that said RUNNING was replaced, in a store that can lose that write.
+// RunEnded reports that a record in the RUNNING phase was overwritten. It is sent only if the store can lose that write
+// in a rollback.
 type RunEnded struct{ ID string }
 
-// Idle reports that the transfer has nothing to do, and names the last request that its actor has
-// seen. The actor may be stopped if no request was sent since.
+// Idle reports that the transfer has nothing to do. LastSeen is the sequence number of the last request that its actor
+// received. The actor may be passivated if no later request was sent.
 type Idle struct {
 	ID       string
 	LastSeen int
-	// EndedVersion is the version of the record if the transfer has ended.
+	// EndedVersion is the record's version if the transfer is finished.
 	EndedVersion storage.Version
 }
 
-// Released reports that the transfer was released: its actor can be stopped after its pending
-// messages.
+// Released reports that the transfer was released. Its actor can be stopped once it has handled its pending messages.
 type Released struct{ ID string }
 
-// Lost reports that the transfer cannot run here: another owner has it, or its record is invalid.
+// Lost reports that the transfer cannot run on this node, because another process owns it or its record is invalid.
 type Lost struct {
 	ID  string
 	Err *errcode.Error
 }
 
-// RetryRefused reports that an ended transfer is not retried.
+// RetryRefused reports that a request to retry a transfer was rejected.
 type RetryRefused struct{ ID string }
 
 // WakeUp wakes a paused transfer.

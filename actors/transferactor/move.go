@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Effects of a transfer that removes its source.
+// This file implements the effects for a move, which is a transfer that removes its source.
 
 func (t *transferActor) prepareMove(ctx actor.Context) {
 	spec := &t.state.Spec

@@ -16,8 +16,8 @@ func (t *transferActor) useLinks() {
 	t.run.Through(t.slot.path)
 }
 
-// mustWait pauses the transfer if it may not run now. It returns false if the transfer may run, or
-// can no longer be interrupted.
+// mustWait pauses the transfer if it may not run now. It returns false if the transfer may run or is too far along to
+// be interrupted.
 func (t *transferActor) mustWait(ctx actor.Context) bool {
 	answer := t.decide()
 	if answer.Pause == "" {
@@ -30,7 +30,7 @@ func (t *transferActor) mustWait(ctx actor.Context) bool {
 	return t.state.Waits()
 }
 
-// decide returns whether the transfer may run.
+// decide determines whether the transfer may run now.
 func (t *transferActor) decide() link.Decision {
 	answer := t.cfg.decide(&t.state)
 	if answer.Pause == "" && t.state.Spec.WhileAttached && !t.attached(time.Now()) {
@@ -42,7 +42,7 @@ func (t *transferActor) decide() link.Decision {
 	return answer
 }
 
-// decide returns whether a transfer may run on this node.
+// decide determines whether a transfer may run on this node now.
 func (c *Config) decide(s *transfer.State) link.Decision {
 	spec := &s.Spec
 	now := c.Links.Now()
@@ -65,8 +65,8 @@ func (c *Config) decide(s *transfer.State) link.Decision {
 	return c.Links.Decide(s.Server().Host(), spec)
 }
 
-// PauseIfMustWait returns a paused copy of a new transfer that may not run yet, so that it is recorded only once and
-// needs no actor. Otherwise it returns v.
+// PauseIfMustWait returns a paused copy of a new transfer that may not run yet, so that its record is written only once
+// and it needs no actor. Otherwise it returns v.
 func (c *Config) PauseIfMustWait(v *record.View) *record.View {
 	if v.State.Phase != transfer.PhaseQueued {
 		return v
@@ -80,18 +80,18 @@ func (c *Config) PauseIfMustWait(v *record.View) *record.View {
 	return v
 }
 
-// MayResume reports whether a waiting transfer may run on this node now. That happens if the
-// resource that it waited for was lacking only on another node, or only before this node restarted.
+// MayResume reports whether a waiting transfer may run on this node now. This happens if the resource it was waiting
+// for was unavailable only on another node, or only before this node restarted.
 func (c *Config) MayResume(s *transfer.State) bool {
 	return s.Waits() && !s.Spec.WhileAttached && c.decide(s).Pause == ""
 }
 
-// attachTimeout is how long a client is considered attached after its last request to follow the
-// transfer. A client repeats that request every 5 s, and may be disconnected for 30 s.
+// attachTimeout is how long a client is considered attached after its last watch request. A client repeats that request
+// every 5 s, and may be disconnected for 30 s.
 const attachTimeout = 35 * time.Second
 
-// attached reports whether a client follows the transfer. Clients get some time to find a transfer
-// that is new or has moved from another node.
+// attached reports whether a client is watching the transfer. A new or recently migrated transfer gets a grace period
+// for clients to find it.
 func (t *transferActor) attached(now time.Time) bool {
 	if last := t.args.Followed.Load(); last != nil && now.Sub(*last) < attachTimeout {
 		return true
@@ -99,18 +99,17 @@ func (t *transferActor) attached(now time.Time) bool {
 	return !t.state.Waits() && min(now.Sub(t.state.Created), now.Sub(t.args.AcquiredAt)) < attachTimeout
 }
 
-// limitRate applies the transfer's own rate limit, which may depend on the time.
+// limitRate applies the transfer's own rate limit, which may depend on the time of day.
 func (t *transferActor) limitRate() { t.run.Limit(link.OwnRate(&t.state.Spec, t.cfg.Links.Now())) }
 
-// checkLinks pauses a running transfer if it may not run any more, and follows its rate schedule.
+// checkLinks pauses a running transfer that is not allowed to run anymore. Otherwise it applies the rate schedule.
 func (t *transferActor) checkLinks(ctx actor.Context) {
 	if t.state.Phase == transfer.PhaseRunning && !t.mustWait(ctx) {
 		t.limitRate()
 	}
 }
 
-// checkWait resumes a transfer that no longer needs to wait. It returns false if the transfer is
-// not waiting.
+// checkWait resumes a waiting transfer if it may run now. It returns false if the transfer is not waiting.
 func (t *transferActor) checkWait(ctx actor.Context) bool {
 	if !t.state.Waits() {
 		return false

@@ -43,7 +43,7 @@ func (t *transferActor) announce(ctx actor.Context) {
 	})
 }
 
-// webhookTask returns the task that reports the end of the transfer to its webhook.
+// webhookTask returns the task that sends the transfer's result to its webhook.
 func (t *transferActor) webhookTask() task.State {
 	s := &t.state
 	view := &record.View{State: *s, OnWire: s.OnWire}
@@ -59,8 +59,8 @@ func (t *transferActor) webhookTask() task.State {
 	return task.State{ID: transfer.WebhookTaskID(t.ID, s.Finished), Spec: spec, Transfer: t.ID}
 }
 
-// announcements returns the tasks for the notifications. Their ids are derived from the event, so
-// that a second owner creates no duplicates.
+// announcements returns the notification tasks. Their IDs are derived from the event, so that a second owner creates no
+// duplicates.
 func announcements(s *transfer.State) []task.State {
 	var out []task.State
 	notice, success := s.Notice()

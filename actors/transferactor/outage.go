@@ -17,14 +17,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// reportAttempt tells admission the outcome of an attempt, if an event has one. before is the state before the event.
+// reportAttempt sends the admission actor the outcome of an attempt, if ev carries one. before is the state before the
+// event.
 func (t *transferActor) reportAttempt(ctx actor.Context, ev transfer.Event, before *transfer.State) {
 	if t.state.Spec.HostKey() == "" {
 		return
 	}
 	var report *admission.Attempt
 	switch ev := ev.(type) {
-	case transfer.HostAway: // it takes the place of an attempt
+	case transfer.HostAway: // no attempt was made
 	case transfer.Resume, transfer.Retry: // the user may know that the host is back
 		report = t.newReport(false)
 	case transfer.OpenFailed:
@@ -37,9 +38,9 @@ func (t *transferActor) reportAttempt(ctx actor.Context, ev transfer.Event, befo
 	}
 }
 
-// openFailureReport returns the report of an attempt whose first request failed, or nil.
+// openFailureReport returns the report for an attempt whose first request failed, or nil.
 func (t *transferActor) openFailureReport(ev transfer.OpenFailed, before *transfer.State) *admission.Attempt {
-	if ev.Final { // admission caused it
+	if ev.Final { // caused by the admission actor itself
 		return nil
 	}
 	responded := hostResponded(before, ev.Err)
@@ -59,7 +60,8 @@ func (t *transferActor) openFailureReport(ev transfer.OpenFailed, before *transf
 	return report
 }
 
-// longRetryReport returns the report for an event that shows a long-retry transfer that its host is down or back, or nil.
+// longRetryReport returns the report for an event that shows whether a long-retry transfer's host is down or up again,
+// or nil.
 func (t *transferActor) longRetryReport(ev transfer.Event, before *transfer.State) *admission.Attempt {
 	s := &t.state
 	if !s.SharesProbes() {
@@ -79,7 +81,7 @@ func (t *transferActor) longRetryReport(ev transfer.Event, before *transfer.Stat
 	return nil
 }
 
-// hostResponded reports whether an error is not a failure to reach the transfer's own host.
+// hostResponded reports whether err is anything other than a failure to reach the transfer's own host.
 func hostResponded(s *transfer.State, err *errcode.Error) bool {
 	switch err.Code {
 	case errcode.Connect, errcode.Reset, errcode.Timeout, errcode.TLSHandshake, errcode.DNS, errcode.DNSTemporary, errcode.Offline:
@@ -95,14 +97,15 @@ func isFromOtherHost(s *transfer.State, err *errcode.Error) bool {
 	return server.Scheme().OverHTTP() && namesHost && !strings.EqualFold(err.Subject, server.Host())
 }
 
-// onHostAbandoned ends the wait for a first response.
+// onHostAbandoned fails a transfer that is still waiting for its first response.
 func (t *transferActor) onHostAbandoned(ctx actor.Context, msg *admission.HostAbandoned) {
 	if t.progress.firstResponse.run != t.run {
 		t.failWithHost(ctx, msg.Err)
 	}
 }
 
-// failWithHost reports whether it failed a running transfer. The error is nil unless the host is abandoned.
+// failWithHost fails a running transfer whose host was abandoned, and reports whether it did. err is nil if the host
+// was not abandoned.
 func (t *transferActor) failWithHost(ctx actor.Context, err *errcode.Error) bool {
 	if err == nil || !t.state.FailsWithHost() {
 		return false
@@ -111,7 +114,7 @@ func (t *transferActor) failWithHost(ctx actor.Context, err *errcode.Error) bool
 	return true
 }
 
-// newReport returns a report of the current attempt without an error.
+// newReport returns a report for the current attempt, without an error.
 func (t *transferActor) newReport(delivered bool) *admission.Attempt {
 	spec := &t.state.Spec
 	report := &admission.Attempt{
@@ -129,8 +132,9 @@ func (t *transferActor) newReport(delivered bool) *admission.Attempt {
 	return report
 }
 
-// listOf returns the value for [admission.Attempt.List]. In a URL list, any host's files are evidence that a link is
-// dead. The members of a completion group are compared only with those on the same host, since the group may need all.
+// listOf returns the value for [admission.Attempt.List]. In a URL list, a successful download from any host is evidence
+// that a failing URL is dead. Completion group members are compared only with those on the same host, since the group
+// may need all of them.
 func listOf(spec *request.Spec) string {
 	switch {
 	case spec.Listed:
@@ -141,7 +145,8 @@ func listOf(spec *request.Spec) string {
 	return ""
 }
 
-// canary returns the value for [admission.Attempt.Canary] after a delivery. The function outlives the actor.
+// canary returns the value for [admission.Attempt.Canary] after a successful download: a function that requests the
+// file's first byte again. It outlives the actor.
 func (c *Config) canary(s *transfer.State) func(context.Context) bool {
 	// A POST must not be sent again, and a file server may deliver a file only once.
 	isGet := s.Spec.Source.Scheme().OverHTTP() && cmp.Or(s.Spec.Method, "GET") == "GET"
@@ -156,12 +161,12 @@ func (c *Config) canary(s *transfer.State) func(context.Context) bool {
 		if err != nil {
 			return false
 		}
-		_ = resp.Body.Close()                                            // the header suffices
-		return (size >= 0 && resp.Size == size) || !resp.Redacted.Page() // any other page may be a portal's
+		_ = resp.Body.Close()                                            // the headers are enough
+		return (size >= 0 && resp.Size == size) || !resp.Redacted.Page() // any other web page may come from a portal
 	}
 }
 
-// outageReport returns the report of a long-retry attempt that failed with an event.
+// outageReport returns the report for a long-retry attempt that failed with ev.
 func (t *transferActor) outageReport(ev transfer.Event) *admission.Attempt {
 	report := t.newReport(false)
 	report.Err = t.state.Err
@@ -175,7 +180,7 @@ func (t *transferActor) outageReport(ev transfer.Event) *admission.Attempt {
 		if kept == nil {
 			return false
 		}
-		kept.Spec.Source.TakeProxyVariables(&spec.Source.Network) // or else a wrong proxy would look like a dead link
+		kept.Spec.Source.TakeProxyVariables(&spec.Source.Network) // otherwise a wrong proxy would look like a dead URL
 		canary := cfg.canary(kept)
 		return canary != nil && canary(ctx)
 	}
@@ -190,14 +195,14 @@ func (t *transferActor) outageReport(ev transfer.Event) *admission.Attempt {
 		}
 	}
 	if report.FailedHost != "" && !redirected {
-		report.Canary = nil // it says nothing about the destination
+		report.Canary = nil // the canary does not test the destination
 	}
 	report.MayBeBroken = t.state.HighWater == 0 && mayBeBrokenLink(report.Err, redirected)
 	return report
 }
 
-// mayBeBrokenLink reports whether an error may be that of a broken link. A host that is busy or does not respond is left
-// to its circuit breaker.
+// mayBeBrokenLink reports whether err may indicate a dead URL. A busy or unresponsive host is left to its circuit
+// breaker.
 func mayBeBrokenLink(err *errcode.Error, redirected bool) bool {
 	const badGateway, gatewayTimeout = 502, 504
 	if err.IsResponse() {
@@ -206,27 +211,28 @@ func mayBeBrokenLink(err *errcode.Error, redirected bool) bool {
 	return err.Code == errcode.DNS || err.Code == errcode.TLSVerify || redirected
 }
 
-// onBroken ends the patience of a transfer that still fails. Its usual retries remain.
+// onBroken disables long retries for a transfer that is still failing. Its regular retries still apply.
 func (t *transferActor) onBroken(ctx actor.Context) {
 	if t.state.Phase == transfer.PhaseQueued && t.state.Outages > 0 {
 		_ = t.apply(ctx, transfer.Update{RetryFor: new(time.Duration(0))})
 	}
 }
 
-// isLocal reports whether an error concerns the network or a disk of this machine, and not a host.
+// isLocal reports whether an error comes from this machine's network or disks, rather than from a remote host.
 func isLocal(code errcode.Code) bool {
 	return code == errcode.Offline || code == errcode.StoreFull || code == errcode.DestUnmounted || code == errcode.SourceUnmounted
 }
 
-// flow has the bytes that a run had moved at a tick. reported means that they have grown since an earlier tick.
+// flow holds the bytes that a run had transferred at a tick. reported is set once that number has grown and Flowing was
+// applied.
 type flow struct {
 	run      *fetch.Run
 	bytes    int64
 	reported bool
 }
 
-// checkFlow applies [transfer.Flowing] once per run. It needs two ticks, because an attempt may read or send some
-// bytes before it finds its destination away.
+// checkFlow applies [transfer.Flowing] once per run. It needs two ticks, because an attempt may transfer some bytes
+// before it finds that its destination is unreachable.
 func (t *transferActor) checkFlow(ctx actor.Context) {
 	moved := t.state.OnWire + t.run.OnWire()
 	switch {

@@ -18,12 +18,12 @@ import (
 const (
 	// minSample is how long a transfer runs before its speed is estimated.
 	minSample = 300 * time.Millisecond
-	// maxPartTime applies to destinations that keep only whole parts: such a transfer can move to
-	// another node without loss only if a part takes at most this long. It is less than the time that a
-	// moving transfer gets to finish its parts.
+	// maxPartTime applies to destinations that keep only whole parts: such a transfer can migrate without losing data
+	// only if a part takes at most this long. It is shorter than the grace period that a migrating transfer gets to
+	// finish its parts.
 	maxPartTime = 5 * time.Second
-	// responseWait is how long a move waits for the first response to a download, which shows whether the download
-	// can resume. Without a limit, each server that is down would hold up a drain.
+	// responseWait is how long a migration waits for a download's first response, which shows whether the download can
+	// resume. Without a limit, every unreachable server would delay a drain.
 	responseWait = 3 * time.Second
 )
 
@@ -34,15 +34,15 @@ type progress struct {
 	position      position      // a stalled transfer's bytes at the last tick
 }
 
-// firstResponse is when a run got its first response, and how many bytes were left then.
+// firstResponse records when a run got its first response, and how many bytes remained at that time.
 type firstResponse struct {
 	run       *fetch.Run
 	at        time.Time
 	remaining int64
 }
 
-// reportProgress tells admission how a transfer with a slot is doing, once its server has responded
-// or accepted bytes.
+// reportProgress sends a running transfer's progress to the admission actor, once its server has responded or accepted
+// bytes.
 func (t *transferActor) reportProgress(ctx actor.Context, responded bool) {
 	s := &t.state
 	now := time.Now()
@@ -69,7 +69,7 @@ func (t *transferActor) reportProgress(ctx actor.Context, responded bool) {
 		// On average, the parts in flight are half complete.
 		p.Resumable = s.Traits.ReadBack || (s.Gen.Ledger.Count() > 0 && timeFor(2*t.run.InFlight()) <= maxPartTime)
 		p.Movable = true
-		// A part that has just begun looks short, but may not end before a move gives up on it.
+		// A part that just started has few bytes in flight, but may not finish within a migration's grace period.
 		slowParts := !s.Traits.ReadBack && timeFor(min(s.Gen.Plan.PartSize, p.Remaining)) > maxPartTime
 		if !p.Resumable || slowParts {
 			p.Unsaved = max(1, t.run.InFlight())
@@ -98,7 +98,7 @@ func (t *transferActor) resumable() bool {
 		len(s.Fallbacks) == 0 && !s.Spec.RandomAccess && !t.io.copiesFromLeader && t.takeover.isolation == nil
 }
 
-// anyNodeResumes reports whether a new request, from any node, would continue the transfer where it is.
+// anyNodeResumes reports whether any node could resume the transfer from its current position with a new request.
 func (t *transferActor) anyNodeResumes() bool {
 	s := &t.state
 	if t.uploads() {
@@ -111,7 +111,7 @@ func (t *transferActor) usesGet() bool {
 	return t.state.Spec.Method == "" || t.state.Spec.Method == "GET"
 }
 
-// pins reports whether a move to another node would fail the transfer, or make it start over.
+// pins reports whether migrating to another node would fail the transfer or make it start over.
 func (t *transferActor) pins() bool {
 	if phase := t.state.Phase; phase != transfer.PhaseRunning && phase != transfer.PhaseVerifying {
 		return false
@@ -120,8 +120,8 @@ func (t *transferActor) pins() bool {
 	return !silent && !t.anyNodeResumes()
 }
 
-// mayExpire reports whether a URL looks signed, and may therefore expire. A server may refuse a new
-// request for such a URL even while it keeps sending on an open connection.
+// mayExpire reports whether a URL looks signed, and may therefore expire. A server may reject a new request for such a
+// URL even while it keeps sending on an open connection.
 func mayExpire(url string) bool {
 	_, query, _ := strings.Cut(strings.ToLower(url), "?")
 	return slices.ContainsFunc([]string{"expires=", "signature=", "sig=", "token="}, func(parameter string) bool {
@@ -129,7 +129,7 @@ func mayExpire(url string) bool {
 	})
 }
 
-// onPreempt queues a transfer again. It keeps its bytes.
+// onPreempt requeues a resumable transfer, keeping its progress.
 func (t *transferActor) onPreempt(ctx actor.Context, msg *admission.Preempt) {
 	if (msg.AnyPriority || t.state.Spec.Priority == request.PriorityLow) && t.resumable() {
 		_ = t.apply(ctx, transfer.Revoked{})

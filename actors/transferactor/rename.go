@@ -12,7 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// planRename answers PrepareMove for a move within one place whose destination is not a copy yet.
+// planRename handles PrepareMove for a move within one store or server, when the destination is not already a copy of
+// the source.
 func planRename(ctx context.Context, src, dst filemove.File, replace bool, sums []content.Checksum) transfer.Event {
 	source, err := filemove.PlanRename(ctx, src, dst, replace, sums...)
 	switch {
@@ -24,7 +25,7 @@ func planRename(ctx context.Context, src, dst filemove.File, replace bool, sums 
 	return transfer.RenamePlanned{Validator: source.Validator, Size: source.Size}
 }
 
-// renameSource executes RemoveSource for a move that renames.
+// renameSource executes RemoveSource for a move that is done by renaming.
 func (t *transferActor) renameSource(ctx actor.Context, e transfer.RemoveSource) {
 	src, dst, err := t.cfg.Stores.Files(&t.state.Spec)
 	planned := t.state.CopiedVersion()

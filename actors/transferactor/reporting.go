@@ -21,14 +21,14 @@ const (
 	quietInterval = time.Second
 )
 
-// reporting holds what watchers, the shard, the log and traces were last told.
+// reporting holds the last state that was sent to watchers, the shard, the log and traces.
 type reporting struct {
 	lastReported outline       // the last report to the shard
 	shown        shownPosition // the progress in the last view
-	sendingRun   *fetch.Run    // the last run of an upload that began to send; before that, it may read its source
+	sendingRun   *fetch.Run    // the last upload run that started sending, as opposed to reading its source
 	published    time.Time     // when progress was last published
 	nextTick     *time.Timer   // publishes progress next; may be nil
-	suspended    bool          // the lease was late at the last tick, so the transfer is shown as waiting for the state store
+	suspended    bool          // the lease was late at the last tick; shown as waiting for the state store
 	// beforeEnd is the last state before the transfer finished. Watchers see it until the result is persisted,
 	// because a crash could still undo the result.
 	beforeEnd     *transfer.State
@@ -36,10 +36,10 @@ type reporting struct {
 	spans         tracing.Spans
 }
 
-// tick triggers the next publication of progress.
+// tick triggers the next progress update.
 type tick struct{}
 
-// outline has the fields of a transfer's state whose changes the actor reports.
+// outline holds the fields of a transfer's state whose changes the actor reports to the shard.
 type outline struct {
 	status                 string
 	acknowledged           bool
@@ -57,8 +57,8 @@ func outlineOf(s *transfer.State) outline {
 	return outline{s.Phase.Status(), !s.Acknowledged.IsZero(), s.WakeAt(), s.Spec.Group, s.Spec.CompletionGroup, s.Size(), s.Waits(), s.Spec.WhileAttached, s.SharesProbes(), s.Overdue, s.Spec.Server().URL(), request.LabelText(s.Spec.Labels), s.Spec.Destination.URL(), s.Spec.Priority}
 }
 
-// visibleState returns the state to show. The end of a transfer is not shown before it is
-// recorded, because it would be lost if the node crashed.
+// visibleState returns the state to show to clients. A terminal state is hidden until it is persisted, because it would
+// be lost if the node crashed.
 func (t *transferActor) visibleState() *transfer.State {
 	if t.reporting.beforeEnd != nil && t.state.Phase.Terminal() && t.stored.phase != t.state.Phase {
 		return t.reporting.beforeEnd
@@ -66,11 +66,11 @@ func (t *transferActor) visibleState() *transfer.State {
 	return &t.state
 }
 
-// keepVisible preserves the state from before the transfer ended, until the end is recorded.
+// keepVisible saves the last state before the transfer finished, to be shown until the result is persisted.
 func (t *transferActor) keepVisible(before *transfer.State) {
 	t.reporting.beforeEnd = before
 	if t.reporting.lastReported == (outline{}) {
-		t.reporting.lastReported = outlineOf(t.reporting.beforeEnd) // as the record says
+		t.reporting.lastReported = outlineOf(t.reporting.beforeEnd) // matches the stored record
 	}
 }
 
@@ -83,8 +83,8 @@ func (t *transferActor) changed() bool {
 	return now != t.reporting.lastReported
 }
 
-// publishChange is like publish, but skips the first second of a run unless a watcher needs it at once. Most small
-// files finish within that time, and a tick publishes the others.
+// publishChange is like publish, but skips the first second of a run unless a watcher needs the update immediately.
+// Most small files finish within that time, and a tick publishes the others.
 func (t *transferActor) publishChange(ctx actor.Context) {
 	running := t.visibleState().Phase.Status() == string(transfer.PhaseRunning)
 	justStarted := running && t.reporting.published.IsZero() && time.Since(t.slot.granted) < quietInterval
@@ -111,9 +111,9 @@ func (t *transferActor) report(ctx actor.Context) {
 	t.scheduleTick(ctx)
 }
 
-// scheduleTick starts the timer for the next tick, unless it runs or there is no progress. A download that waits for its
-// response ticks less often, so most small files end before their first tick. Only a tick notices an upload's first bytes
-// or the end of the maximum time.
+// scheduleTick starts the tick timer, unless it is already running or there is no progress to publish. A download that
+// is waiting for its response ticks less often, so most small files finish before their first tick. That does not apply
+// to uploads or to downloads with a maximum time, because only a tick detects an upload's first bytes or the timeout.
 func (t *transferActor) scheduleTick(ctx actor.Context) {
 	if t.reporting.nextTick != nil || !t.hasProgress() {
 		return
@@ -125,20 +125,19 @@ func (t *transferActor) scheduleTick(ctx actor.Context) {
 	t.reporting.nextTick = t.Later(ctx, interval, &tick{})
 }
 
-// awaitsResponse reports whether the server of a running transfer has neither responded nor accepted bytes.
+// awaitsResponse reports whether the transfer is running but its server has neither responded nor accepted bytes.
 func (t *transferActor) awaitsResponse() bool {
 	return t.state.Phase == transfer.PhaseRunning && t.progress.firstResponse.run != t.run
 }
 
-// keepsPermit reports whether a member of a transfer group has stopped, but is still recorded as
-// running. If this node crashed, the next owner would resume the transfer, so the group must not
-// start another member yet.
+// keepsPermit reports whether a transfer group member has stopped, but its record still shows it as running. If this
+// node crashed, the next owner would resume the transfer, so the group must not start another member yet.
 func (t *transferActor) keepsPermit() bool {
 	running := string(transfer.PhaseRunning)
 	return t.state.Spec.Group != "" && t.stored.phase.Status() == running && t.state.Phase.Status() != running
 }
 
-// publishRecorded publishes changes that had to be recorded first.
+// publishRecorded publishes changes that had to be persisted first.
 func (t *transferActor) publishRecorded(ctx actor.Context) {
 	t.reporting.spans.Recorded()
 	ended := t.state.Phase.Terminal() && t.stored.phase == t.state.Phase
@@ -180,8 +179,8 @@ func (t *transferActor) hasProgress() bool {
 	return !t.state.Dormant() && !t.state.Phase.Terminal()
 }
 
-// view returns the transfer as watchers and callers see it, including progress that is not recorded yet.
-// The result is not stored; persist writes the record.
+// view returns the transfer as watchers and callers see it, including progress that is not persisted yet. The view
+// itself is never stored; persist writes the record.
 func (t *transferActor) view() *record.View {
 	known := t.visibleState()
 	s := &record.View{
@@ -203,21 +202,22 @@ func (t *transferActor) view() *record.View {
 	return s
 }
 
-// showsOutflow reports whether progress counts sent bytes rather than read ones. A rate limit slows the reads, so
-// filling a buffer may take minutes, in which nothing is sent.
+// showsOutflow reports whether progress counts bytes sent rather than bytes read. It does not under a rate limit, since
+// filling a buffer may then take minutes before anything is sent.
 func (t *transferActor) showsOutflow() bool {
 	sends := t.reporting.sendingRun == t.run || (!t.uploads() && t.state.Spec.SendsLocalFiles())
 	return sends && !t.run.Limited()
 }
 
-// shownPosition is how many bytes an attempt was last shown to have transferred.
+// shownPosition is the byte count that was last displayed for an attempt.
 type shownPosition struct {
 	attempts, restarts int
 	bytes              int64
 }
 
-// shownInFlight returns the bytes to show beside the stored ones. A run stops counting bytes before the actor hears that
-// they are stored, so without the last position, progress would fall back in between, for a small file to 0.
+// shownInFlight returns the number of in-flight bytes to display in addition to the stored ones. A run stops counting
+// bytes before the actor is notified that they are stored. The last displayed position keeps progress from dropping in
+// between (to 0 for a small file).
 func (t *transferActor) shownInFlight(s *transfer.State) int64 {
 	inFlight := t.run.InFlight()
 	if t.showsOutflow() {
@@ -225,7 +225,7 @@ func (t *transferActor) shownInFlight(s *transfer.State) int64 {
 		inFlight = max(0, min(read, t.run.Outflow.Sent())-s.Done())
 	}
 	sameAttempt := s.Phase.Status() == string(transfer.PhaseRunning) && t.reporting.shown.attempts == s.Attempts && t.reporting.shown.restarts == s.Restarts
-	// An upload may pass over its content twice in one attempt, as after a redirect.
+	// An upload may read its content twice in one attempt, for example after a redirect.
 	if sameAttempt && (!t.uploads() || inFlight == 0) {
 		inFlight = max(inFlight, t.reporting.shown.bytes-s.Done())
 	}
@@ -233,7 +233,7 @@ func (t *transferActor) shownInFlight(s *transfer.State) int64 {
 	return inFlight
 }
 
-// performance returns the speed of a running transfer and its bottleneck.
+// performance returns a running transfer's speed and bottleneck.
 func (t *transferActor) performance() fetch.BottleneckReport {
 	if t.state.Phase != transfer.PhaseRunning {
 		return fetch.BottleneckReport{}

@@ -9,10 +9,10 @@ import (
 	"godwit/transfer"
 )
 
-// storedBody is the body of a request that is read from a store.
+// storedBody is a request body that is read from a store.
 type storedBody struct{ *send.Pinned }
 
-// storedBody returns the stored body, empty if there is none.
+// storedBody returns the transfer's stored request body, or the zero value if there is none.
 func (t *transferActor) storedBody() storedBody {
 	source := t.state.Spec.BodySource.URL()
 	if source == "" {
@@ -35,7 +35,7 @@ func (b storedBody) sendWith(ctx context.Context, req *backend.Request) {
 	req.OpenBody = func() (io.ReadCloser, error) { return b.OpenRange(ctx, 0, b.Pin.Size) }
 }
 
-// failed returns the event for a failed request. If the body has changed, there is no retry.
+// failed returns the event for a failed request. The request is not retried if the body changed.
 func (b storedBody) failed(err error) transfer.Event {
 	if b.Pinned != nil && b.Lost() != nil {
 		return transfer.BodyLost{Err: b.Lost()}

@@ -21,12 +21,12 @@ import (
 type slot struct {
 	granted     time.Time
 	connections int             // how many connections the transfer may open
-	path        *admission.Path // meters and limits traffic on the network links; nil before the first request
-	abandonErr  *errcode.Error  // set if the host was abandoned; the transfer may fail with it instead of sending a request
+	path        *admission.Path // meters and limits network link traffic; nil before the first request
+	abandonErr  *errcode.Error  // set if the host was abandoned, so that the transfer can fail fast
 }
 
 func (t *transferActor) onGranted(ctx actor.Context, msg *admission.Granted) {
-	if t.buffer.flushing { // the shard does not know that it needs no slot any more
+	if t.buffer.flushing { // the shard does not know that the slot was released early
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		return
 	}
@@ -74,7 +74,7 @@ func (t *transferActor) command(ctx actor.Context, msg *message.Command, sender 
 	}
 	switch {
 	case err == nil && t.answerWhenGone(msg.Event, sender):
-	case sender == nil: // no answer is needed
+	case sender == nil: // no response is needed
 	case err != nil:
 		ctx.Send(sender, &message.Result{Err: err})
 	default:
@@ -86,10 +86,10 @@ func (t *transferActor) command(ctx actor.Context, msg *message.Command, sender 
 	}
 }
 
-// recreate handles a second creation with the same id: it is a conflict unless the specs are the
-// same, apart from renewed credentials.
+// recreate handles a second create request with the same ID. It is a conflict unless the specs are the same, apart from
+// renewed credentials.
 func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender *actor.PID) {
-	if t.state.NeedsOtherDisk(msg.State.Spec.Disks()) { // the caller would wait for the disk that it has just replaced
+	if t.state.NeedsOtherDisk(msg.State.Spec.Disks()) { // otherwise the caller would wait for a disk that it just replaced
 		ctx.Send(sender, &message.Result{Err: record.OtherDisk(t.ID)})
 		return
 	}
@@ -112,16 +112,17 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 	case t.state.TakesRetryForOf(&msg.State.Spec):
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Update{RetryFor: &msg.State.Spec.RetryFor}}, sender)
 	case t.visibleState() != &t.state:
-		// The transfer has just ended, perhaps by yielding to a file that this request may replace. If it were shown as
-		// running, the caller would follow it to its failure instead of retrying it.
+		// The transfer just finished, perhaps by yielding to a file that this request may replace. If it were shown as
+		// running, the caller would watch it fail instead of retrying it.
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Repeated{}}, sender)
 	default:
 		ctx.Send(sender, &message.Result{View: t.view()})
 	}
 }
 
-// renew gives the transfer the credentials of a repeated request if nothing else differs. Otherwise it returns the
-// setting that differs. A command that derives its id decides itself how to continue with other credentials.
+// renew updates the transfer's credentials from a repeated request if nothing else differs. Otherwise it returns the
+// setting that differs. Requests with a derived ID are not renewed, because their command handles changed credentials
+// itself.
 func (t *transferActor) renew(ctx actor.Context, repeated *request.Spec) (difference string) {
 	difference = record.Difference(repeated, &t.state.Spec)
 	if difference == "" || repeated.HasDerivedID() {
@@ -134,7 +135,7 @@ func (t *transferActor) renew(ctx actor.Context, repeated *request.Spec) (differ
 	return difference
 }
 
-// onPermitRevoked releases the slot. Publishing that is in progress continues.
+// onPermitRevoked releases the slot. A transfer that is already publishing its result continues.
 func (t *transferActor) onPermitRevoked(ctx actor.Context) {
 	switch t.state.Phase {
 	case transfer.PhaseRunning, transfer.PhaseVerifying:
@@ -154,8 +155,8 @@ func (t *transferActor) mayTake(spec *request.Spec) bool {
 	if !t.uploads() {
 		return true
 	}
-	// With the login of a second command, an upload that waits would never reach the folder of its own user.
-	// After an error, the second command may correct the name. See TestUploadKeepsItsUser.
+	// If a waiting upload adopted a second command's login, it would never reach its own user's folder. After an error,
+	// however, the second command may be correcting the user name. See TestUploadKeepsItsUser.
 	otherUser := hasOtherUser(t.state.Spec.Source, spec.Source) || hasOtherUser(t.state.Spec.Destination, spec.Destination)
 	if otherUser && t.state.Err == nil {
 		return false
@@ -164,7 +165,7 @@ func (t *transferActor) mayTake(spec *request.Spec) bool {
 	return record.SameSpec(spec, &changed)
 }
 
-// hasOtherUser reports whether two ends on a file server have different users, who may see different files.
+// hasOtherUser reports whether two file server locations have different users, who may see different files.
 func hasOtherUser(a, b place.End) bool {
 	return a.Scheme().ServesFiles() && place.OtherUser(a.UserKey(), b.UserKey())
 }

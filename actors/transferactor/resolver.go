@@ -16,15 +16,14 @@ import (
 	"godwit/transfer/place"
 )
 
-// Resolver asks a user's endpoint for a new URL or new headers for a transfer that was paused by a
-// response status declared in its spec. The request body is an event in JSON, whose id stays the
-// same when the request is repeated after a node failure. The context carries the namespace of the
-// transfer. Implementations are safe for concurrent use.
+// Resolver requests a new URL or new headers from a user's endpoint, for a transfer that was paused by a response
+// status declared in its spec. The request body is a JSON event whose ID stays the same when the request is repeated
+// after a node failure. The context carries the transfer's namespace. Implementations are safe for concurrent use.
 type Resolver interface {
 	Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error)
 }
 
-// resolveTimeout is the timeout of one request to a resolver.
+// resolveTimeout is the timeout for one resolver request.
 const resolveTimeout = 30 * time.Second
 
 // eventAttention is the type of the event that is sent to a resolver.
@@ -40,12 +39,12 @@ type questionData struct {
 	Deadline time.Time `json:"attentionDeadline"`
 }
 
-// resolve asks the resolver. The request belongs to no run, so a pause does not cancel it.
+// resolve calls the resolver. The request is not part of a run, so a pause does not cancel it.
 func (t *transferActor) resolve(ctx actor.Context) {
 	id := questionID(&t.state)
 	body, err := questionOf(&t.state, id).Marshal()
 	if err != nil {
-		panic(err) // its data is JSON
+		panic(err) // the data is valid JSON
 	}
 	resolver := t.cfg.Resolver
 	spec := &t.state.Spec
@@ -72,8 +71,7 @@ func (t *transferActor) resolve(ctx actor.Context) {
 	})
 }
 
-// questionID returns an id that is unique for each question to the resolver, and the same on every
-// node.
+// questionID returns an ID that is unique to each resolver request, and the same on every node.
 func questionID(s *transfer.State) string {
 	return s.Spec.ID + "." + s.NotBefore.UTC().Format("20060102T150405.000")
 }
@@ -90,7 +88,7 @@ func questionOf(s *transfer.State, id string) webhook.Event {
 	}
 	raw, err := json.Marshal(data)
 	if err != nil {
-		panic(err) // strings, numbers and times have a form
+		panic(err) // strings, numbers and times always marshal
 	}
 	return webhook.Event{Type: eventAttention, ID: id, Subject: s.Spec.ID, Time: s.Updated, Data: raw}
 }

@@ -16,17 +16,16 @@ import (
 	"godwit/transfer/request"
 )
 
-// Effects of a download whose content is copied by the destination's server.
+// This file implements the effects for a server-side copy.
 
-// copier returns the backend of the destination if its server copies files, or nil.
+// copier returns the destination's backend if it supports server-side copies, or nil.
 func (t *transferActor) copier() backend.Copier {
-	b, _ := t.cfg.Stores.Destination(&t.state.Spec) // without a backend nothing is copied
+	b, _ := t.cfg.Stores.Destination(&t.state.Spec) // on error, there is no server-side copy
 	copier, _ := b.(backend.Copier)
 	return copier
 }
 
-// describeSource is like open, for content that the server is to copy. It returns false if the
-// server cannot copy it.
+// describeSource is like open, but for a server-side copy. It returns false if the server cannot copy the content.
 func (t *transferActor) describeSource(ctx actor.Context, e transfer.Open) bool {
 	if !t.state.WantsServerSide() || (t.copier() == nil && !t.state.Gen.ServerSide) {
 		return false
@@ -39,7 +38,7 @@ func (t *transferActor) describeSource(ctx actor.Context, e transfer.Open) bool 
 		if err != nil {
 			return transfer.OpenFailed{Err: backend.AsError(err)}
 		}
-		if !run.Keep(resp) { // it is the whole content of an empty object, which is downloaded
+		if !run.Keep(resp) { // an empty object is downloaded from this response
 			return nil
 		}
 		return transfer.Opened{
@@ -55,7 +54,7 @@ func (t *transferActor) describeSource(ctx actor.Context, e transfer.Open) bool 
 	return true
 }
 
-// copyParts has the server copy the missing parts.
+// copyParts makes the server copy the missing parts.
 func (t *transferActor) copyParts(ctx actor.Context) {
 	run := t.run
 	reporter := t.Reporter(ctx)
@@ -79,7 +78,7 @@ func (t *transferActor) copyParts(ctx actor.Context) {
 	})
 }
 
-// copyFile has the server copy and publish the content with one request.
+// copyFile makes the server copy and publish the content in one request.
 func (t *transferActor) copyFile(ctx actor.Context, to filecopy.Target) {
 	from := t.original()
 	inherit := t.inheritance()
@@ -108,7 +107,7 @@ func (t *transferActor) copyFile(ctx actor.Context, to filecopy.Target) {
 	})
 }
 
-// hasOtherVersion reports whether a target is known not to have the version that is to be replaced.
+// hasOtherVersion reports whether a target is known to differ from the version that is to be replaced.
 func hasOtherVersion(ctx context.Context, to *filecopy.Target) bool {
 	if to.ReplaceETag == "" {
 		return false

@@ -9,18 +9,18 @@ import (
 	"godwit/transfer"
 )
 
-// copyingChanged reports that a run has started or stopped copying the bytes of another transfer.
+// copyingChanged reports that a run started or stopped copying bytes from another transfer.
 type copyingChanged struct {
 	run    *fetch.Run
 	copies bool
 }
 
-// share returns the source of the next requests, which may copy from another transfer.
+// share returns the source for the next requests, which may copy from another transfer.
 func (t *transferActor) share(ctx actor.Context) backend.Opener {
 	if t.cfg.Share == nil {
 		return t.io.source
 	}
-	if t.io.copiesFromLeader { // later reports of the previous source are ignored
+	if t.io.copiesFromLeader { // later reports from the previous source are ignored
 		t.io.copiesFromLeader = false
 		ctx.Send(t.cfg.Admission, &admission.NeedsHost{ID: t.ID, Needs: true})
 	}
@@ -32,7 +32,7 @@ func (t *transferActor) share(ctx actor.Context) backend.Opener {
 	return t.io.source
 }
 
-// onCopying releases the connections to the host while the transfer needs none.
+// onCopying releases the transfer's host connections while it is copying from another transfer.
 func (t *transferActor) onCopying(ctx actor.Context, msg *copyingChanged) {
 	if msg.run != t.run {
 		return

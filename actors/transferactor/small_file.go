@@ -20,17 +20,17 @@ import (
 // buffer holds a small file in memory, so that it can be published in a single request.
 type buffer struct {
 	file         *heldFile // the content between download and publication, or nil
-	preferredPut int64     // the largest size in bytes that the destination prefers to get in one request
-	flushing     bool      // the slot was released early, and the transfer counts toward Config.Syncing while it waits for the disk
+	preferredPut int64     // the destination's preferred maximum size for one request, in bytes
+	flushing     bool      // waiting for the disk after releasing the slot early; counts toward Config.Syncing
 }
 
-// maxSyncPut is the size in bytes up to which a sync sends a local file to a bucket in one request.
+// maxSyncPut is the largest local file, in bytes, that a sync sends to a bucket in one request.
 const maxSyncPut = 32 << 20
 
-// maxPut returns the size up to which the content is kept in memory and published in one step.
+// maxPut returns the maximum size for content that is kept in memory and published in one step.
 //
-// Parts gain little for a local file of a sync. Other files keep the network busy, and the parts would
-// all be sent at once, so that an interruption loses them all. That does not hold under a rate limit.
+// A multipart upload gains little for a sync's local files. Other files keep the network busy, and the parts would all
+// be sent at once, so an interruption would lose them all anyway. This does not hold under a rate limit.
 func (t *transferActor) maxPut() int64 {
 	spec := &t.state.Spec
 	_, ofSync := syncid.SyncOf(t.ID)
@@ -41,11 +41,11 @@ func (t *transferActor) maxPut() int64 {
 	return max(t.state.Traits.MaxPut, min(maxSyncPut, affordable))
 }
 
-// isLargePut reports whether content in memory is larger than what its store prefers to get in one step.
+// isLargePut reports whether the buffered content exceeds the store's preferred size for one request.
 func (t *transferActor) isLargePut() bool { return t.state.Gen.Plan.Size > t.buffer.preferredPut }
 
-// withdrawFor abandons a large request for a command to pause or cancel, which could otherwise take effect
-// only after minutes on a slow link. The transfer is then queued.
+// withdrawFor aborts a large in-flight request when the command is a pause or a cancel, which could otherwise take
+// minutes on a slow link. The transfer is then requeued.
 func (t *transferActor) withdrawFor(ctx actor.Context, command transfer.Event) {
 	switch command.(type) {
 	case transfer.Pause, transfer.Cancel:
@@ -60,7 +60,7 @@ func (t *transferActor) putting() bool {
 	return t.state.Phase == transfer.PhaseCompleting && t.state.Gen.Upload == (transfer.UploadRef{}) && !t.state.Delivered
 }
 
-// receive fetches small content into memory.
+// receive downloads a small file into memory.
 func (t *transferActor) receive(ctx actor.Context) {
 	t.buffer.file.drop()
 	size := t.state.Gen.Plan.Size
@@ -96,8 +96,8 @@ func (t *transferActor) receive(ctx actor.Context) {
 	})
 }
 
-// releaseSlotEarly lets the next transfer start while a fully received small file waits for the
-// disk. The more files wait together, the fewer syncs they need.
+// releaseSlotEarly lets the next transfer start while a fully received small file waits for the disk. The more files
+// wait together, the fewer disk flushes they need.
 func (t *transferActor) releaseSlotEarly(ctx actor.Context) {
 	if t.buffer.flushing || !t.putting() || !t.state.Traits.ReadBack || t.state.Spec.RemoveSource {
 		return
@@ -110,7 +110,7 @@ func (t *transferActor) releaseSlotEarly(ctx actor.Context) {
 	}
 }
 
-// endFlushing reports whether the slot was released early, and stops counting the transfer.
+// endFlushing releases the Config.Syncing semaphore if the slot was released early, and reports whether it was.
 func (t *transferActor) endFlushing() bool {
 	if !t.buffer.flushing {
 		return false
@@ -120,8 +120,7 @@ func (t *transferActor) endFlushing() bool {
 	return true
 }
 
-// put publishes the file that is held. Without a file, put can succeed only if an earlier attempt has
-// already published it.
+// put publishes the buffered file. If the file is gone, put succeeds only if an earlier attempt already published it.
 func put(ctx context.Context, held *heldFile, to filecopy.Target, large bool) transfer.Event {
 	file := held.take()
 	defer file.Release()
@@ -137,7 +136,7 @@ func put(ctx context.Context, held *heldFile, to filecopy.Target, large bool) tr
 		}
 	}
 	info, err := filecopy.Publish(ctx, file, sent)
-	_ = held.commit() // from here on, the result decides
+	_ = held.commit() // too late to withdraw from here on
 	if err != nil {
 		failed := writeFailed(&to, err)
 		kind := storage.KindOf(err)
@@ -152,9 +151,9 @@ func put(ctx context.Context, held *heldFile, to filecopy.Target, large bool) tr
 	return published(info, to.CompleteOptions)
 }
 
-// nameReplaced makes a large request conditional on the version that it replaces, so that it cannot undo
-// a later run of its sync if its end is delayed. An object that is missing or may not be read has none.
-// It is for transfers whose sync has named no version, as in records of earlier versions.
+// nameReplaced makes a large request conditional on the version that it replaces, so that a delayed request cannot
+// overwrite the result of a later sync run. A missing or unreadable object gets no condition. This is needed only if
+// the sync specified no version, as in records written by older releases.
 func nameReplaced(ctx context.Context, to *filecopy.Target) error {
 	there, err := to.Backend.Stat(ctx, to.At)
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, backend.ErrNotPermitted) {

@@ -7,17 +7,17 @@ import (
 	"godwit/storage/filecopy"
 )
 
-// heldFile holds small content between the effects Fetch and Complete. Those run in
-// goroutines of their own. A nil heldFile is empty.
+// heldFile holds a small file's content between the Fetch and Complete effects, which run in separate goroutines. A nil
+// heldFile is empty.
 type heldFile struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	file    *filecopy.File
 	dropped bool
-	// revocable means that the content takes long to send, and that no request can have published it yet.
+	// revocable is set if the content is slow to send and no request can have published it yet.
 	revocable bool
 }
 
-// errWithdrawn ends the request that sends withdrawn content.
+// errWithdrawn aborts a request whose content was withdrawn.
 var errWithdrawn = errors.New("transfer was paused or canceled")
 
 // keep holds a file until it is taken or dropped.
@@ -31,7 +31,7 @@ func (h *heldFile) keep(file *filecopy.File) {
 	h.file = file
 }
 
-// take returns the file, once, or nil. The caller must release it.
+// take removes and returns the file, or nil. The caller must release it.
 func (h *heldFile) take() *filecopy.File {
 	if h == nil {
 		return nil
@@ -43,7 +43,7 @@ func (h *heldFile) take() *filecopy.File {
 	return taken
 }
 
-// drop releases the file, even if it arrives later.
+// drop releases the file, including one that is passed to keep later.
 func (h *heldFile) drop() {
 	if h == nil {
 		return
@@ -55,7 +55,7 @@ func (h *heldFile) drop() {
 	h.dropped = true
 }
 
-// commit allows a request to publish the content, unless it has been withdrawn.
+// commit allows a request to publish the content, unless it was withdrawn.
 func (h *heldFile) commit() error {
 	if h == nil {
 		return nil
@@ -69,7 +69,7 @@ func (h *heldFile) commit() error {
 	return nil
 }
 
-// withdraw drops revocable content, and reports whether it did. That content is never published.
+// withdraw drops the content if it is revocable, and reports whether it did. Withdrawn content is never published.
 func (h *heldFile) withdraw() bool {
 	if h == nil {
 		return false

@@ -234,7 +234,7 @@ func (t *transferActor) onSaved(ctx actor.Context, msg *recordSaved) {
 	}
 }
 
-// fenced stops the transfer because another process has taken ownership of it.
+// fenced stops the transfer because another process took ownership of it.
 func (t *transferActor) fenced(ctx actor.Context) {
 	t.cfg.Logger.Warn("transfer was taken over by another process", slog.String("transfer", t.ID), slog.Uint64("epoch", t.stored.epoch))
 	t.run.Stop()

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// spoolRemover returns a function that removes the spooled source, nil if there is none.
+// spoolRemover returns a function that removes the spooled source, or nil if there is none.
 func (t *transferActor) spoolRemover() func(context.Context) error {
 	spec := &t.state.Spec
 	if spooled := t.cfg.Spool.CopyOf(&t.state); spooled != nil {
@@ -27,9 +27,9 @@ func (t *transferActor) spoolRemover() func(context.Context) error {
 	return func(ctx context.Context) error { return store.Remove(ctx, at) }
 }
 
-// dropSource returns a function that removes a spooled source once the record shows that the source
-// is no longer needed; a failed transfer may still be retried. If the removal fails, the source is
-// removed with the transfer.
+// dropSource returns a function that removes a spooled source once the record shows the transfer as completed or
+// canceled. A failed transfer keeps its source, since it may be retried. If the removal fails, the source is removed
+// when the transfer is deleted.
 func (t *transferActor) dropSource() func(context.Context) {
 	phase := t.state.Phase
 	if (phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled) || phase == t.stored.phase {

@@ -10,14 +10,14 @@ import (
 	"godwit/transfer"
 )
 
-// position is how many bytes of the content a run had reached at a tick.
+// position is a run's byte offset at a tick.
 type position struct {
 	run   *fetch.Run
 	bytes int64
 }
 
-// checkAdvance applies [transfer.Advanced] if a stalled transfer has come further since the last tick. Reaching the end
-// does not count, because each attempt sends a small file whole before it finds its server away.
+// checkAdvance applies [transfer.Advanced] if a stalled transfer made progress since the last tick. Reaching the end
+// does not count, because each attempt sends a small file in full before it finds that the server is unreachable.
 func (t *transferActor) checkAdvance(ctx actor.Context) {
 	if !t.state.Stalled {
 		return
@@ -29,12 +29,14 @@ func (t *transferActor) checkAdvance(ctx actor.Context) {
 	}
 }
 
-// lastBytes is how much of an upload can reach its server between the decision to cancel it and the end of its request.
+// lastBytes is how much of an upload can still reach the server between the decision to cancel it and the request being
+// aborted.
 const lastBytes = 4 << 20
 
-// refusesDisplacement reports whether an event would displace an upload whose server may get all of its content. That
-// server would store the file despite the cancel, perhaps after the file of the later upload. Removing the temporary
-// file does not make a late rename harmless: a WebDAV server may remove the destination before it looks for the source.
+// refusesDisplacement reports whether ev would displace an upload that is so close to the end that its server may
+// receive all of it. The server would then store the file despite the cancellation, perhaps overwriting the newer
+// upload. Removing the temporary file does not make a late rename harmless: a WebDAV server may remove the destination
+// before it looks for the source.
 func (t *transferActor) refusesDisplacement(ev transfer.Event) bool {
 	s := &t.state
 	cancel, _ := ev.(transfer.Cancel)

@@ -16,12 +16,12 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// Consequences of an event for the meter, and for other transfers from the same host.
+// This file handles takeovers, and reports server errors to the metrics and to other transfers from the same host.
 
-// maxHostBusy limits how long one response may stop the other transfers from a host.
+// maxHostBusy limits how long one Retry-After response may block other transfers from the same host.
 const maxHostBusy = 5 * time.Minute
 
-// serverError returns the error of a failed request to a server, or nil for other events.
+// serverError returns the error from a failed server request, or nil for other events.
 func serverError(ev transfer.Event) *errcode.Error {
 	switch ev := ev.(type) {
 	case transfer.OpenFailed:
@@ -50,7 +50,7 @@ func raisePanic(ev transfer.Event) {
 	}
 }
 
-// reportBusyHost tells other transfers that a host asked for no requests.
+// reportBusyHost counts a failed request, and notifies the admission actor if the host requested a delay.
 func (t *transferActor) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 	err := serverError(ev)
 	if err == nil {
@@ -78,22 +78,22 @@ type takeover struct {
 	isolation *isolatedRun
 }
 
-// takeoverReason says why a transfer was claimed from another process.
+// takeoverReason explains why a transfer was claimed from another process.
 type takeoverReason string
 
 const (
 	// afterRestart means that an earlier incarnation of this node owned the transfer.
 	afterRestart takeoverReason = "restart"
-	// afterRelease means that the previous owner gave the transfer away.
+	// afterRelease means that the previous owner handed the transfer off.
 	afterRelease takeoverReason = "release"
-	// afterDeath means that the previous owner is gone.
+	// afterDeath means that the previous owner died.
 	afterDeath takeoverReason = "death"
 )
 
-// takeoverOf returns why a record of another owner moved to this node at acquiredAt.
+// takeoverOf returns the reason why another owner's record moved to this node at acquiredAt.
 func (c *Config) takeoverOf(ctx context.Context, written *recordpb.Envelope, state *transfer.State, acquiredAt time.Time) takeoverReason {
 	switch owner := written.GetOwner(); {
-	case state.Phase.Terminal() && state.Dormant(): // an ended transfer is not claimed
+	case state.Phase.Terminal() && state.Dormant(): // a finished transfer is not claimed
 		return ""
 	case owner.GetNode() == c.Self.Node && owner.GetIncarnation() != c.Self.Incarnation:
 		return afterRestart
@@ -103,8 +103,8 @@ func (c *Config) takeoverOf(ctx context.Context, written *recordpb.Envelope, sta
 	return afterRelease
 }
 
-// lostAt returns when the previous owner stopped responding, or zero if the transfer has come for another
-// reason. The time of the last record stands in if this node has not seen the owner die.
+// lostAt returns when the previous owner stopped responding, or zero if the transfer moved for another reason. If this
+// node did not see the owner die, it uses the record's last update time.
 func (t *transferActor) lostAt(owner string) time.Time {
 	if t.takeover.reason != afterDeath {
 		return time.Time{}
@@ -117,7 +117,7 @@ func (t *transferActor) lostAt(owner string) time.Time {
 	return t.state.Updated
 }
 
-// runs reports whether the event shows that the server has responded.
+// runs reports whether the event shows that the server responded.
 func runs(ev transfer.Event) bool {
 	switch ev.(type) {
 	case transfer.Opened, transfer.SessionOpened, transfer.SessionFound, transfer.Confirmed, transfer.PartSent, transfer.Answered:
@@ -126,8 +126,8 @@ func runs(ev transfer.Event) bool {
 	return false
 }
 
-// countTakeover measures how long a claimed transfer took to run again: from
-// the start of this node, or from when it was given the transfer.
+// countTakeover records how long a claimed transfer took to run again. It measures from this node's start after a
+// restart, and otherwise from when the node acquired the transfer.
 func (t *transferActor) countTakeover(ev transfer.Event) {
 	if t.takeover.reason != "" && runs(ev) {
 		since := t.args.AcquiredAt
@@ -139,8 +139,8 @@ func (t *transferActor) countTakeover(ev transfer.Event) {
 	}
 }
 
-// HasOtherOwner reports whether a transfer still belongs to another owner. Ended transfers need no
-// owner until they change.
+// HasOtherOwner reports whether a transfer still belongs to another owner. Finished transfers need no owner until they
+// are modified.
 func (c *Config) HasOtherOwner(ctx context.Context, rec *record.Transfer) bool {
 	writer := c.Claims.Writer(rec.Envelope)
 	if writer == ownership.Nobody {
@@ -151,8 +151,8 @@ func (c *Config) HasOtherOwner(ctx context.Context, rec *record.Transfer) bool {
 	return !ended && !c.Claims.MayTake(ctx, writer)
 }
 
-// Holds reports whether a transfer that another process has left stays paused until somebody resumes it. The
-// transfer of a sync loses nothing by that, because its batch resumes it.
+// Holds reports whether a transfer left behind by another process stays paused until it is explicitly resumed. This is
+// harmless for a sync's transfers, because their batch resumes them.
 func (c *Config) Holds(rec *record.Transfer) bool {
 	_, ofSync := syncid.SyncOf(rec.Body.GetId())
 	return c.OnDemand || record.LeftByCommand(rec.Envelope, c.Self.Node, ofSync)

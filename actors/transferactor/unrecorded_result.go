@@ -11,25 +11,25 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// The destination can have more of a download than its record says, if the state store has gone back in time or a
-// server has executed the last write of a crashed node late.
+// A download's destination can be further along than its record shows, if the state store was rolled back or a server
+// executed a crashed node's last write late.
 
-// resultSearch looks for a result that a download has published although its record does not say so.
+// resultSearch looks for a file that a download published without its record showing it.
 type resultSearch struct {
 	store  backend.PartWriter
 	at     backend.Location
 	tokens transfer.Tokens
-	// publishing has the parts that are being published, or is nil.
+	// publishing holds the parts that are being published, or nil.
 	publishing []parts.Part
 }
 
-// resultSearch returns nil unless the transfer is a download that may have had another owner. A move compares
-// an existing destination with its source instead.
+// resultSearch returns the search, or nil unless the transfer is a download that may have had another owner. A move
+// compares an existing destination with its source instead.
 func (t *transferActor) resultSearch() *resultSearch {
 	if (t.stored.epoch <= 1 && !t.cfg.MayRollBack) || t.uploads() || t.state.Spec.RemoveSource {
 		return nil
 	}
-	if _, ofSync := syncid.SyncOf(t.ID); ofSync { // an index needs the version that was copied
+	if _, ofSync := syncid.SyncOf(t.ID); ofSync { // a sync's index needs the source version that was copied
 		return nil
 	}
 	s := &resultSearch{store: t.store(), at: backend.At(t.state.Spec.Destination.URL()), tokens: t.state.ResultTokens()}
@@ -50,7 +50,8 @@ func (s *resultSearch) differs(info *backend.Info) bool {
 	return len(s.publishing) > 0 && (info.Size != size || (info.HasCRC64 && info.CRC64 != crc))
 }
 
-// review replaces a failure that such a result has caused, and returns any other event as it is. s may be nil.
+// review replaces a failure event with ResultFound if the transfer's own published file caused the failure. It returns
+// other events unchanged. s may be nil.
 func (s *resultSearch) review(ctx context.Context, ev transfer.Event) transfer.Event {
 	failed, _ := ev.(transfer.StoreFailed)
 	if s == nil || (!failed.Exists && !failed.UploadLost) {
@@ -63,8 +64,8 @@ func (s *resultSearch) review(ctx context.Context, ev transfer.Event) transfer.E
 	return transfer.ResultFound{Size: info.Size, ETag: info.ETag, Token: info.Token, CRC64: info.CRC64, HasCRC64: info.HasCRC64}
 }
 
-// withoutParts replaces an unrecorded upload that has parts, because nothing says which version of the source
-// they are from. Parts that can never be listed do no harm.
+// withoutParts restarts an unrecorded multipart upload that already has parts, because it is unknown which source
+// version they came from. Parts that can never be listed are harmless.
 func withoutParts(
 	ctx context.Context, store backend.PartWriter, up backend.Upload, at backend.Location, opts backend.BeginOptions,
 ) (backend.Upload, error) {

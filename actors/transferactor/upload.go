@@ -26,15 +26,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// Effects of uploads.
+// This file implements the effects for uploads.
 
-// discardTimeout is the timeout for deleting an upload on a server. A node that releases the
-// transfer waits for it.
+// discardTimeout is the timeout for deleting an upload on a server. Releasing the transfer waits for the deletion.
 const discardTimeout = 10 * time.Second
 
 func (t *transferActor) uploads() bool { return t.state.Spec.Direction == request.Upload }
 
-// carryOutSending executes an effect of an upload. It returns false for any other effect.
+// carryOutSending executes an upload effect. It returns false for any other effect.
 func (t *transferActor) carryOutSending(ctx actor.Context, e any) bool {
 	if !t.uploads() {
 		return false
@@ -76,7 +75,7 @@ func (t *transferActor) carryOutSending(ctx actor.Context, e any) bool {
 	return true
 }
 
-// unsent reports whether the last request in the state was never started.
+// unsent reports whether the request that the state counts as sent was never actually started.
 func (t *transferActor) unsent() bool {
 	isSend := func(e any) bool {
 		_, ok := e.(transfer.Send)
@@ -85,7 +84,7 @@ func (t *transferActor) unsent() bool {
 	return t.handoff.unsentRun == t.run || slices.ContainsFunc(t.Pending, isSend)
 }
 
-// sending runs requests to the destination.
+// sending runs work with a Sender that is connected to the destination.
 func (t *transferActor) sending(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
 	t.useLinks()
 	server, e := t.cfg.Stores.UploadsOf(&t.state.Spec, t.state.SendURL())
@@ -95,9 +94,9 @@ func (t *transferActor) sending(ctx actor.Context, work func(*send.Sender, conte
 	t.withSender(ctx, server, work)
 }
 
-// withSender runs work with a new Sender; server is nil for work that sends nothing. It does nothing
-// if the run is finishing, because a new upload session might then not be recorded. Events are
-// reported before the run counts the work as ended.
+// withSender runs work with a new Sender. server is nil if work sends nothing. It does nothing if the run is finishing,
+// because a new upload session might then not be persisted. Events are reported before the run counts the goroutine as
+// done.
 func (t *transferActor) withSender(ctx actor.Context, server backend.StreamWriter, work func(*send.Sender, context.Context) transfer.Event) {
 	if t.run.Finishing() {
 		t.handoff.unsentRun = t.run
@@ -128,7 +127,8 @@ func (t *transferActor) withSender(ctx actor.Context, server backend.StreamWrite
 	})
 }
 
-// repinned returns the options of an upload with the current versions of its sources, or nil if a source was modified.
+// repinned returns an upload's options, pinned to the current versions of its sources. It returns nil if a source's
+// content was modified.
 func repinned(ctx context.Context, sources *spool.Spool, pinned *request.Spec) *request.Outgoing {
 	now := *pinned
 	if sources.RenewPins(ends.OnBehalfOf(ctx, pinned), &now) != nil || !spool.OnlyStatusDiffers(pinned, &now) {
@@ -154,7 +154,7 @@ func (t *transferActor) content(run *fetch.Run) *send.Content {
 	return send.NewContent(run, spec.Content(), sourceOf, t.counter(t.cfg.Meter.Sent))
 }
 
-// upload returns the upload for its protocol.
+// upload returns the parameters that the upload protocol needs.
 func (t *transferActor) upload() upload.Upload {
 	spec := &t.state.Spec
 	u := upload.Upload{
@@ -174,12 +174,12 @@ func (t *transferActor) upload() upload.Upload {
 		Session:         t.state.Session,
 		Size:            spec.ContentSize(),
 	}
-	u.Outgoing.Spooled = u.Outgoing.Spooled || t.state.Spool != "" // its permissions are not those of the source
+	u.Outgoing.Spooled = u.Outgoing.Spooled || t.state.Spool != "" // a spool file does not have the source's permissions
 	if source := t.state.Gen.Metadata; source.HasMode {            // the source is on another server
 		u.Mode = func() fs.FileMode { return fs.FileMode(source.ModeOrZero()) }
 	}
 	pin := &u.Outgoing.SourcePin
-	pin.Modified = cmp.Or(pin.Original, pin.Modified) // the time that the file gets on the server
+	pin.Modified = cmp.Or(pin.Original, pin.Modified) // the modification time to set on the server
 	switch {
 	case spec.Outgoing.Name != "":
 		u.Name = path.Base(spec.Outgoing.Name)
@@ -194,7 +194,7 @@ func (t *transferActor) upload() upload.Upload {
 // discard returns a function that deletes an upload on the server.
 func (t *transferActor) discard(e transfer.Remove) func(context.Context) *errcode.Error {
 	u := t.upload()
-	// The backend is the one that has created the session, because the upload's URL may have changed since.
+	// Use the backend that created the session, because the upload's URL may have changed since.
 	url := e.Upload.ID
 	if !strings.Contains(url, "://") {
 		url = u.URL
@@ -217,7 +217,7 @@ func (t *transferActor) discard(e transfer.Remove) func(context.Context) *errcod
 	}
 }
 
-// hasRun reports whether a transfer had a slot before and has made progress.
+// hasRun reports whether a transfer already ran and made progress.
 func hasRun(s *transfer.State) bool {
 	return s.Gen.Number > 0 || (s.Session.Protocol != "" && s.Attempts > 0)
 }

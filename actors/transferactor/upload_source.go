@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Effects on the source of a copy between two servers.
+// This file implements the effects that read the source of a server-to-server copy.
 
 // sourceRequest returns a request for the whole source, with only the source's headers and network
 // settings.
@@ -54,7 +54,7 @@ func (t *transferActor) openSource(ctx actor.Context, e transfer.Open) {
 		page.upload = &spec
 	}
 	page.spec.Destination.Place = place.Of(t.state.SendURL())
-	page.spec.IfExists = request.IfExistsFail // the destination is in no store
+	page.spec.IfExists = request.IfExistsFail // the destination is not in a store
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		resp, err := check.open(c, run, source, req)
 		if ev := check.failed(); ev != nil {
@@ -80,7 +80,7 @@ func (t *transferActor) openSource(ctx actor.Context, e transfer.Open) {
 	})
 }
 
-// spoolSource stores the body of the response that the run has kept.
+// spoolSource writes the body of the run's saved response to the spool.
 func (t *transferActor) spoolSource(ctx actor.Context) {
 	run := t.run
 	spooled := t.cfg.Spool.CopyOf(&t.state)
@@ -118,7 +118,7 @@ type spoolReader struct {
 }
 
 func (r *spoolReader) Read(p []byte) (int, error) {
-	if r.run.Finishing() { // another node starts again at the first byte
+	if r.run.Finishing() { // the next owner starts over from the first byte
 		return 0, errcode.Errorf(errcode.ShuttingDown, "transfer is being handed off to another node")
 	}
 	r.run.AwaitSource(1)
@@ -128,7 +128,7 @@ func (r *spoolReader) Read(p []byte) (int, error) {
 	return n, cmp.Or(err, r.run.Sent(n))
 }
 
-// counter returns a function that counts the bytes of the transfer, with a method of the [Meter].
+// counter returns a function that counts the transfer's bytes using the given [Meter] method.
 func (t *transferActor) counter(meter func(namespace, host string, n int64)) func(n int64) {
 	host := t.state.Server().Host()
 	kind := t.state.Spec.Kind()
@@ -146,8 +146,8 @@ func (t *transferActor) received() func(n int64) {
 	return func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) }
 }
 
-// copySource returns the content that a copy sends: the spooled content, or else the file on the
-// server.
+// copySource returns the content for a server-to-server copy: the file on the source server if it is resumable, or the
+// spooled copy otherwise.
 func (t *transferActor) copySource(run *fetch.Run) send.Source {
 	s := &t.state
 	if !s.Gen.Resumable {

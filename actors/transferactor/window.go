@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	// keptBehindReader is how many bytes stay behind the reader. If its connection breaks, a client asks again for the
-	// bytes that were in transit.
+	// keptBehindReader is how many already-read bytes are kept. If a client's connection breaks, it requests the bytes
+	// that were in transit again.
 	keptBehindReader = 8 << 20
-	// minDiscardStep and maxDiscardStep limit how many bytes are discarded at a time. Each step costs a write of the record.
+	// minDiscardStep and maxDiscardStep limit how many bytes are discarded at a time. Each step costs a record write.
 	minDiscardStep = 1 << 20
 	maxDiscardStep = 64 << 20
 	// readerPollInterval is how often the reader's position is checked.
 	readerPollInterval = 10 * time.Millisecond
 )
 
-// followReader returns the window of the download, or nil if it has none; see [transfer.State.Window]. Until the run
-// ends, it hashes the bytes behind the reader and reports them as consumed. It also limits the bytes ahead of the
-// reader: all windows together may fill half of the space that is free at that moment.
+// followReader returns the download's sliding window, or nil if it has none; see [transfer.State.Window]. Until the run
+// stops, it hashes the bytes behind the reader and reports them as consumed. It also limits how far the download may
+// get ahead of the reader: all windows together may use half of the current free space.
 func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
 	size := t.state.Window()
 	if size == 0 {
@@ -62,7 +62,8 @@ func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
 					return &eventReported{run: run, event: storeFailed(err)}
 				}
 			}
-			// This repeats until the window has moved, because the event is dropped if the reader has left meanwhile.
+			// This repeats until the window moves, because the event is dropped if the reader disconnects in the
+			// meantime.
 			report(&eventReported{run: run, event: transfer.Consumed{Offset: end, Hashed: prefix.State()}})
 		}
 		return nil
@@ -71,8 +72,8 @@ func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
 	return window
 }
 
-// discardStart frees the space of consumed bytes and moves the window. If the file system cannot do that, the download
-// continues without a limit.
+// discardStart frees the disk space used by consumed bytes and advances the window. If the file system does not support
+// that, the download continues without a limit.
 func (t *transferActor) discardStart(ctx actor.Context, e transfer.Discard) {
 	store, ok := t.store().(backend.Discarder)
 	window := t.io.window

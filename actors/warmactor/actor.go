@@ -20,46 +20,46 @@ import (
 	"godwit/transfer/warm"
 )
 
-// warmActor is the actor of a warm set. Besides the state, it has only the handles of running effects.
+// warmActor runs one warm set. It holds only the set's state and the handles of running effects.
 type warmActor struct {
 	*entity.Shell
 	cfg *Config
 	log *slog.Logger
 	set warm.Set
-	// body is the stored form of the last Persist; nil if the set does not exist.
+	// body is the encoded state from the last Persist effect, or nil if the set does not exist.
 	body *recordpb.WarmSet
-	// lastWrite is the queued write that a Persist may share, or nil. writing is the body of the write
+	// lastWrite is the queued write that the next Persist may be merged into, or nil. writing is the body of the write
 	// in progress.
 	lastWrite *write
 	writing   *recordpb.WarmSet
 	// message preserves unknown fields written by later versions.
 	message *recordpb.WarmState
-	// check is the context of the last BeginCheck, and endCheck cancels it.
+	// check is the context created by the last BeginCheck effect, and endCheck cancels it.
 	check    context.Context
 	endCheck context.CancelFunc
-	// timer and checkpoint belong to WakeAt and CheckpointAt.
+	// timer and checkpoint are the timers for the WakeAt and CheckpointAt effects.
 	timer, checkpoint *time.Timer
 }
 
-// stopFailed is the result of a Stop that has failed.
+// stopFailed reports that a Stop effect failed.
 type stopFailed struct{ err error }
 
-// New returns the actor of a warm set.
+// New returns the actor for a warm set.
 func New(cfg *Config, start entity.Start) actor.Actor {
 	a := &warmActor{cfg: cfg, log: cfg.Logger.With(slog.String("set", start.At.ID))}
 	a.Shell = entity.New(cfg.Config, start, a)
 	return a
 }
 
-// apply passes an event to the state machine, and starts or queues the effects. The argument request
-// is the source of the event, if that is a request.
+// apply passes an event to the state machine, and starts or queues the effects. request is the request that caused the
+// event, if any.
 func (a *warmActor) apply(ctx actor.Context, ev warm.Event, request message.Stashed) *errcode.Error {
 	c := warm.Context{Now: time.Now(), Identify: backend.Identify, Fits: a.fits}
 	before := a.set.Spec
 	set, effects, err := warm.Apply(a.set, ev, c)
 	a.set = set
 	w := &work{Config: a.cfg, spec: set.Spec, log: a.log}
-	if !set.Exists() { // old versions are removed with the settings of the deleted set
+	if !set.Exists() { // removing old versions needs the deleted set's settings
 		w.spec = before
 	}
 	for _, effect := range effects {
@@ -68,7 +68,7 @@ func (a *warmActor) apply(ctx actor.Context, ev warm.Event, request message.Stas
 	return err
 }
 
-// report applies an event that is never refused.
+// report applies an event that cannot be rejected.
 func (a *warmActor) report(ctx actor.Context, ev warm.Event) { _ = a.apply(ctx, ev, message.Stashed{}) }
 
 func (a *warmActor) seal(s *warm.State) *recordpb.WarmSet {

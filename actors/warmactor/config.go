@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Config is the configuration that the warm sets of a node share.
+// Config is the configuration shared by a node's warm sets.
 type Config struct {
 	*entity.Config
 	Cluster entity.Requester
@@ -20,16 +20,17 @@ type Config struct {
 	Node      Node
 }
 
-// Node is what a warm set asks of its node: a completion group for each run, and access to sources and results.
+// Node provides the node services that a warm set needs: a completion group for each run, and access to sources and
+// results.
 type Node interface {
 	RecreateCompletion(ctx context.Context, spec completion.Spec) (groups.Completion, bool, error)
 	EnableCompletion(ctx context.Context, id string) (groups.Completion, error)
 	DeleteCompletion(ctx context.Context, id string) error
 	// ReadSource returns up to limit bytes of a download's source, and its size.
 	ReadSource(ctx context.Context, spec request.Spec, limit int64) (content []byte, size int64, err error)
-	// IsCurrent reports whether the destination of a download has the content of its source. The
-	// returned source is nil if the source was not queried.
+	// IsCurrent reports whether a download's destination matches its source. The returned source is nil if the source
+	// was not queried.
 	IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error)
-	// RemoveResult deletes the destination of a download.
+	// RemoveResult deletes a download's destination file.
 	RemoveResult(ctx context.Context, spec *request.Spec) error
 }

@@ -18,17 +18,17 @@ import (
 	"godwit/transfer/warm"
 )
 
-// Queued work, which runs in a goroutine and returns an event. Later effects wait for a step, but not
-// for background work.
+// These are queued functions that run in a goroutine and return an event. A step blocks later effects; a background
+// function does not.
 type (
 	step       struct{ do func(context.Context) any }
 	background struct{ do func(context.Context) any }
 )
 
-// write is a queued write of the record.
+// write is a queued record write.
 type write struct{ body *recordpb.WarmSet }
 
-// queueWrite queues a write of the body. It shares the last queued write, unless a step is between.
+// queueWrite queues a write of a.body. It merges into the last queued write, unless a step was queued after that.
 func (a *warmActor) queueWrite() {
 	if a.lastWrite == nil {
 		a.lastWrite = &write{}

@@ -25,29 +25,29 @@ import (
 )
 
 const (
-	// parallelItems is how many items of one host are checked, or other requests are sent, at a time.
+	// parallelItems is the number of concurrent item checks per host. It also limits other concurrent requests.
 	parallelItems = 32
-	// parallelHosts is how many hosts are checked at a time.
+	// parallelHosts is the number of hosts that are checked concurrently.
 	parallelHosts = 16
-	// fewTries is the number of attempts for a list that does not respond, and for an item of a
-	// host on which another item has used up its retries.
+	// fewTries is the number of attempts for fetching a list, and for an item on a host where another item already
+	// exhausted its retries.
 	fewTries = 3
 )
 
-// work implements the work of a warm set's goroutines. It shares no state with the actor.
+// work implements the operations that a warm set's goroutines run. It shares no state with the actor.
 type work struct {
 	*Config
 	spec warm.Spec
 	log  *slog.Logger
 }
 
-// try repeats a request to a source a few times.
+// try sends a request to a source, making up to fewTries attempts.
 func (w *work) try(ctx context.Context, do func() error) error {
 	return retry.Do(ctx, retry.Soon(fewTries-1, backend.IsTemporary, w.Random), do)
 }
 
-// tryItem repeats a request for an item as often as its download would. The items of a host share
-// down, so that a host that stays unavailable does not cost all retries for each of them.
+// tryItem retries a request for an item as often as its download would. All items on a host share the down flag, so
+// that an unavailable host does not use up the full retries for each of them.
 func (w *work) tryItem(ctx context.Context, down *atomic.Bool, do func() error) error {
 	attempts := 0
 	retryable := func(err error) bool { return backend.IsTemporary(err) && (attempts < fewTries || !down.Load()) }
@@ -125,8 +125,7 @@ func listEntry(e manifest.Entry) warm.ListEntry {
 	return l
 }
 
-// checkAll reports for each item whether it has changed. A host that does not respond delays only
-// its own items.
+// checkAll checks each item for changes and reports the results. An unresponsive host delays only its own items.
 func (w *work) checkAll(ctx context.Context, e warm.CheckItems, report func(any)) {
 	byHost := map[string][]warm.Download{}
 	for _, d := range e.Downloads {
@@ -148,7 +147,7 @@ func (w *work) checkAll(ctx context.Context, e warm.CheckItems, report func(any)
 	})
 }
 
-// check returns the outcome for an item, or "" if it must be downloaded. It sets the size.
+// check returns an item's outcome, or "" if it must be downloaded. It also sets d.Size if it finds the size.
 func (w *work) check(ctx context.Context, d *warm.Download, down *atomic.Bool) (warm.Outcome, *errcode.Error) {
 	spec := d.Request
 	if d.Latest != nil && (d.Latest.Warning == nil || !d.Latest.Warning.Code.IsContentWarning()) {
@@ -182,7 +181,7 @@ func (w *work) check(ctx context.Context, d *warm.Download, down *atomic.Bool) (
 	return "", nil
 }
 
-// create creates the completion group of a run and downloads; see [children.Transfers.Create].
+// create creates a run's completion group and its downloads; see [children.Transfers.Create].
 func (w *work) create(ctx, wanted context.Context, e warm.CreateDownloads) warm.Created {
 	group := w.spec.Group
 	group.ID = e.Run
@@ -195,7 +194,7 @@ func (w *work) create(ctx, wanted context.Context, e warm.CreateDownloads) warm.
 		created.Transfers = append(created.Transfers, spec.ID)
 	}
 	switch {
-	case err == nil, errcode.Has(err, errcode.IDConflict): // an earlier release has begun the run
+	case err == nil, errcode.Has(err, errcode.IDConflict): // an older release started the run
 		created.Refused = w.Transfers.Create(ctx, wanted, e.Requests)
 	case backend.AsError(err).Code.Class() != errcode.Transient:
 		for _, id := range created.Transfers {
@@ -205,7 +204,7 @@ func (w *work) create(ctx, wanted context.Context, e warm.CreateDownloads) warm.
 	return created
 }
 
-// closeGroup enables the completion group of a run, or deletes it if it is empty.
+// closeGroup enables a run's completion group, or deletes it if it is empty.
 func (w *work) closeGroup(ctx context.Context, group warm.Group) (err error) {
 	if group.ID == "" {
 		return nil
@@ -230,14 +229,14 @@ func (w *work) find(ctx context.Context, e warm.FindDownloads) warm.Found {
 	return warm.Found{Missing: missing}
 }
 
-// join adds the downloads of a run to its completion group, in case their creation was
-// interrupted. It waits for the group's response, because an enabled group would refuse them.
+// join adds a run's downloads to its completion group, in case their creation was interrupted. It waits for the group's
+// response, because the group would reject them once it is enabled.
 func (w *work) join(ctx context.Context, run string, transfers []string) {
 	panics.ForEach(ctx, parallelItems, transfers, func(_ int, id string) {
 		if !strings.HasPrefix(id, run+"-") {
 			return
 		}
-		_ = w.Transfers.Repeat(ctx, func() error { // a download that is refused ends, and follow reports that
+		_ = w.Transfers.Repeat(ctx, func() error { // a rejected download is canceled, which Follow reports
 			if e := groups.Join(ctx, w.Cluster, run, id); e != nil {
 				return e
 			}
@@ -252,8 +251,8 @@ func (w *work) cancel(ctx context.Context, transfers []string, reason string) ([
 	return w.Transfers.Cancel(ctx, transfers, why)
 }
 
-// dropPartial removes the partial file of a download that has failed, because the next run begins
-// another download. The state is nil for a download that does not exist.
+// dropPartial removes a failed download's partial file, because the next run starts a new download. end is nil if the
+// download does not exist.
 func (w *work) dropPartial(ctx context.Context, end *transfer.State) {
 	if end == nil || end.Phase != transfer.PhaseFailed || !end.HasLeftovers() {
 		return
@@ -263,7 +262,7 @@ func (w *work) dropPartial(ctx context.Context, end *transfer.State) {
 	}
 }
 
-// stop cancels the downloads of a run and closes their group.
+// stop cancels a run's downloads and closes their completion group.
 func (w *work) stop(ctx context.Context, e warm.Stop) ([]*transfer.State, error) {
 	ends, err := w.cancel(ctx, e.Transfers, "warm set was changed or removed")
 	if err == nil {
@@ -277,7 +276,7 @@ func (w *work) stop(ctx context.Context, e warm.Stop) ([]*transfer.State, error)
 	return ends, err
 }
 
-// remove deletes versions, and returns those that are gone.
+// remove deletes old versions, and returns the destinations that were removed.
 func (w *work) remove(ctx context.Context, destinations []string) (removed []string) {
 	errs := make([]error, len(destinations))
 	panics.ForEach(ctx, parallelItems, destinations, func(i int, destination string) {

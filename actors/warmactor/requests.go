@@ -26,21 +26,20 @@ const maxWarmSets = 100
 
 var errNoWarmSet = &errcode.Error{Code: errcode.WarmNotFound}
 
-// Requests has the requests for the warm sets of all nodes. It is safe for concurrent use.
+// Requests sends requests to warm sets on any node. It is safe for concurrent use.
 type Requests struct {
 	Router  entity.Requester
 	Records *record.Store
 	Access  access.Namespaces
-	// RequireFormat refuses a record format that some node cannot run.
+	// RequireFormat returns an error if any node does not support the given record format.
 	RequireFormat func(format func() uint32) *errcode.Error
 }
 
-// Create creates a warm set in the namespace of ctx, or returns the existing set if it has
-// the same settings. The name in spec is not qualified with the namespace. If replace is set, an
-// existing set takes the new settings.
+// Create creates a warm set in ctx's namespace, or returns the existing set if it has the same settings. The name in
+// spec is not qualified with the namespace. If replace is set, an existing set adopts the new settings.
 //
-// The argument secret is a fallback for signing webhook deliveries. It applies if neither spec nor
-// the existing set has a webhook secret, and the result used reports whether it did.
+// secret is a fallback for signing webhook deliveries. It applies if neither spec nor the existing set has a webhook
+// secret; used reports whether it did.
 func (s *Requests) Create(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error) {
 	spec, e := warm.Normalize(spec)
 	if e != nil {
@@ -70,7 +69,7 @@ func (s *Requests) admit(ctx context.Context, spec *warm.Spec) error {
 	example := spec.Download
 	example.Destination.Place = place.Of(example.Destination.URL() + "x")
 	if e := s.Access.Of(spec.Name).Check(ctx, &example); e != nil {
-		e = cmp.Or(s.Access.Of(spec.Name).Check(ctx, &spec.Download), e) // name the folder instead of the example
+		e = cmp.Or(s.Access.Of(spec.Name).Check(ctx, &spec.Download), e) // report the folder, not the sample file
 		e.Field = "download." + e.Field
 		return e
 	}
@@ -104,12 +103,12 @@ func (s *Requests) ask(ctx context.Context, name, op string, call proto.Message)
 	return record.OpenWarmSet(&body, name, &recordpb.WarmState{}, s.Records.Sealer)
 }
 
-// Get returns a warm set as it is recorded.
+// Get returns a warm set's stored state.
 func (s *Requests) Get(ctx context.Context, name string) (warm.State, error) {
 	return s.Records.WarmSet(ctx, name)
 }
 
-// List lists the warm sets in the namespace of ctx by name.
+// List lists the warm sets in ctx's namespace, sorted by name.
 func (s *Requests) List(ctx context.Context, after string, limit int) (found []warm.State, more bool, err error) {
 	names, err := s.Records.WarmSets(ctx, caller.Namespace(ctx), after, limit)
 	if err != nil {
@@ -128,18 +127,18 @@ func (s *Requests) List(ctx context.Context, after string, limit int) (found []w
 	return found, len(names) == limit, nil
 }
 
-// Run begins a run, or joins the current one unless that has been fetching for a minute.
+// Run starts a run. It joins the current run instead, unless that run has been downloading for at least a minute.
 func (s *Requests) Run(ctx context.Context, name string) (warm.State, error) {
 	return s.ask(ctx, name, message.OpRun, &clusterpb.Empty{})
 }
 
-// Delete cancels the downloads of a warm set and deletes its record.
+// Delete cancels a warm set's downloads and deletes its record.
 func (s *Requests) Delete(ctx context.Context, name string) error {
 	if _, err := s.Get(ctx, name); err != nil {
 		return err
 	}
 	err := entity.Ask(ctx, s.Router, addressOf(name), message.OpDelete, &clusterpb.Empty{}, nil)
-	if errors.Is(err, errNoWarmSet) { // the request was repeated
+	if errors.Is(err, errNoWarmSet) { // an earlier attempt already deleted it
 		return nil
 	}
 	return err

@@ -11,17 +11,17 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// AskTimeout is the timeout of one attempt of a repeatable request to an entity;
-// RetryInterval is the time between two attempts.
+// AskTimeout is the timeout for one attempt of an idempotent request to an entity. RetryInterval is the delay between
+// attempts.
 const (
 	AskTimeout    = 10 * time.Second
 	RetryInterval = 2 * time.Second
 )
 
-// ParallelRequests is how many requests one operation sends at a time.
+// ParallelRequests is the maximum number of concurrent requests per operation.
 const ParallelRequests = 16
 
-// Requester sends a request to the node that has a transfer or an entity.
+// Requester sends a request to the node that owns a transfer or an entity.
 type Requester interface {
 	Request(ctx context.Context, r message.ForTransfer) (*message.Result, error)
 }
@@ -49,7 +49,8 @@ func Ask(ctx context.Context, through Requester, at record.Address, op string, r
 	return nil
 }
 
-// waitsForRecord reports whether a request comes from work that must not fail because the record is unserved.
+// waitsForRecord reports whether a request should be retried, rather than fail its job, while the record cannot be
+// served.
 func waitsForRecord(kind record.Kind, op string) bool {
 	switch kind {
 	case record.KindBatch:
@@ -60,17 +61,17 @@ func waitsForRecord(kind record.Kind, op string) bool {
 	return false
 }
 
-// Discard deletes an unreadable record, which has no actor that could do so.
+// Discard deletes an unreadable record directly, since it has no actor.
 func Discard(ctx context.Context, through Requester, records *record.Store, at record.Address) error {
 	if err := record.Discard(ctx, records.Records, at.Key()); err != nil {
 		return err
 	}
-	// Any request makes the owner read the record again, and so notice that it is gone.
+	// Any request makes the owner reload the record and notice that it is gone.
 	_, _ = through.Request(ctx, &message.EntityRequest{At: at, Op: message.OpGet})
 	return nil
 }
 
-// Conflict returns the error for creating an entity whose id is taken. What names its kind.
+// Conflict returns the error for creating an entity whose ID is taken. what is the entity's kind.
 func Conflict(what, id string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.IDConflict,

@@ -8,14 +8,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// HealthReporter is a [Logic] whose entities may need attention. The registry tracks their health, so that those that
-// need attention can be listed and counted without reading all others.
+// HealthReporter is a [Logic] whose entities may need attention. The registry tracks their health, so that unhealthy
+// entities can be listed and counted without reading every record.
 type HealthReporter interface {
-	// Attention returns why a person should look at the entity, or nil.
+	// Attention returns the reason why the entity needs attention, or nil.
 	Attention() *errcode.Error
 }
 
-// Health says whether an entity needs attention.
+// Health indicates whether an entity needs attention.
 type Health uint8
 
 // Health values.
@@ -24,13 +24,13 @@ const (
 	HealthUnknown Health = iota
 	// Healthy means that the entity needs no attention.
 	Healthy
-	// HeldBack means that the entity needs attention only because a user has not let it run.
+	// HeldBack means that the entity needs attention only because it is waiting for a user to let it run.
 	HeldBack
 	// Unhealthy means that the entity needs attention for any other reason.
 	Unhealthy
 )
 
-// reportHealth reports a change in the health of an entity that has a record.
+// reportHealth notifies the registry when a persisted entity's health changes.
 func (e *Shell) reportHealth(ctx actor.Context) {
 	if e.reporter == nil || e.Record.Version == "" {
 		e.health = HealthUnknown
@@ -49,10 +49,10 @@ func (e *Shell) reportHealth(ctx actor.Context) {
 	}
 }
 
-// withoutHealthy is the key that marks the context of [WithoutHealthy].
+// withoutHealthy is the context key set by [WithoutHealthy].
 type withoutHealthy struct{}
 
-// WithoutHealthy returns a context in which lists may omit the entities that need no attention.
+// WithoutHealthy returns a context that lets list requests omit healthy entities.
 func WithoutHealthy(ctx context.Context) context.Context {
 	return context.WithValue(ctx, withoutHealthy{}, true)
 }
@@ -62,5 +62,5 @@ func WithHealthy(ctx context.Context) context.Context {
 	return context.WithValue(ctx, withoutHealthy{}, nil)
 }
 
-// OmitsHealthy reports whether a context comes from [WithoutHealthy].
+// OmitsHealthy reports whether ctx was derived from [WithoutHealthy].
 func OmitsHealthy(ctx context.Context) bool { return ctx.Value(withoutHealthy{}) != nil }

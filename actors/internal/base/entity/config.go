@@ -15,74 +15,74 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Config is the configuration that the entities of an incarnation share.
+// Config is the configuration shared by all entities in one node incarnation.
 type Config struct {
-	// Self is this incarnation of the node. Alone means that the node has no cluster.
+	// Self identifies this node incarnation. Alone is set on a standalone node.
 	Self    ownership.Owner
 	Alone   bool
 	Records *record.Store
-	// MayRollBack means that the state store can lose its last writes while the node runs.
+	// MayRollBack indicates that the state store can lose recent writes while the node is running.
 	MayRollBack bool
-	// Retention is how long ended entities are kept.
+	// Retention is how long finished entities are kept.
 	Retention record.Retention
 	Logger    *slog.Logger
 	Random    func() float64
-	// OtherOwner returns the owner of a record that this node may not write, or ownership.Nobody.
+	// OtherOwner returns the record's owner if this node may not write it, or ownership.Nobody otherwise.
 	OtherOwner func(ctx context.Context, written *recordpb.Envelope) ownership.Owner
-	// NewScope returns the scope for an actor of this incarnation.
+	// NewScope returns a new scope for an actor in this incarnation.
 	NewScope func() *owner.Scope
 	// Lists receives [Listed] for each record.
 	Lists *actor.PID
 }
 
-// Start has the arguments for the actor of an entity.
+// Start holds the arguments for an entity's actor.
 type Start struct {
 	At record.Address
-	// Reports is the actor that gets the entity's reports.
+	// Reports is the actor that receives the entity's reports.
 	Reports *actor.PID
-	// Expiry is the time until which the entity is kept after its end. It is shared with the shard.
+	// Expiry is the time at which the finished entity is deleted. It is shared with the shard.
 	Expiry *record.Expiry
-	// WasUnreadable asks for [Readable] if the record can be loaded.
+	// WasUnreadable makes the actor send [Readable] if the record loads successfully.
 	WasUnreadable bool
 }
 
-// Reports of an entity. All go to Reports, except Listed, which goes to Lists.
+// These are the messages that an entity sends. All go to Reports, except Listed, which goes to Lists.
 type (
-	// Owned reports that the record belongs to another owner that has not ended. The entity reads
-	// the record again when it gets [Reread].
+	// Owned reports that the record belongs to another owner that is still alive. The entity reloads the record when it
+	// receives [Reread].
 	Owned struct {
 		At    record.Address
 		Owner ownership.Owner
 	}
-	// Reread makes an entity read its record again.
+	// Reread makes an entity reload its record.
 	Reread struct{}
-	// Idle reports that the entity has nothing to do. LastSeen is the number of the last request
-	// that the entity has seen. Absent means that the entity does not exist.
+	// Idle reports that the entity has nothing to do. LastSeen is the sequence number of the last request it received.
+	// Absent is set if the entity does not exist.
 	Idle struct {
 		At       record.Address
 		LastSeen int
 		Absent   bool
-		// Until is when the entity next has something to do, zero for never.
+		// Until is the time at which the entity must be reactivated, or zero for never.
 		Until time.Time
 		// Version is the version of the entity's record.
 		Version storage.Version
-		// Shown is the response to a list, if the entity has done nothing since. Otherwise it is nil.
+		// Shown is the last response to a list request, or nil if the entity was active since then.
 		Shown []byte
-		// NeedsAttention is the result of a [HealthReporter].
+		// NeedsAttention is set if the entity's [HealthReporter] reports a problem.
 		NeedsAttention bool
 	}
-	// Released reports that the entity is ready to move to another node.
+	// Released reports that the entity is ready to migrate to another node.
 	Released struct{ At record.Address }
-	// Lost reports that another owner has written the record.
+	// Lost reports that another owner wrote the record.
 	Lost struct{ At record.Address }
 	// Faulty reports that the record is invalid.
 	Faulty struct {
 		At  record.Address
 		Err *errcode.Error
 	}
-	// Readable reports that a record that was unreadable can be read, or no longer exists.
+	// Readable reports that a previously unreadable record was loaded or no longer exists.
 	Readable struct{ At record.Address }
-	// Listed reports that a record exists, or is deleted.
+	// Listed reports that a record exists or was deleted.
 	Listed struct {
 		At   record.Address
 		Gone bool

@@ -11,18 +11,18 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Lister lists the entities of all nodes.
+// Lister lists entities across all nodes.
 type Lister interface {
-	// Entities returns, in order, the first entities of a kind in the namespace of ctx that follow
-	// the id after. more reports whether further ids follow.
+	// Entities returns up to limit IDs of the given kind in ctx's namespace, in order, starting after the given ID.
+	// more reports whether there are further IDs.
 	Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error)
 }
 
-// forList is the key that marks the context in which a page is read.
+// forList is the context key that marks requests made by [Page].
 type forList struct{}
 
-// Page reads a page of entities with get, and omits those that were deleted meanwhile. An entity that
-// was set aside is represented by the result of setAside. Page reports whether there are more.
+// Page reads a page of entities using get, omitting any that were deleted concurrently. A quarantined entity is
+// represented by the result of setAside. Page also reports whether there are more entities.
 func Page[T any](ctx context.Context, lister Lister, kind record.Kind, after string, limit int, missing errcode.Code,
 	get func(context.Context, string) (T, error), setAside func(id string, why *errcode.Error) T,
 ) ([]T, bool, error) {

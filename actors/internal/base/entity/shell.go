@@ -18,10 +18,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Logic is the behavior of one kind of entity. It has the steps of [owner.Logic], but the [Shell] reads and writes the
-// record. The actor calls its methods one at a time, so they must not block and need no locks.
+// Logic implements one kind of entity. It has the same steps as [owner.Logic], but the [Shell] reads and writes the
+// record. The actor calls its methods one at a time, so they need no locks and must not block.
 type Logic interface {
-	// Load decodes the record's body, which is nil if there is none.
+	// Load decodes the record's body, which is nil if the record does not exist.
 	Load(ctx actor.Context, body []byte) error
 	// OnRequest handles a request. Unless it returns an error, it must respond, now or later.
 	OnRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error
@@ -31,27 +31,27 @@ type Logic interface {
 	Execute(ctx actor.Context, effect any)
 	// Encode returns the body to write to the record.
 	Encode() (proto.Message, error)
-	// OnIdle reports whether there is nothing to do before the next request, or before until if that
-	// is not zero.
+	// OnIdle reports whether the entity is idle until the next request. If until is not zero, the entity must be
+	// reactivated at that time.
 	OnIdle() (yes bool, until time.Time)
-	// OnStop is called when the actor stops or has lost its record, possibly more than once. It
-	// stops timers, frees resources, and refuses requests that still wait for a response.
+	// OnStop is called when the actor stops or loses ownership of its record, possibly more than once. It stops timers,
+	// frees resources, and rejects pending requests.
 	OnStop(ctx actor.Context)
 }
 
-// Shell is the actor of an entity. The type that implements [Logic] embeds it.
+// Shell is the actor for an entity. The type that implements [Logic] embeds it.
 type Shell struct {
 	*owner.Actor
 	Start
 	// Record is the record as it was last read or written.
 	Record *record.Entity
-	// Read reads the record for each load. A Logic may replace it before the actor starts.
+	// Read is the function that loads the record. A Logic may replace it before the actor starts.
 	Read func(context.Context, record.Address) (*record.Entity, *errcode.Error)
 
 	cfg   *Config
 	logic Logic
-	// lister is the sender of the last request if that was for a list, and shown is its response until
-	// anything else happens.
+	// lister is the sender of the last request, if that was a list request. shown caches the response until the
+	// entity's next activity.
 	lister *actor.PID
 	shown  []byte
 	// reporter is set once the record is loaded, if the logic is a [HealthReporter]. health is the last value reported.
@@ -59,11 +59,11 @@ type Shell struct {
 	health   Health
 }
 
-// ownerLogic adapts a [Logic] to [owner.Logic]. It is a separate type, so that a Logic that embeds Shell does not
-// inherit methods with the names of its own.
+// ownerLogic adapts a [Logic] to [owner.Logic]. It is a separate type so that a Logic that embeds Shell does not
+// inherit methods whose names clash with its own.
 type ownerLogic struct{ *Shell }
 
-// New returns the actor that runs a logic.
+// New returns an actor that runs logic.
 func New(cfg *Config, start Start, logic Logic) *Shell {
 	e := &Shell{Start: start, Read: cfg.Records.ReadEntity, cfg: cfg, logic: logic}
 	e.Actor = owner.New(start.At.ID, ownerLogic{e}, cfg.NewScope)
@@ -74,7 +74,7 @@ type (
 	recordLoaded struct {
 		rec *record.Entity
 		err *errcode.Error
-		// owner is another owner that still has the record and has not ended.
+		// owner is set if another live process still owns the record.
 		owner ownership.Owner
 	}
 	recordSaved struct {
@@ -110,14 +110,14 @@ func (e ownerLogic) Load(ctx actor.Context) {
 	})
 }
 
-// onLoaded starts the actor's work with the loaded record, unless another owner has the record. The
-// next write claims it.
+// onLoaded activates the entity with the loaded record, unless another process owns it. The next write claims the
+// record.
 func (e *Shell) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	err := msg.err
 	switch {
 	case err != nil:
 	case msg.owner != ownership.Nobody:
-		// A request may be on its way here, and the other owner may never end.
+		// Reject requests instead of stashing them: some may already be in transit, and the other owner may never stop.
 		e.Close(ctx, record.OwnedElsewhere(e.cfg.Alone, e.At.ID))
 		ctx.Send(e.Reports, &Owned{At: e.At, Owner: msg.owner})
 		return
@@ -169,7 +169,7 @@ func Decode(r *message.EntityRequest, into proto.Message) *errcode.Error {
 	return nil
 }
 
-// Unreadable returns the error for a request of another version.
+// Unreadable returns the error for a request that this version does not understand.
 func Unreadable(op string) *errcode.Error {
 	return errcode.Errorf(errcode.Internal, "operation %q is not supported by this version", op)
 }
@@ -221,8 +221,8 @@ func (e ownerLogic) OnStop(ctx actor.Context) {
 	e.Refuse(ctx, record.OutcomeUnknown(e.At.ID))
 }
 
-// Answer responds to a request after all pending effects, with the result of show or, if that is
-// nil, with success.
+// Answer responds to a request once all pending effects are done. The response is the result of show, or an empty
+// success if show is nil.
 func (e *Shell) Answer(to *actor.PID, show func() proto.Message) {
 	e.Queue(owner.Reply{
 		To: to,
@@ -244,8 +244,7 @@ func (e *Shell) Answer(to *actor.PID, show func() proto.Message) {
 	})
 }
 
-// save writes the record with the current state. This one write covers all queued writes, up to a
-// queued deletion of the record, if any.
+// save persists the current state. It coalesces all queued writes, up to the first queued deletion.
 func (e *Shell) save(ctx actor.Context) {
 	end := slices.Index(e.Pending, any(Forget{}))
 	if end < 0 {
@@ -271,8 +270,8 @@ func (e *Shell) save(ctx actor.Context) {
 
 func (e *Shell) onSaved(ctx actor.Context, msg *recordSaved) {
 	if msg.err != nil {
-		// Another owner has the record, or this actor is being stopped. The pending effects were
-		// based on a state that is not recorded.
+		// Another process owns the record, or this actor is stopping. Drop the pending effects, since they depend on
+		// state that was not persisted.
 		e.cfg.Logger.Warn("record was taken over by another process", slog.String("entity", e.At.String()))
 		e.Lose(ctx, record.NotHere(e.At.ID))
 		e.logic.OnStop(ctx)
@@ -285,7 +284,7 @@ func (e *Shell) onSaved(ctx actor.Context, msg *recordSaved) {
 	e.Record.Wrote(msg.env, msg.ver)
 }
 
-// forget deletes the record. Later requests find no entity.
+// forget deletes the record. Later requests see the entity as nonexistent.
 func (e *Shell) forget(ctx actor.Context) {
 	key := e.Record.Key
 	version := e.Record.Version
@@ -295,18 +294,18 @@ func (e *Shell) forget(ctx actor.Context) {
 	})
 }
 
-// ExpiresAt returns when an ended entity is deleted.
+// ExpiresAt returns the time at which a finished entity is deleted.
 func (e *Shell) ExpiresAt(finished time.Time) time.Time {
 	return e.Expiry.At(finished, time.Now(), e.cfg.Retention)
 }
 
-// Reschedule passes a message to the logic after a delay, and stops an earlier timer.
+// Reschedule stops the earlier timer and delivers msg to the logic after a delay.
 func (e *Shell) Reschedule(ctx actor.Context, earlier *time.Timer, after time.Duration, msg any) *time.Timer {
 	StopTimers(earlier)
 	return e.Later(ctx, after, msg)
 }
 
-// StopTimers stops timers, which may be nil.
+// StopTimers stops the given timers, skipping any that are nil.
 func StopTimers(timers ...*time.Timer) {
 	for _, t := range timers {
 		if t != nil {
@@ -315,5 +314,5 @@ func StopTimers(timers ...*time.Timer) {
 	}
 }
 
-// ETag returns the ETag of the record.
+// ETag returns the record's ETag.
 func (e *Shell) ETag() string { return e.Record.ETag() }

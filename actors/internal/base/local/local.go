@@ -13,21 +13,21 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The library's registry of actors has 1024 maps. With the default of 32 partitions per map, creating
-// them would dominate a node's startup time. The library has no option for that number, and reads
-// this variable at every access of a map, so it must be set before the first map exists.
+// The actor library's process registry has 1024 maps. With the default of 32 partitions per map, creating them would
+// dominate a node's startup time. The library has no option for this, and reads the variable on every map access, so it
+// must be set before the first map is created.
 func init() { cmap.SHARD_COUNT = 1 }
 
-// Actors are the top-level actors of a node. Their addresses are valid before they are spawned.
+// Actors holds a node's top-level actors. Their addresses are valid even before they are spawned.
 type Actors struct {
 	System *actor.ActorSystem
-	// Slots grants slots, Registry runs the shards of the node, and Lease renews the node's lease.
+	// Slots grants slots, Registry runs the node's shards, and Lease renews the node's lease.
 	Slots, Registry, Lease *Actor
-	// ended is closed when all actors have ended.
+	// ended is closed once all actors have stopped.
 	ended chan struct{}
 }
 
-// New returns actors that are not spawned yet.
+// New creates the actor system without spawning the actors.
 func New(logger *slog.Logger) *Actors {
 	system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(atLeast{slog.LevelWarn, logger.Handler()}).With(slog.String("component", "actor"))
@@ -62,10 +62,10 @@ func (a *Actor) Spawn(producer actor.Producer, options ...actor.PropsOption) err
 	return nil
 }
 
-// Send sends a message that has no response.
+// Send sends a one-way message.
 func (a *Actor) Send(msg any) { a.all.System.Root.Send(a.PID, msg) }
 
-// Ask sends a request and waits until the response arrives, ctx ends or all actors have stopped.
+// Ask sends a request and waits until the response arrives, ctx is done or all actors have stopped.
 func (a *Actor) Ask(ctx context.Context, request any) (any, error) {
 	processes := a.all.System.ProcessRegistry
 	first := make(answer, 1)
@@ -78,7 +78,7 @@ func (a *Actor) Ask(ctx context.Context, request any) (any, error) {
 			return nil, record.NotHere("")
 		}
 		return got, nil
-	case <-a.all.ended: // an actor that crashes answers nothing
+	case <-a.all.ended: // a crashed actor never responds
 		return nil, record.OutcomeUnknown("")
 	case <-ctx.Done():
 		return nil, &errcode.Error{
@@ -89,7 +89,8 @@ func (a *Actor) Ask(ctx context.Context, request any) (any, error) {
 	}
 }
 
-// AwaitAll sends requests to any actor at once, and waits until all have a response or ctx ends. It drops the responses.
+// AwaitAll sends all requests to an actor at once, and waits until each gets a response or ctx is done. The responses
+// are discarded.
 func AwaitAll(ctx context.Context, system *actor.ActorSystem, to *actor.PID, requests []any) {
 	responses := make(answer, len(requests))
 	asker, _ := system.ProcessRegistry.Add(responses, system.ProcessRegistry.NextId())
@@ -106,9 +107,8 @@ func AwaitAll(ctx context.Context, system *actor.ActorSystem, to *actor.PID, req
 	}
 }
 
-// answer is an [actor.Process] that receives responses, and drops those for which its channel
-// has no room. It is used because spawning an actor would cost more than most requests do, and the
-// futures of the actor library have a race in their timeouts.
+// answer is an [actor.Process] that receives responses, dropping them if its channel is full. Spawning an actor would
+// cost more than most requests do, and the actor library's futures have a race in their timeouts.
 type answer chan any
 
 // SendUserMessage implements [actor.Process].

@@ -5,8 +5,7 @@ import (
 	"log/slog"
 )
 
-// atLeast drops log records below a level, because the runtime logs every message to an actor that
-// has just stopped.
+// atLeast drops log records below a level, because the actor library logs every message sent to a stopped actor.
 type atLeast struct {
 	level slog.Level
 	slog.Handler

@@ -15,18 +15,18 @@ type EntityRequest struct {
 	At   record.Address
 	Op   string
 	Body []byte
-	// Listed marks an OpGet for a list. The shard repeats the last such response of an entity that has
-	// been idle since, so that repeating a list reads no records.
+	// Listed marks an OpGet sent for a list request. The shard caches the response while the entity stays idle, so that
+	// repeated listings read no records.
 	Listed bool
 }
 
 // TransferID implements ForTransfer.
 func (r *EntityRequest) TransferID() string { return r.At.ID }
 
-// Ops of entities.
+// Operations on entities.
 const (
 	OpCreate = "create"
-	// OpCreateAgain is like OpCreate, but replaces a completion group that has ended.
+	// OpCreateAgain is like OpCreate, but replaces a finished completion group.
 	OpCreateAgain = "create-again"
 	OpGet         = "get"
 	// OpExists asks whether a group exists. A completion group also returns its phase, and whether
@@ -37,13 +37,13 @@ const (
 	OpJoin   = "join"
 	OpMember = "member"
 	OpEnable = "enable"
-	// OpTaskEnded reports the end of a completion group's task.
+	// OpTaskEnded reports that a completion group's task finished.
 	OpTaskEnded = "task-ended"
 	// OpMembers is like OpGet, but includes all members.
 	OpMembers = "members"
 	// OpRetrySource returns the whole group, so that another group can retry its members.
 	OpRetrySource = "retry-source"
-	// OpRetryCreated reports that another group retries a completion group.
+	// OpRetryCreated notifies a completion group that another group was created to retry it.
 	OpRetryCreated = "retry-created"
 	OpChange       = "change"
 	OpRedeliver    = "redeliver"
@@ -51,24 +51,23 @@ const (
 	OpCancel       = "cancel"
 	// OpCancelWaiting cancels a task only if it is certain that it never started.
 	OpCancelWaiting = "cancel-waiting"
-	// OpPause stops a sync or a batch until it receives OpResume or OpCreate. OpRun starts a run of
-	// a sync. OpApprove starts the deletions that a run has held back.
+	// OpPause stops a sync or a batch until it receives OpResume or OpCreate. OpRun starts a sync run. OpApprove
+	// approves the deletions that a run held back.
 	OpPause   = "pause"
 	OpResume  = "resume"
 	OpRun     = "run"
 	OpApprove = "approve"
 	// OpAcknowledge records that a user has seen why a sync needs attention.
 	OpAcknowledge = "acknowledge"
-	// OpInterrupt stops the run of a sync whose command has ended. Only the node of a command sends it.
+	// OpInterrupt stops a sync run whose command exited. Only a node embedded in a command sends it.
 	OpInterrupt = "interrupt"
-	// OpExplain is like OpGet for a batch, but includes the limits that hold back its small files.
+	// OpExplain is like OpGet for a batch, but includes the limits that are slowing down its small files.
 	OpExplain = "explain"
-	// OpBatchEnded reports the end of a batch to its sync. Nodes of earlier releases expect this
-	// value.
+	// OpBatchEnded notifies a sync that one of its batches finished. Nodes running earlier releases expect this value.
 	OpBatchEnded = "task-ended"
 )
 
-// PermitRequest grants or revokes the turn of a transfer in its transfer group.
+// PermitRequest grants or revokes a transfer's permit to run in its transfer group.
 type PermitRequest struct {
 	ID, Group string
 	Granted   bool
@@ -77,14 +76,14 @@ type PermitRequest struct {
 // TransferID implements ForTransfer.
 func (r *PermitRequest) TransferID() string { return r.ID }
 
-// Member is the view that groups have of a transfer.
+// Member describes a transfer as its groups see it.
 type Member struct {
 	ID                 string
 	Phase              transfer.Phase
 	Priority           request.Priority
 	Created, NotBefore time.Time
-	// Group and CompletionGroup are the transfer's groups, "" for none. HasPermit means that the
-	// transfer has a turn in its transfer group.
+	// Group and CompletionGroup name the transfer's groups, or are empty. HasPermit is set if the transfer holds a
+	// permit from its transfer group.
 	Group, CompletionGroup string
 	HasPermit              bool
 }
@@ -103,7 +102,7 @@ func EncodeMember(m *Member) *clusterpb.Member {
 	}
 }
 
-// DecodeMember is the reverse of EncodeMember.
+// DecodeMember is the inverse of EncodeMember.
 func DecodeMember(m *clusterpb.Member) Member {
 	return Member{
 		ID:              m.GetId(),

@@ -21,10 +21,10 @@ type Result struct {
 	Reasons     []string
 	// WhyQueued is the reason why the transfer cannot request a slot yet, or "" if it can.
 	WhyQueued string
-	// Body is the response of an entity.
+	// Body is the encoded response from an entity.
 	Body []byte
 	Err  *errcode.Error
-	// Holder is the node that has the transfer, if that is known.
+	// Holder is the node that owns the transfer, if known.
 	Holder string
 }
 
@@ -36,7 +36,7 @@ type Answer struct {
 
 // Asker sends requests to an actor of this node. It is safe for concurrent use.
 type Asker interface {
-	// Ask waits until the response arrives, ctx ends or all actors have stopped.
+	// Ask sends a request and waits until the response arrives, ctx is done or all actors have stopped.
 	Ask(ctx context.Context, request any) (any, error)
 }
 
@@ -50,9 +50,11 @@ func Ask[R any](ctx context.Context, to Asker, request any) (R, error) {
 	return res, err
 }
 
-// Create records a new transfer. With Replace, an existing one gets the new spec. The sender must not modify it afterwards.
+// Create creates a transfer. If Replace is set, an existing transfer gets the new spec. The sender must not modify the
+// message after sending it.
 type Create struct {
-	// View holds the initial state. Once the record is written, the shard completes and publishes it without a copy.
+	// View holds the initial state. Once the record is written, the shard fills in the rest and publishes it without
+	// copying.
 	record.View
 	ID      string
 	Replace bool
@@ -65,16 +67,16 @@ type Command struct {
 	ETag  string
 }
 
-// DisplaceGrace is how long an attempt of a stalled upload may refuse a cancel for a later upload, to await its response.
+// DisplaceGrace is how long a stalled upload may reject cancellation by a newer upload while it waits for the server's
+// response.
 const DisplaceGrace = 10 * time.Second
 
-// Get requests a snapshot, with the reasons why the transfer does not run. Attached means that a
-// client follows the transfer.
+// Get requests a snapshot, along with the reasons why the transfer is not running. Attached is set if a client is
+// watching the transfer.
 type Get struct {
 	ID       string
 	Attached bool
-	// SkipQueued means that the result may omit the snapshot if the transfer is waiting for its
-	// first slot.
+	// SkipQueued allows the result to omit the snapshot if the transfer is waiting for its first slot.
 	SkipQueued bool
 }
 
@@ -90,23 +92,22 @@ func (r *Command) TransferID() string { return r.ID }
 // TransferID implements ForTransfer.
 func (r *Get) TransferID() string { return r.ID }
 
-// StopAll stops shards gracefully; each transfer is recorded. Grace is how long parts in flight
-// may take to finish.
+// StopAll stops shards gracefully and persists each transfer. Grace is how long in-flight parts may take to finish.
 type StopAll struct {
 	Grace time.Duration
-	// NodeStays means that the shard is moving while the node keeps running. The shard's transfers
-	// then keep running until the shard is ready to leave.
+	// NodeStays is set if the shard is migrating while the node keeps running. The shard's transfers then keep running
+	// until it is ready for handoff.
 	NodeStays bool
-	// Balancing means that the node could keep the shard: it is neither cordoned nor impaired.
+	// Balancing is set if the migration is optional: the node is neither cordoned nor degraded.
 	Balancing bool
 }
 
-// AskPins asks the actor of a record whether it pins its shard: whether it runs work that cannot resume. The response
-// is Pins. Closed means that the actor must start no work until the next request, because the shard is about to move.
-// Moving means that a move is in progress, whether or not the shard is closed yet.
+// AskPins asks an actor whether it pins its shard to this node because it is running a job that cannot resume. The
+// response is Pins. If Closed is set, the shard is about to migrate, and the actor must not start anything until the
+// next AskPins. Moving is set while a migration is in progress, whether or not the shard is closed yet.
 type AskPins struct{ Closed, Moving bool }
 
-// Pins is the response to AskPins. Closed is that of the request.
+// Pins is the response to AskPins. Closed is copied from the request.
 type Pins struct{ Yes, Closed bool }
 
 // Respond sends the response, with the actor as its sender.
@@ -114,20 +115,20 @@ func (a *AskPins) Respond(ctx actor.Context, yes bool) {
 	ctx.Request(ctx.Sender(), &Pins{Yes: yes, Closed: a.Closed})
 }
 
-// LinksChanged reports that transfers that waited for a link, or for the node, may be able to run.
+// LinksChanged reports that transfers waiting for a network link or a node resource may be able to run.
 type LinksChanged struct{}
 
-// KeysChanged reports that the node may have keys for records that it could not read.
+// KeysChanged reports that the node may have new keys for records that it could not decrypt.
 type KeysChanged struct{}
 
-// Numbered wraps a request with a sequence number. An actor that becomes idle reports the last
-// number that it has seen. If the message is nil, Numbered carries only the number.
+// Numbered wraps a request with a sequence number. When an actor becomes idle, it reports the last number it received.
+// Message may be nil.
 type Numbered struct {
 	Number  int
 	Message any
 }
 
-// Stashed is a message that waits until an actor can handle it.
+// Stashed is a message that is buffered until an actor can handle it.
 type Stashed struct {
 	Message any
 	Sender  *actor.PID

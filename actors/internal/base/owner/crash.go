@@ -11,8 +11,8 @@ import (
 	"godwit/internal/panics"
 )
 
-// CrashLimit is how many consecutive panics an actor may have before it is abandoned. CrashWindow is the
-// longest time between two crashes that count as consecutive.
+// CrashLimit is the number of consecutive panics after which an actor is not restarted. Crashes count as consecutive if
+// they are at most CrashWindow apart.
 const (
 	CrashLimit  = 5
 	CrashWindow = time.Hour
@@ -21,9 +21,9 @@ const (
 // CrashMessage is the level at which messages to actors are logged.
 const CrashMessage = slog.LevelDebug - 4
 
-// LogCrashes makes actors log the original stack of a panic, because the runtime passes on only the value. An
-// actor that receives a *panics.Error from one of its goroutines panics with that error. The actors
-// also log all messages at level [CrashMessage].
+// LogCrashes wraps actors to log a panic's original stack, because the actor library passes on only the value. An actor
+// that receives a *panics.Error from one of its goroutines panics with that error. The wrapper also logs all messages
+// at level [CrashMessage].
 func LogCrashes(log *slog.Logger, produce actor.Producer) actor.Producer {
 	return func() actor.Actor {
 		a := &logged{inner: produce(), log: log}
@@ -34,13 +34,13 @@ func LogCrashes(log *slog.Logger, produce actor.Producer) actor.Producer {
 	}
 }
 
-// logged wraps an actor. The library's middleware would allocate an envelope for each message.
+// logged wraps an actor. It is used instead of the library's middleware, which allocates an envelope for each message.
 type logged struct {
 	inner actor.Actor
 	log   *slog.Logger
 }
 
-// loggedSupervisor wraps an actor that handles the failures of its children.
+// loggedSupervisor wraps an actor that supervises its children.
 type loggedSupervisor struct {
 	*logged
 	actor.SupervisorStrategy
@@ -62,7 +62,7 @@ func (a *logged) Receive(ctx actor.Context) {
 	}
 	a.inner.Receive(ctx)
 	if _, stopped := ctx.Message().(*actor.Stopped); stopped {
-		// The library keeps references to the stopped children of each actor.
+		// Free the inner actor, because the library keeps references to stopped children.
 		a.inner = actor.ReceiveFunc(func(actor.Context) {})
 	}
 }

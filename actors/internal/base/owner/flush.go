@@ -6,18 +6,18 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// Flush makes an actor write its record, and waits for the write. It fails only when ctx ends, which must
-// derive from the actor's scope. It must not be called in [Actor.Await].
+// Flush makes an actor persist its record, and waits for the write. It fails only when ctx is done; ctx must derive
+// from the actor's scope. It must not be called inside [Actor.Await].
 type Flush func(ctx context.Context) error
 
-// flush is the message of a Flush, and then the pending effect that follows its write.
+// flush is the message sent by a Flush. It is then queued as the effect that follows the write.
 type flush struct {
 	scope      *Scope
 	queueWrite func()
 	done       chan struct{}
 }
 
-// Flusher returns the Flush for the actor's goroutines. queueWrite runs in the actor.
+// Flusher returns a Flush for the actor's goroutines to call. queueWrite runs in the actor.
 func (a *Actor) Flusher(ctx actor.Context, queueWrite func()) Flush {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root

@@ -43,7 +43,7 @@ type Actor struct {
 	Pending  []any
 	awaiting bool              // the queue is blocked, for example by a write
 	owns     bool              // the record is loaded and belongs to this node
-	stashed  []message.Stashed // the requests that arrived while owns was false
+	stashed  []message.Stashed // requests received while owns was false
 	refusal  *errcode.Error    // if set, all requests fail with this error
 	seen     int               // the sequence number of the last request
 }
@@ -253,7 +253,7 @@ func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited b
 	a.Scope.Pool.start(&actorWork{workResult: result, do: work, root: ctx.ActorSystem().Root, self: ctx.Self()})
 }
 
-// actorWork is the workItem of [Actor.Go] and [Actor.Await].
+// actorWork is the workItem for [Actor.Go] and [Actor.Await].
 type actorWork struct {
 	workResult
 	do   func(context.Context) any

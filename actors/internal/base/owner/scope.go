@@ -9,15 +9,14 @@ import (
 	"godwit/internal/panics"
 )
 
-// Scope covers the time between an actor's start and its end or restart. It is the context of all
-// work that the actor begins in that time.
+// Scope is the context for all goroutines that an actor starts. It is canceled when the actor stops or restarts.
 type Scope struct {
 	context.Context
-	// Stop ends the scope. It may be called more than once.
+	// Stop cancels the scope. It may be called more than once.
 	Stop context.CancelFunc
-	// Pool runs the scope's work; it may be nil.
+	// Pool runs the scope's goroutines. It may be nil.
 	Pool *Pool
-	// Record is the id of the actor's record, if it has one.
+	// Record is the ID of the actor's record, if it has one.
 	Record string
 }
 
@@ -31,7 +30,8 @@ func (s *Scope) Value(key any) any {
 	return s.Context.Value(key)
 }
 
-// WorkOf returns the scope and the id of the record to whose work a context belongs, or else that context and "".
+// WorkOf returns the scope that ctx derives from, and the ID of that scope's record. If there is no such record, it
+// returns ctx and "".
 func WorkOf(ctx context.Context) (context.Context, string) {
 	if s, found := ctx.Value(scopeKey{}).(*Scope); found {
 		return s, s.Record
@@ -39,19 +39,19 @@ func WorkOf(ctx context.Context) (context.Context, string) {
 	return ctx, ""
 }
 
-// NewScope begins a scope that ends with its parent at the latest.
+// NewScope returns a scope that is canceled by Stop or when parent is canceled.
 func NewScope(parent context.Context) *Scope {
 	ctx, stop := context.WithCancel(parent)
 	return &Scope{Context: ctx, Stop: stop}
 }
 
-// Go runs work in a goroutine and sends the result to the actor, unless the result is nil or the
-// scope has ended. If work panics, the actor receives the *panics.Error and crashes.
+// Go runs work in a goroutine and sends the result to the actor, unless the result is nil or the scope is canceled. If
+// work panics, the actor receives the *panics.Error and crashes.
 func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
 	s.Pool.start(&scopeWork{scope: s, do: work, root: ctx.ActorSystem().Root, self: ctx.Self()})
 }
 
-// scopeWork is the workItem of [Scope.Go].
+// scopeWork is the workItem for [Scope.Go].
 type scopeWork struct {
 	scope *Scope
 	do    func(context.Context) any

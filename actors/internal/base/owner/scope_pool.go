@@ -2,34 +2,34 @@ package owner
 
 import "sync"
 
-// maxIdle is how many goroutines of a pool wait for work. One call may write 256 records at a time.
+// maxIdle is the maximum number of idle goroutines in a pool. A single call may write 256 records concurrently.
 const maxIdle = 512
 
-// Pool runs functions on goroutines that it reuses. A new goroutine would have to grow its stack
-// for nearly every message about a transfer. A pool is an actor.Dispatcher. The zero value is ready;
-// it must be closed.
+// Pool is a goroutine pool. Without it, nearly every message about a transfer would start a goroutine that has to grow
+// its stack. Pool implements actor.Dispatcher. The zero value is ready to use, and must be closed.
 type Pool struct {
-	mu sync.Mutex // guards what follows
-	// idle has the channel of each idle goroutine. The last one is used first: its stack is cached.
+	mu sync.Mutex // guards the fields below
+	// idle holds each idle goroutine's channel. It is used in LIFO order, since the most recently used stack is still
+	// cached.
 	idle   []chan workItem
 	closed bool
 }
 
-// workItem is the work of a goroutine. The goroutine already counts as idle when it calls finish, so finish must not
-// block. If finish sends a message to an actor, the same goroutine runs that actor next, and no other has to be woken.
+// workItem is a job for a pool goroutine. The goroutine already counts as idle when it calls finish, so finish must not
+// block. If finish sends a message to an actor, the same goroutine runs that actor next, which avoids a wakeup.
 type workItem interface {
 	work()
 	finish()
 }
 
-// workFunc is a workItem without a last step.
+// workFunc is a workItem whose finish method does nothing.
 type workFunc func()
 
 func (f workFunc) work() { f() }
 
 func (workFunc) finish() {}
 
-// Close ends the idle goroutines. Later functions still run, each on a new goroutine.
+// Close stops the idle goroutines. Functions scheduled later still run, each on a new goroutine.
 func (p *Pool) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -40,8 +40,7 @@ func (p *Pool) Close() {
 	p.closed = true
 }
 
-// Schedule runs work immediately on an idle goroutine of the pool. If there is none, or the pool is
-// nil, Schedule starts a new goroutine.
+// Schedule runs work immediately on an idle goroutine. If there is none, or p is nil, it starts a new goroutine.
 func (p *Pool) Schedule(work func()) { p.start(workFunc(work)) }
 
 func (p *Pool) start(t workItem) {
@@ -68,7 +67,7 @@ func (p *Pool) run(t workItem) {
 	}
 }
 
-// push adds an idle goroutine; false if it is not needed.
+// push adds a goroutine to the idle list. It returns false if the goroutine should exit instead.
 func (p *Pool) push(next chan workItem) bool {
 	if p == nil {
 		return false
@@ -82,7 +81,7 @@ func (p *Pool) push(next chan workItem) bool {
 	return true
 }
 
-// pop removes an idle goroutine; nil if there is none.
+// pop takes a goroutine from the idle list, or returns nil if there is none.
 func (p *Pool) pop() (next chan workItem) {
 	if p == nil {
 		return nil

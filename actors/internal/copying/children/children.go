@@ -18,18 +18,18 @@ import (
 	"godwit/transfer/request"
 )
 
-// parallel is how many transfers one call sends requests to at a time.
+// parallel is the maximum number of concurrent transfer requests per call.
 const parallel = 32
 
 // Engine gives access to the transfers of all nodes.
 type Engine interface {
-	// Start creates and starts a transfer, whatever the quota of waiting transfers. With replace, an
-	// existing transfer that is not running gets the new spec.
+	// Start creates and starts a transfer, ignoring the quota on waiting transfers. If replace is set, an existing
+	// transfer that is not running gets the new spec.
 	Start(ctx context.Context, spec request.Spec, replace bool) (view *record.View, created bool, err error)
 	Get(ctx context.Context, id string) (*record.View, error)
 	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error)
 	Watch(ids []string) *watch.Watch
-	// WithPrefix returns the ids that begin with a prefix.
+	// WithPrefix returns the transfer IDs that start with prefix.
 	WithPrefix(ctx context.Context, prefix string) ([]string, error)
 }
 
@@ -40,7 +40,7 @@ type Transfers struct {
 	Random func() float64
 }
 
-// Repeat repeats a request within the cluster until it succeeds, is refused, or ctx ends.
+// Repeat retries a cluster-internal request until it succeeds, is rejected, or ctx is done.
 func (t *Transfers) Repeat(ctx context.Context, do func() error) error {
 	policy := retry.Soon(retry.Forever, isTransient, t.Random)
 	return retry.Do(ctx, policy, func() error { return record.AsOutage(do()) })

@@ -13,14 +13,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// stopTimeout is how long Run waits for a request in progress after it was told to stop.
+// stopTimeout is how long Run waits for an in-flight request after being told to stop.
 const stopTimeout = 10 * time.Second
 
-// Create creates transfers with new ids, and returns the errors of those that were refused, by id.
-// The others may exist; [Transfers.Follow] reports those that do not.
+// Create creates transfers with new IDs and returns the errors for the rejected ones, keyed by ID. The other transfers
+// are not guaranteed to exist; [Transfers.Follow] reports any that are missing.
 //
-// Create stops sending requests when the context wanted ends. It never abandons a request in
-// progress, because that transfer might then appear after its parent has canceled its transfers.
+// Create stops sending requests when the wanted context is done. It never abandons an in-flight request, because that
+// transfer might then appear after the parent has canceled its children.
 func (t *Transfers) Create(ctx, wanted context.Context, specs []request.Spec) (refused map[string]*errcode.Error) {
 	errs := make([]error, len(specs))
 	panics.ForEach(ctx, parallel, specs, func(i int, spec request.Spec) {
@@ -41,15 +41,15 @@ func (t *Transfers) Create(ctx, wanted context.Context, specs []request.Spec) (r
 	return refused
 }
 
-// Run runs a transfer whose id may have been used before, calls changed with each of its states, and
-// returns the last. An existing transfer is resumed if that is possible, and otherwise replaced.
+// Run runs a transfer whose ID may have been used before, calls changed on each state change, and returns the final
+// state. An existing transfer is resumed if possible and replaced otherwise.
 //
-// If the parent may already have started the transfer, since is when the parent was created, and
-// otherwise zero. A transfer that was completed or canceled before the parent could have started it
-// proves nothing about the destination, so it is replaced.
+// If the parent may already have started the transfer, since is the parent's creation time; otherwise it is zero. A
+// transfer that was completed or canceled before the parent could have started it proves nothing about the destination,
+// so it is replaced.
 //
-// Run stops when the context wanted ends. A request in progress gets some time to finish, because the
-// transfer might otherwise start after its parent has paused or removed its transfers.
+// Run stops when the wanted context is done. An in-flight request gets a grace period, because the transfer might
+// otherwise start after the parent has paused or removed its children.
 func (t *Transfers) Run(
 	ctx, wanted context.Context, spec *request.Spec, since time.Time, changed func(*record.View),
 ) (*transfer.State, error) {
@@ -77,7 +77,7 @@ func (t *Transfers) Run(
 	if unserved(err) {
 		return nil, context.Cause(wanted)
 	}
-	if errcode.Has(err, errcode.NotFound) { // a user or another parent has deleted the transfer
+	if errcode.Has(err, errcode.NotFound) { // deleted by a user or another parent
 		return run()
 	}
 	return end, err
@@ -104,7 +104,7 @@ func (t *Transfers) start(ctx context.Context, spec *request.Spec, since time.Ti
 		return t.replace(ctx, spec)
 	case s.Phase == transfer.PhaseFailed:
 		_, err = t.Engine.Command(ctx, spec.ID, transfer.Retry{}, "")
-		if errcode.Has(err, errcode.State) { // its deletion has begun meanwhile
+		if errcode.Has(err, errcode.State) { // it is now being deleted
 			return t.replace(ctx, spec)
 		}
 	case s.Phase == transfer.PhasePaused:
@@ -113,7 +113,7 @@ func (t *Transfers) start(ctx context.Context, spec *request.Spec, since time.Ti
 	return err
 }
 
-// replace deletes a transfer, and starts a new one with its id.
+// replace deletes a transfer and starts a new one with the same ID.
 func (t *Transfers) replace(ctx context.Context, spec *request.Spec) error {
 	if err := t.remove(ctx, spec.ID, false); err != nil {
 		return err

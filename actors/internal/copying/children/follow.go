@@ -13,8 +13,8 @@ import (
 	"godwit/transfer"
 )
 
-// Follow calls ended once for each transfer, when it has ended; the state is nil if the transfer does
-// not exist. Follow returns after the last call, or when ctx ends.
+// Follow calls ended once for each transfer when it finishes, with a nil state if the transfer does not exist. Follow
+// returns after the last call or when ctx is done.
 func (t *Transfers) Follow(ctx context.Context, ids []string, ended func(id string, end *transfer.State)) {
 	open := map[string]bool{}
 	for _, id := range ids {
@@ -23,7 +23,7 @@ func (t *Transfers) Follow(ctx context.Context, ids []string, ended func(id stri
 	if len(open) == 0 {
 		return
 	}
-	_ = retry.Do(ctx, retry.Soon(retry.Forever, nil, t.Random), func() error { // it fails only when ctx ends
+	_ = retry.Do(ctx, retry.Soon(retry.Forever, nil, t.Random), func() error { // fails only when ctx is done
 		err := t.watch(ctx, slices.Sorted(maps.Keys(open)), func(view *record.View) {
 			if id := view.State.Spec.ID; view.State.Phase.Terminal() && open[id] && !record.IsUnserved(view.State.Err) {
 				delete(open, id)
@@ -58,7 +58,7 @@ func (t *Transfers) Missing(ctx context.Context, ids []string) []string {
 	return slices.DeleteFunc(missing, func(id string) bool { return id == "" })
 }
 
-// awaitEnd calls changed with each state of a transfer, and returns the last.
+// awaitEnd waits for a transfer to finish, calling changed on each state change, and returns the final state.
 func (t *Transfers) awaitEnd(ctx context.Context, id string, changed func(*record.View)) (*transfer.State, error) {
 	var last *transfer.State
 	err := t.watch(ctx, []string{id}, func(view *record.View) {
@@ -74,8 +74,7 @@ func (t *Transfers) awaitEnd(ctx context.Context, id string, changed func(*recor
 	return last, nil
 }
 
-// watch calls changed with each state of some transfers, until all have ended. The list must not be
-// empty.
+// watch calls changed on each state change of the given transfers until all of them finish. ids must not be empty.
 func (t *Transfers) watch(ctx context.Context, ids []string, changed func(*record.View)) error {
 	w := t.Engine.Watch(ids)
 	defer w.Close()

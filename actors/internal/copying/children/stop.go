@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	// cancelTimeout is how long Cancel waits for the end of a transfer.
+	// cancelTimeout is how long Cancel waits for a transfer to finish.
 	cancelTimeout = 10 * time.Second
 	// commandTimeout bounds the attempts to pause or remove one transfer.
 	commandTimeout = 30 * time.Second
 )
 
-// Cancel cancels transfers, and returns the last states of those that exist. A transfer that is being
-// published may still complete. After an error, some transfers may not have ended.
+// Cancel cancels transfers and returns the final states of those that exist. A transfer that is being published may
+// still complete. If Cancel returns an error, some transfers may still be active.
 func (t *Transfers) Cancel(ctx context.Context, ids []string, why transfer.Cancel) ([]*transfer.State, error) {
 	ends := make([]*transfer.State, len(ids))
 	errs := make([]error, len(ids))
@@ -42,11 +42,11 @@ func (t *Transfers) Cancel(ctx context.Context, ids []string, why transfer.Cance
 	return slices.DeleteFunc(ends, func(s *transfer.State) bool { return s == nil }), nil
 }
 
-// cancel cancels a transfer. It returns nil and no error if the caller has to wait for the end.
+// cancel cancels a transfer. It returns nil, nil if the caller must wait for the transfer to finish.
 func (t *Transfers) cancel(ctx context.Context, id string, why transfer.Cancel) (*transfer.State, error) {
 	view, err := t.Engine.Command(ctx, id, why, "")
 	switch {
-	case errcode.Has(err, errcode.State): // it has ended, or is being published
+	case errcode.Has(err, errcode.State): // already finished, or being published
 		return nil, nil
 	case err != nil || !view.State.Phase.Terminal():
 		return nil, err
@@ -65,8 +65,8 @@ func (t *Transfers) Pause(ctx context.Context, ids []string) {
 	})
 }
 
-// Remove cancels and deletes transfers. With keepPartial, those that another parent can resume or has
-// resumed stay. Remove logs errors.
+// Remove cancels and deletes transfers, logging any errors. If keepPartial is set, it keeps transfers that another
+// parent can resume or has already resumed.
 func (t *Transfers) Remove(ctx context.Context, ids []string, keepPartial bool) {
 	t.commandAll(ctx, ids, "remove", func(ctx context.Context, id string) error {
 		return t.remove(ctx, id, keepPartial)
@@ -104,9 +104,9 @@ func (t *Transfers) remove(ctx context.Context, id string, keepPartial bool) err
 	return err
 }
 
-// isWorthKeeping reports whether a transfer has stopped with partial content, or is active because
-// another parent has resumed it. A transfer that its store did not let begin is kept too: its removal
-// would wait for that store, and hold up the next parent.
+// isWorthKeeping reports whether a transfer stopped with partial content, or is active because another parent resumed
+// it. A paused transfer that may have begun an upload in its store is also kept, since removing it would wait for that
+// store and block the next parent.
 func isWorthKeeping(s *transfer.State) bool {
 	if s.Phase == transfer.PhasePaused || s.Phase == transfer.PhaseFailed {
 		return s.Done() > 0 || (s.Phase == transfer.PhasePaused && s.MaybeBegun)

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Destination returns the backend for the destination of a transfer.
+// Destination returns the backend for a transfer's destination.
 func (s Stores) Destination(spec *request.Spec) (backend.Backend, error) {
 	return s.forTransfer(spec).resolve(backend.LocationOf(spec, spec.Destination))
 }
@@ -30,7 +30,7 @@ func (s Stores) Files(spec *request.Spec) (src, dst filemove.File, err error) {
 	return src, dst, err
 }
 
-// FindCopy compares the destination of a transfer with its source; see [filemove.FindCopy].
+// FindCopy compares a transfer's destination with its source; see [filemove.FindCopy].
 func (s Stores) FindCopy(ctx context.Context, spec *request.Spec) (*filemove.Proof, error) {
 	src, dst, err := s.Files(spec)
 	if err != nil {
@@ -40,20 +40,19 @@ func (s Stores) FindCopy(ctx context.Context, spec *request.Spec) (*filemove.Pro
 	return filemove.FindCopy(ctx, src, dst, spec.Checksums()...)
 }
 
-// DestinationStore returns the store for the destination of a transfer, nil if there is none. The store uses
-// the server where the transfer was created, regardless of the current settings.
+// DestinationStore returns the store for a transfer's destination, or nil if there is none. The store uses the server
+// that was configured when the transfer was created, regardless of the current settings.
 func (s Stores) DestinationStore(spec *request.Spec) backend.PartWriter {
 	return s.storeOf(spec, spec.Destination)
 }
 
-// SourceStore returns the store for the source of a transfer, nil if there is none.
+// SourceStore returns the store for a transfer's source, or nil if there is none.
 func (s Stores) SourceStore(spec *request.Spec) backend.PartWriter {
 	return s.storeOf(spec, spec.Source)
 }
 
-// Of returns the store for a further URL of a transfer, such as that of its body or its spool, nil if there
-// is none. Such a URL has no account unless it is also the destination or the source, or is the previous
-// version in the store of the destination.
+// Of returns the store for an auxiliary URL of a transfer, such as its body or spool file, or nil if there is none. No
+// account is used unless the URL is also the source, the destination, or the previous version in the destination store.
 func (s Stores) Of(spec *request.Spec, url string) backend.PartWriter {
 	switch url {
 	case spec.Destination.URL():
@@ -70,8 +69,8 @@ func (s Stores) storeOf(spec *request.Spec, end place.End) backend.PartWriter {
 	return s.forTransfer(spec).partsAt(backend.LocationOf(spec, end))
 }
 
-// ForRemoval returns the store from which the unfinished result of a download is removed. A partial file
-// is removed even from a folder that the namespace may no longer use.
+// ForRemoval returns the store to use for removing a download's partial result. A partial file is removed even if the
+// namespace has lost access to its folder.
 func (s Stores) ForRemoval(spec *request.Spec) backend.PartWriter {
 	if s.Scoped != nil && spec.Destination.Scheme().IsLocal() {
 		if store := s.partsAt(backend.LocationOf(spec, place.EndAt(spec.Destination.URL()))); store != nil {
@@ -81,7 +80,7 @@ func (s Stores) ForRemoval(spec *request.Spec) backend.PartWriter {
 	return s.DestinationStore(spec)
 }
 
-// At returns the store for a URL with the current settings, nil if there is none. The caller has
+// At returns the store for a URL using the current settings, or nil if there is none. The caller must already have
 // applied the access rules.
 func (s Stores) At(url string) backend.PartWriter {
 	return s.partsAt(backend.Location{End: place.EndAt(url), Admitted: true})
@@ -91,7 +90,7 @@ func (s Stores) partsAt(at backend.Location) backend.PartWriter {
 	if at.URL() == "" {
 		return nil
 	}
-	b, _ := s.resolve(at) // without a backend there is no store
+	b, _ := s.resolve(at) // on error, return a nil store
 	store, _ := b.(backend.PartWriter)
 	return store
 }
@@ -115,7 +114,7 @@ func (s Stores) Source(spec *request.Spec) backend.OpenFunc {
 	}
 }
 
-// UploadsOf returns the backend that sends an upload to a URL, with the account of its destination.
+// UploadsOf returns the backend for uploading to url, using the account of the transfer's destination.
 func (s Stores) UploadsOf(spec *request.Spec, url string) (backend.StreamWriter, *errcode.Error) {
 	at := backend.LocationOf(spec, spec.Destination)
 	at.Place = place.Of(url)

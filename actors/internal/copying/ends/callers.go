@@ -13,27 +13,27 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// Callers has the backends of the commands that share a node, each with the settings of its command.
+// Callers provides the backends of the commands that share a node, each configured with its command's settings.
 // Implementations must be safe for concurrent use and must not block.
 type Callers interface {
 	// OfRequest returns the backends of the command that made a request.
 	OfRequest(ctx context.Context) *backend.Resolver
-	// OfTransfer returns the backends of the command that works on a transfer. If there is no such
-	// command, it returns backends without credentials and false.
+	// OfTransfer returns the backends of the command that is running a transfer. If there is no such command, it
+	// returns backends without credentials and false.
 	OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool)
-	// Release forgets which commands have worked on a transfer.
+	// Release drops the association between a transfer and the commands that ran it.
 	Release(id string)
 }
 
 type behalfKey struct{}
 
-// OnBehalfOf returns a context for which [Stores.For] returns the stores of a transfer.
+// OnBehalfOf returns a context that makes [Stores.For] return the given transfer's stores.
 func OnBehalfOf(ctx context.Context, spec *request.Spec) context.Context {
 	return context.WithValue(ctx, behalfKey{}, spec)
 }
 
-// workOf returns the spec that determines which command works on a transfer. A large file of a sync
-// belongs to the command that runs the sync.
+// workOf returns the spec used to look up the command that runs a transfer. A sync's large-file transfers belong to the
+// command that runs the sync.
 func workOf(spec *request.Spec) *request.Spec {
 	name, ok := syncid.SyncOf(spec.ID)
 	if !ok {
@@ -44,7 +44,7 @@ func workOf(spec *request.Spec) *request.Spec {
 	return &work
 }
 
-// For returns the stores for the work of a request outside of a transfer's actor.
+// For returns the stores to use when handling a request outside a transfer actor.
 func (s Stores) For(ctx context.Context) Stores {
 	if spec, ok := ctx.Value(behalfKey{}).(*request.Spec); ok {
 		return s.forTransfer(spec)
@@ -56,7 +56,7 @@ func (s Stores) For(ctx context.Context) Stores {
 	return s
 }
 
-// forTransfer returns the stores for the work of a transfer.
+// forTransfer returns the stores configured for a transfer's command and namespace.
 func (s Stores) forTransfer(spec *request.Spec) Stores {
 	if s.Callers != nil {
 		s.Backends, _ = s.Callers.OfTransfer(workOf(spec))
@@ -78,13 +78,12 @@ func (s Stores) resolve(at backend.Location) (backend.Backend, error) {
 	return s.Backends.WithLease(s.Lease).Resolve(at)
 }
 
-// BackendsOf returns the backends for the work of a transfer, or of a sync with this template.
+// BackendsOf returns the backends for a transfer, or for a sync that uses spec as its template.
 func (s Stores) BackendsOf(spec *request.Spec) *backend.Resolver {
 	return s.forTransfer(spec).Backends.WithLease(s.Lease)
 }
 
-// LacksCredentials reports whether the destination of a transfer needs the credentials of a command
-// that is not running.
+// LacksCredentials reports whether a transfer's destination needs credentials from a command that is not running.
 func (s Stores) LacksCredentials(spec *request.Spec) bool {
 	if s.Callers == nil || !spec.Destination.Scheme().UsesOwnIdentity() {
 		return false
@@ -93,16 +92,15 @@ func (s Stores) LacksCredentials(spec *request.Spec) bool {
 	return !found
 }
 
-// Release tells the commands that a transfer is completed and needs their backends no more. They would otherwise
-// keep an entry for each line of a list.
+// Release notifies Callers that a completed transfer is done with its backends. Without it, Callers would keep an entry
+// for every line of an input list.
 func (s Stores) Release(id string) {
 	if s.Callers != nil {
 		s.Callers.Release(id)
 	}
 }
 
-// Uses reports whether a transfer reads from or writes to a place with a capability. Mirrors do not
-// count.
+// Uses reports whether a transfer reads from or writes to a location whose scheme satisfies has. Mirrors are ignored.
 func Uses(spec *request.Spec, has func(place.Scheme) bool) bool {
 	return slices.ContainsFunc(spec.Places(), func(p place.Place) bool { return has(p.Scheme()) })
 }

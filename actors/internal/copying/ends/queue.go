@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// WithCheckTimeout returns the context for checking the source or destination of a new transfer. It ends after three
-// quarters of the call's remaining time, so that the call can still report a silent store or queue the transfer.
+// WithCheckTimeout returns the context for checking a new transfer's source or destination. It expires after three
+// quarters of the call's remaining time, so that the call can still report an unresponsive store or queue the transfer.
 func WithCheckTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -20,7 +20,7 @@ func WithCheckTimeout(ctx context.Context) (context.Context, context.CancelFunc)
 	return hostgate.WithTimeout(ctx, time.Until(deadline)/4*3)
 }
 
-// MayQueue reports whether a new transfer is accepted although the check of its source or destination failed with err.
+// MayQueue reports whether a new transfer is accepted even though checking its source or destination failed with err.
 func MayQueue(ctx context.Context, spec *request.Spec, err *errcode.Error) bool {
 	if spec.RetryPolicy().Accepts(err) {
 		return true

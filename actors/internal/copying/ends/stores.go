@@ -10,23 +10,23 @@ import (
 	"godwit/transfer/request"
 )
 
-// Stores finds the backends of transfers.
+// Stores resolves the backends that transfers use.
 type Stores struct {
 	Backends *backend.Resolver
-	// Callers replace Backends on a node that commands share; nil on a service.
+	// Callers is used instead of Backends on a node shared by several commands. It is nil on a service.
 	Callers Callers
 	// Scoped, if not nil, returns the backends that the transfers of a namespace use instead of
 	// Backends. Spool is the URL of the spool folder, which transfers always reach through
 	// Backends, even if Scoped is set.
 	Scoped func(ns string) *backend.Resolver
 	Spool  string
-	// unscoped are the Backends that Scoped has replaced.
+	// unscoped is the value of Backends before Scoped was applied.
 	unscoped *backend.Resolver
-	// Lease fences the changes that the backends make. It may be nil.
+	// Lease fences writes by the backends. It may be nil.
 	Lease backend.Lease
 }
 
-// Traits returns the properties of a store that the state of a download needs.
+// Traits returns the store properties that the download state machine needs.
 func Traits(store backend.PartWriter) transfer.Traits {
 	l := store.Limits()
 	return transfer.Traits{
@@ -39,7 +39,7 @@ func Traits(store backend.PartWriter) transfer.Traits {
 	}
 }
 
-// SiteOf returns the servers of the current settings that a new transfer uses, or "".
+// SiteOf returns the currently configured servers that a new transfer would use, or "" if there are none.
 func (s Stores) SiteOf(spec *request.Spec) string {
 	lines := s.Backends.SiteLines(spec)
 	for _, p := range spec.DefaultPlaces() {
@@ -53,18 +53,18 @@ func (s Stores) SiteOf(spec *request.Spec) string {
 	return lines
 }
 
-// FindDisks returns the disks that hold the local ends of work now. The argument folder is the path into which
-// the work writes.
+// FindDisks returns the disks that currently hold a job's local source and destination. folder is the path that the job
+// writes to.
 func (s Stores) FindDisks(spec *request.Spec, folder string) request.Disks {
 	return request.Disks{Source: s.diskOf(spec.Source.Place, spec.Source.Path()), Destination: s.diskOf(spec.Destination.Place, folder)}
 }
 
-// diskFinder is the store of local files.
+// diskFinder is implemented by the local file store.
 type diskFinder interface {
 	DiskOf(path string) request.Disk
 }
 
-// diskOf returns the disk of a path in the store of a place, or the zero value if that store is not local.
+// diskOf returns the disk that holds the path name in p's store, or the zero value if that store is not local.
 func (s Stores) diskOf(p place.Place, name string) request.Disk {
 	if !p.Scheme().IsLocal() {
 		return request.Disk{}

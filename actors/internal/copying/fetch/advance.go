@@ -15,9 +15,9 @@ func (f *fetcher) onAdvance(m advance) {
 	f.reply(m, next, ok)
 }
 
-// release resumes the workers in f.held. Unless all is set, a worker stays held while the worker
-// that has the following part still waits for a response. If the server refused that other worker,
-// the resumed worker reads the parts from its own open response.
+// release resumes the workers in f.held. Unless all is set, a worker stays held while the worker assigned to the
+// following part is still waiting for a response. If the server rejected that other worker, the resumed worker reads
+// the parts from its own open response.
 func (f *fetcher) release(all bool) {
 	held := f.held
 	f.held = nil
@@ -30,9 +30,8 @@ func (f *fetcher) release(all bool) {
 	}
 }
 
-// working counts the workers that have a response from the server. The other workers are not
-// counted because the server may still refuse them, and a working connection must not be closed to
-// make room for them.
+// working counts the workers that have received a response. The others are not counted because the server may still
+// reject them, and a working connection must not be closed in their favor.
 func (f *fetcher) working() int {
 	n := 0
 	for _, w := range f.workers {
@@ -43,7 +42,7 @@ func (f *fetcher) working() int {
 	return n
 }
 
-// reply answers a worker that has finished a part.
+// reply sends the next assignment to a worker that finished a part.
 func (f *fetcher) reply(m advance, next int, ok bool) {
 	_, hasReadAhead := f.nextReadAhead()
 	isRest := m.worker.wanted.Load() < 0
@@ -63,7 +62,7 @@ func (f *fetcher) reply(m advance, next int, ok bool) {
 	m.worker.next <- work
 }
 
-// measure notes how long a worker took for the part that it has finished.
+// measure records how long a worker took to fetch its last part.
 func (f *fetcher) measure(w *worker) {
 	took := time.Since(w.partBegan)
 	w.partBegan = time.Now()

@@ -13,7 +13,7 @@ const (
 	LimitUnknown Bottleneck = ""
 	Source       Bottleneck = "source"
 	Destination  Bottleneck = "destination"
-	// Rate is the transfer's own rate limit, Link that of a network link.
+	// Rate is the transfer's own rate limit, and Link is a network link's rate limit.
 	Rate Bottleneck = "rate"
 	Link Bottleneck = "link"
 	// Connections means that more connections might help, but the transfer may not open more.
@@ -23,7 +23,7 @@ const (
 // waitSample records what the connections of a transfer are doing at one moment.
 type waitSample struct {
 	At time.Time
-	// Bytes is how many were moved so far.
+	// Bytes is the number of bytes transferred so far.
 	Bytes int64
 	// Connections is the number of connections. Source, Rate and Link count those that wait for the
 	// source, the transfer's own rate limit, and a link's rate limit. The rest wait for the
@@ -31,7 +31,7 @@ type waitSample struct {
 	Connections, Source, Rate, Link int
 }
 
-// memory is the time after which the weight of a sample has fallen to about a third.
+// memory is the time constant of the exponential decay: a sample's weight falls to about a third in this time.
 const memory = 3 * time.Second
 
 // RecentSamples aggregates samples, giving the most weight to the latest. The zero value is ready
@@ -42,10 +42,10 @@ type RecentSamples struct {
 	waits          waits
 }
 
-// waits is how long connections waited, in seconds.
+// waits holds the time that connections spent waiting, in seconds, by cause.
 type waits struct{ Source, Destination, Rate, Link float64 }
 
-// add takes the next sample. Time without a connection does not count.
+// add records a sample. Time without any connection is ignored.
 func (r *RecentSamples) add(s waitSample) {
 	if r.last.Connections == 0 {
 		*r = RecentSamples{last: s}
@@ -85,8 +85,8 @@ type BottleneckReport struct {
 	Leader string
 }
 
-// Report summarizes the samples of a transfer. most is the transfer's connection limit, or 0 for
-// none. upload means that the connections go to the destination instead of the source.
+// Report summarizes a transfer's samples. most is the transfer's connection limit, or 0 for none. upload is true if the
+// connections go to the destination instead of the source.
 func (r *RecentSamples) Report(most int, upload bool) BottleneckReport {
 	out := BottleneckReport{Connections: r.last.Connections}
 	if r.seconds > 0 {
@@ -96,8 +96,8 @@ func (r *RecentSamples) Report(most int, upload bool) BottleneckReport {
 	return out
 }
 
-// findBottleneck returns the bottleneck of a transfer whose connections had the wait times w. full
-// means that the transfer has reached its connection limit.
+// findBottleneck returns the bottleneck for the wait times w. full is true if the transfer has reached its connection
+// limit.
 func findBottleneck(w waits, full, upload bool) Bottleneck {
 	limit := LimitUnknown
 	longest := 0.0

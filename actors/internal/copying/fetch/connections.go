@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/content"
 )
 
-// The number of connections, and the first part of each.
+// This file decides how many connections to open and which part each one starts with.
 
 // startFirst starts the first worker. The worker uses the run's open response if that response
 // starts where a part's missing bytes start.
@@ -56,8 +56,7 @@ func (f *fetcher) startWorker(id int, work assignment, resp *backend.Response) {
 	panics.Go(f.run.ctx, w.work)
 }
 
-// assign returns the assignment for a run of parts. It ends before the next part with stored
-// bytes.
+// assign returns the assignment for a run of parts, truncated before the next partially stored part.
 func (f *fetcher) assign(first, last int) assignment {
 	for _, begun := range f.Gen.Ledger.Beginnings() {
 		if first < begun.Number && begun.Number <= last {
@@ -100,8 +99,8 @@ func (f *fetcher) spareWorkers() int {
 	return spareConnections
 }
 
-// stopNewest stops the newest connection that no reader waits for, once it has stored its bytes, unless
-// a connection is already stopping. It returns the one that stops, or nil.
+// stopNewest tells the newest connection that no reader is waiting on to stop after storing its bytes, unless a
+// connection is already stopping. It returns the stopping worker, or nil.
 func (f *fetcher) stopNewest() *worker {
 	var newest *worker
 	for _, w := range f.workers {
@@ -119,7 +118,7 @@ func (f *fetcher) stopNewest() *worker {
 	return newest
 }
 
-// target returns how many connections there should be.
+// target returns the desired number of connections.
 func (f *fetcher) target() int { return f.withinShare(f.tuner.Target()) }
 
 // withinShare limits n to the transfer's share of connections, minus the connections that direct
@@ -143,8 +142,7 @@ func (f *fetcher) adjust() {
 		f.stopNewest()
 	}
 	if len(f.tokens) == cap(f.tokens) && len(f.workers) > 0 {
-		// All parts in flight wait for the store: another connection would only fill its socket
-		// buffers.
+		// All in-flight parts are waiting for the store, so another connection would only fill its socket buffers.
 		return
 	}
 	if f.ended || f.total >= 0 || f.run.ctx.Err() != nil || f.run.finishing.Load() || (time.Now().Before(f.coolUntil) && len(f.workers) > 0) {

@@ -2,8 +2,8 @@ package fetch
 
 import "time"
 
-// A fall of the share is remembered for minDamping. The time grows by dampingFactor, up to maxDamping, if the
-// share falls again within stableTime after that.
+// After the connection share drops, the lower value is held for minDamping. The hold time is multiplied by
+// dampingFactor, up to maxDamping, if the share drops again within stableTime after the hold expires.
 const (
 	minDamping    = time.Second
 	maxDamping    = 16 * time.Second
@@ -11,8 +11,8 @@ const (
 	stableTime    = 5 * time.Second
 )
 
-// damper keeps a download from following every rise of a share of connections that goes up and down. Each
-// connection that is closed early wastes a request and the bytes on their way. The zero value is ready to use.
+// damper delays opening new connections when a download's connection share fluctuates. Closing a connection early
+// wastes a request and the bytes in flight. The zero value is ready to use.
 type damper struct {
 	share int
 	delay time.Duration

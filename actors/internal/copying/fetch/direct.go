@@ -26,7 +26,7 @@ const (
 	chunksAhead = 8
 )
 
-// directReaders are the readers that get bytes from the origin. The zero value is ready.
+// directReaders tracks the readers that read directly from the origin. The zero value is ready to use.
 type directReaders struct {
 	mu      sync.Mutex
 	readers map[string]*directReader
@@ -34,21 +34,21 @@ type directReaders struct {
 	working sync.WaitGroup
 }
 
-// directReader is one reader with its connection.
+// directReader holds a reader's connection to the origin.
 type directReader struct {
-	ctx   context.Context // ends when the reader has left
+	ctx   context.Context // canceled when the reader leaves
 	leave context.CancelFunc
 	// timer removes the reader after readerTimeout without a request.
 	timer *time.Timer
 
-	// reading has an element while a call reads, and guards the fields below.
+	// reading is a semaphore that is held during a read. It guards the fields below.
 	reading chan struct{}
 	// chunks delivers the content starting at offset next, until the channel is closed. stop
 	// cancels the request.
 	chunks <-chan chunk
 	next   int64
 	stop   context.CancelFunc
-	// notBefore is when the origin may be asked again after an error.
+	// notBefore is the earliest time to retry the origin after an error.
 	notBefore time.Time
 }
 
@@ -70,7 +70,7 @@ func (r *Readers) ReadDirect(ctx context.Context, id string, w ReadRequest) (dat
 		data = d.read(ctx, s, w)
 	}
 	if len(data) == 0 {
-		select { // the same would be asked for again at once
+		select { // block, or the caller would retry immediately
 		case <-ctx.Done():
 		case <-s.done:
 			return nil, nil
@@ -79,7 +79,7 @@ func (r *Readers) ReadDirect(ctx context.Context, id string, w ReadRequest) (dat
 	return data, &s.Gen
 }
 
-// reader returns the reader with a name, and adds it if necessary; nil if there are too many.
+// reader returns the named reader, creating it if necessary. It returns nil if there are too many readers.
 func (d *directReaders) reader(ctx context.Context, name string) *directReader {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -106,7 +106,7 @@ func (d *directReaders) count() int {
 	return len(d.readers)
 }
 
-// left stops the connection of a reader.
+// left removes a reader and closes its connection.
 func (d *directReaders) left(name string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -129,7 +129,7 @@ func (d *directReaders) end() {
 	d.working.Wait()
 }
 
-// begin starts work that end waits for. It returns false if end was already called.
+// begin runs work in a goroutine that end waits for. It returns false if end was already called.
 func (d *directReaders) begin(ctx context.Context, work func()) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -139,8 +139,7 @@ func (d *directReaders) begin(ctx context.Context, work func()) bool {
 	return !d.ended
 }
 
-// read waits for the next chunk; nil if none arrives before the context ends, or after an error of
-// the origin.
+// read waits for the next chunk. It returns nil if the context is done first or the origin returns an error.
 func (r *directReader) read(ctx context.Context, f *fetcher, w ReadRequest) []byte {
 	r.reading <- struct{}{}
 	defer func() { <-r.reading }()
@@ -151,7 +150,7 @@ func (r *directReader) read(ctx context.Context, f *fetcher, w ReadRequest) []by
 		select {
 		case c, ok := <-r.chunks:
 			switch {
-			case !ok: // all that was asked for has come
+			case !ok: // the requested range is complete
 				r.chunks = nil
 			case c.err != nil:
 				r.chunks = nil
@@ -167,7 +166,7 @@ func (r *directReader) read(ctx context.Context, f *fetcher, w ReadRequest) []by
 	}
 }
 
-// ask starts a request for the bytes. It returns false if no request is allowed now.
+// ask sends a range request to the origin. It returns false if no request is currently allowed.
 func (r *directReader) ask(f *fetcher, w ReadRequest) bool {
 	if r.stop != nil {
 		r.stop()

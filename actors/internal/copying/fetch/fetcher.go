@@ -16,7 +16,7 @@ const (
 	// inFlight limits the bytes in parts that are not stored yet, and that a crash may therefore
 	// lose.
 	inFlight = 64 << 20
-	// minPartsInFlight is how many parts may be in flight however large they are.
+	// minPartsInFlight is the number of parts that may be in flight regardless of their size.
 	minPartsInFlight = 2
 	// maxConnections is the connection limit in automatic mode.
 	maxConnections = 16
@@ -30,7 +30,7 @@ const (
 	longLatency = 200 * time.Millisecond
 	// maxHold is how long a worker waits for the server to respond to another worker.
 	maxHold = 2 * time.Second
-	// retryDelay is how long no connection is added after one has failed.
+	// retryDelay is how long to wait before adding a connection after one fails.
 	retryDelay = time.Second
 )
 
@@ -38,26 +38,26 @@ const (
 type Config struct {
 	// Gen is a copy of the generation to fetch; its ledger has the stored parts.
 	Gen transfer.Generation
-	// Request returns the request for length bytes from offset on. The fetcher adds the validator.
+	// Request builds the request for length bytes starting at offset. The fetcher adds the validator.
 	Request func(offset, length int64) backend.Request
 	Source  backend.Opener
 	Store   backend.PartWriter
 	// Connections is the limit for connections, 0 for automatic.
 	Connections int
-	// MayOpenOnce means that the server may serve the file only once, so a response is not closed
-	// before the server has accepted the next request.
+	// MayOpenOnce is set if the server might serve the file only once. A response then stays open until the server
+	// accepts the next request.
 	MayOpenOnce bool
-	// PartRetries and PartRetryFor are how often and how long a buffered part is retried from memory. They are set if
-	// the source cannot deliver the part to another attempt of the transfer.
+	// PartRetries and PartRetryFor set how many times and for how long storing a buffered part is retried from memory.
+	// They are set if the source cannot deliver the part again on a later attempt.
 	PartRetries  int
 	PartRetryFor time.Duration
-	// Hash computes the digests while the bytes arrive, in one connection.
+	// Hash enables computing digests as the bytes arrive, over a single connection.
 	Hash bool
-	// Digests has the algorithms for Hash.
+	// Digests lists the algorithms for Hash.
 	Digests []string
 	// Report receives events, in order for each part. It must not block for long.
 	Report func(transfer.Event)
-	// StoreFailed returns the event for an error of the store.
+	// StoreFailed converts a store error to an event.
 	StoreFailed func(error) transfer.Event
 	// Received and Refetched are called to count bytes. The reason passed to Refetched is "retry"
 	// or "seek".
@@ -69,7 +69,7 @@ type Config struct {
 	Readers *Readers
 	ID      string
 	Serving func()
-	// Window, if not nil, limits which parts may begin.
+	// Window, if not nil, limits which parts may be started.
 	Window *Window
 }
 
@@ -93,27 +93,27 @@ type fetcher struct {
 	share int
 	// commits is the number of parts being stored in the background.
 	commits int
-	// ended means that no new work starts, because of an error or because all parts are fetched.
+	// ended is set when no more parts should be started, because of an error or because all parts are fetched.
 	ended bool
 	// held has the workers that have finished their assigned parts, but whose open response also
 	// covers the following parts. Each waits until the server has responded to the worker that was
 	// assigned those parts.
 	held      []advance
 	heldSince time.Time
-	// inOrder means that only the first worker has received a response so far, and that the last
-	// part was not already stored when the fetcher began.
+	// inOrder is true if only the first worker has received a response so far and the last part was not already stored
+	// when the fetcher started.
 	inOrder bool
-	// page means that the content is a web page.
+	// page is true if the content is a web page.
 	page bool
 	// firstBytes are the first bytes of the content, nil if they are not known.
 	firstBytes atomic.Pointer[[]byte]
-	// total is the size of a stream of unknown length once it has ended, and reported is the size
-	// that its server reported. warning is set if the stream may be incomplete.
+	// total is the final size of a stream of unknown length, and reported is the size that the server reported. warning
+	// is set if the stream may be incomplete.
 	total, reported int64
 	warning         *errcode.Error
 	coolUntil       time.Time
 	hash            *hasher
-	// buffered means that the store accepts only complete parts.
+	// buffered is true if the store accepts only complete parts.
 	buffered bool
 	// appends orders the commits if the store accepts parts only in order, and is nil otherwise.
 	appends *appendQueue
@@ -135,8 +135,8 @@ type fetcher struct {
 // Messages from workers to the loop.
 type (
 	message interface{}
-	// advance requests the next part of the worker's run. more means that the open response extends
-	// beyond the part.
+	// advance requests the next part in the worker's run. more is true if the open response extends beyond the current
+	// part.
 	advance struct {
 		worker *worker
 		part   int
@@ -149,8 +149,7 @@ type (
 	// committed is the result of a commit.
 	committed struct {
 		part backend.Part
-		// beginning means that only the beginning of the part was committed, and the part is not
-		// complete yet.
+		// beginning is true if only a prefix of the part was committed.
 		beginning  bool
 		hashed     []byte
 		hashedSize int64
@@ -158,21 +157,21 @@ type (
 		background bool
 		cause      *panics.Error
 	}
-	// finished reports that a worker has ended, with the error of its source or its store, if any.
+	// finished reports that a worker exited, with any source or store error.
 	finished struct {
 		worker   *worker
 		err      *errcode.Error
 		storeErr error
 		cause    *panics.Error
 	}
-	// streamEnded has the size of a stream of unknown length.
+	// streamEnded reports the final size of a stream of unknown length.
 	streamEnded struct {
 		size, reported int64
 		warning        *errcode.Error
 	}
 	// changed reports that the content at the origin has changed.
 	changed struct{ err *errcode.Error }
-	// panicked is a panic of another goroutine.
+	// panicked forwards a panic from another goroutine.
 	panicked struct{ cause *panics.Error }
 )
 
@@ -182,16 +181,16 @@ type assignment struct {
 	part, last int
 	// tail, if not 0, is the offset within the content at which fetching of part begins.
 	tail int64
-	// beginning has the stored bytes of part.
+	// beginning is the already stored prefix of part.
 	beginning backend.Part
 	ok        bool
-	// mayWait means that part may be beyond the window. Other parts are fetched even if the window has shrunk since.
+	// mayWait is true if part may be beyond the window and have to wait. Otherwise the part is fetched even if the
+	// window has shrunk since it was assigned.
 	mayWait bool
 }
 
-// Fetch fetches the missing parts, starting with the kept response of the run. It returns when all
-// parts are stored, after it has reported a failure and all workers have ended, or when the run is
-// stopped.
+// Fetch fetches the missing parts, starting with the run's saved response. It returns when all parts are stored, when
+// it has reported a failure and all workers have exited, or when the run is stopped.
 func Fetch(run *Run, cfg Config) {
 	if run.opensOnce() {
 		cfg.Connections = 1
@@ -239,7 +238,7 @@ func Fetch(run *Run, cfg Config) {
 	f.loop()
 }
 
-// partsInFlight returns how many parts of a size in bytes may be unstored at a time.
+// partsInFlight returns how many parts of the given size may be in flight at once.
 func (f *fetcher) partsInFlight(size int64) int {
 	return max(int(inFlight/max(size, 1)), minPartsInFlight, f.Connections)
 }
@@ -272,7 +271,7 @@ func (f *fetcher) loop() {
 			ticker.Reset(sampleInterval)
 			total := f.run.total()
 			damped := f.damper.limit(f.connectionLimit, now) < f.connectionLimit
-			if recent := f.run.Sample(); !recent.isLimited() && !damped { // else the rate says nothing of the source
+			if recent := f.run.Sample(); !recent.isLimited() && !damped { // a throttled rate does not measure the source
 				f.tuner.Sample(now.Sub(last), total-seen)
 			}
 			last = now
@@ -349,7 +348,7 @@ func (f *fetcher) onCommitted(m committed) {
 	}
 }
 
-// fail reports the event that ends the fetcher, once.
+// fail ends the fetch and reports ev. Only the first call has any effect.
 func (f *fetcher) fail(ev transfer.Event) {
 	if !f.ended {
 		f.ended = true
@@ -373,8 +372,8 @@ func (f *fetcher) onFinished(m finished) {
 	case m.worker.declined:
 		f.coolUntil = time.Now().Add(retryDelay)
 	case m.err != nil && !concernsContent(m.err) && len(f.workers) > 0:
-		// An origin that refuses an additional connection still serves the existing ones, and
-		// stopping them would waste their parts.
+		// An origin that rejects an additional connection still serves the existing ones, and stopping them would waste
+		// their parts.
 		f.tuner.Complain(len(f.workers))
 		if m.err.Code.Class() != errcode.Transient {
 			f.tuner.Limit(len(f.workers))
@@ -386,12 +385,12 @@ func (f *fetcher) onFinished(m finished) {
 	}
 }
 
-// concernsContent reports whether the error of one connection makes the bytes of all connections useless.
+// concernsContent reports whether an error on one connection invalidates the data from all connections.
 func concernsContent(err *errcode.Error) bool {
 	return err.Code == errcode.SourceChanged || err.Code == errcode.WrongSize || err.Code == errcode.Mismatch
 }
 
-// drain stops a fetcher that has panicked, so that no worker waits for its loop.
+// drain stops a fetcher after a panic and drains its messages, so that no worker blocks on the loop.
 func (f *fetcher) drain() {
 	f.run.Stop()
 	for _, m := range f.held {

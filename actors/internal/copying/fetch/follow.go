@@ -11,7 +11,7 @@ import (
 // transfer receives them. A Follower needs only one connection.
 type Follower interface {
 	backend.Opener
-	// Leader returns the id of the transfer that is copied from, or "" if there is none.
+	// Leader returns the ID of the transfer being copied, or "" if there is none.
 	Leader() string
 	// Has reports whether the byte at an offset can be copied now.
 	Has(offset int64) bool
@@ -32,7 +32,7 @@ func (f *fetcher) follows() Follower {
 	return nil
 }
 
-// takeOffered assigns the first missing parts that can be copied now to a worker.
+// takeOffered assigns a worker the first missing parts that can currently be copied from the leader.
 func (f *fetcher) takeOffered(worker int) (part int, ok bool) {
 	follower := f.follows()
 	if follower == nil || f.needsOrder() {
@@ -66,7 +66,8 @@ func (f *fetcher) offers(follower Follower, part int) bool {
 	return !f.Gen.Ledger.Has(part) && follower.Has(offset+f.Gen.Ledger.Beginning(part).Size)
 }
 
-// awaitLeader waits for the next bytes if they are to be copied and are not available yet.
+// awaitLeader waits for the leader to receive the next bytes, if the worker is copying from a leader and they are not
+// available yet.
 func (w *worker) awaitLeader() bool {
 	f := w.follows()
 	if f == nil || (w.resp != nil && w.left != 0 && !w.resp.Stored) {

@@ -34,7 +34,7 @@ func (h *hasher) add(offset int64, data []byte) (state []byte, done int64) {
 	return h.h.State(), h.done
 }
 
-// asError converts an error of a source to an error with a code.
+// asError converts a source error to an *errcode.Error.
 func asError(err error) *errcode.Error {
 	panics.Raise(err) // a panic is not a lost connection
 	if te, ok := errors.AsType[*errcode.Error](err); ok {

@@ -2,8 +2,8 @@ package fetch
 
 import "sync/atomic"
 
-// Claim registers the only reader of a download with a window, which then keeps its offset in position until it calls
-// Unclaim. Claim returns false if the download has a reader.
+// Claim registers the sole reader of a windowed download. The reader keeps its current offset in position until it
+// calls Unclaim. Claim returns false if the download already has a reader.
 func (r *Readers) Claim(id string, position *atomic.Int64) bool {
 	_, taken := r.positions.LoadOrStore(id, position)
 	return !taken

@@ -20,25 +20,25 @@ const comparedBytes = 64 << 10
 // store after Confirm has checked that they belong to the content.
 type Prefixed struct {
 	Source backend.Opener
-	// Store has the first bytes at URL.
+	// Store holds the already downloaded prefix, at URL.
 	Store backend.Backend
 	URL   string
-	// HasChecksum means that the content will be verified against an expected checksum at the end.
+	// HasChecksum is true if the finished content will be verified against an expected checksum.
 	HasChecksum bool
-	// Owned means that the result replaces the stored bytes, and must therefore begin with them.
+	// Owned is true if the result replaces the stored bytes and must therefore start with them.
 	Owned bool
 
 	// size is how many bytes are read from the store; answer is the source's response for the
 	// whole content.
 	size   int64
 	answer backend.Response
-	// single means that two responses may have different versions, so one response must both
-	// confirm the stored bytes and deliver the rest.
+	// single is true if separate responses might return different versions, so one response must both confirm the
+	// stored bytes and deliver the rest.
 	single bool
 }
 
-// Confirm compares the end of the stored bytes with the source, if there are any after the offset
-// of the request. It must be called before the first Open.
+// Confirm compares the tail of the stored bytes with the source, if they extend beyond req.Offset. It must be called
+// before the first Open.
 func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, error) {
 	info, err := p.Store.Stat(ctx, backend.At(p.URL))
 	if err != nil || info.Size <= req.Offset {
@@ -50,7 +50,7 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	req.Length = length
 	answer, err := p.Source.Open(ctx, req)
 	if errors.Is(err, &errcode.Error{Code: errcode.Range}) {
-		return false, nil // the content is shorter
+		return false, nil // the source is shorter than the stored prefix
 	}
 	if err != nil {
 		return false, err
@@ -59,7 +59,7 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	if answer.Size >= 0 && answer.Size < info.Size {
 		return false, nil
 	}
-	if answer.Offset != req.Offset { // all bytes come again, and are compared then
+	if answer.Offset != req.Offset { // range ignored: compare during the full download
 		if p.Owned {
 			p.size = info.Size
 			p.single = true
@@ -85,14 +85,14 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	return true, nil
 }
 
-// openStored reads the stored bytes from an offset on. The other program may still append to them.
+// openStored opens the stored bytes at offset. Another program may still be appending to them.
 func (p *Prefixed) openStored(ctx context.Context, offset int64) (io.ReadCloser, error) {
 	req := backend.At(p.URL).Request()
 	req.Offset = offset
 	req.Growing = true
 	resp, err := p.Store.Open(ctx, req)
 	if errcode.Has(err, errcode.SourceMissing) || errcode.Has(err, errcode.SourceChanged) {
-		// These codes would blame the source. The next attempt looks at the stored bytes again.
+		// These error codes would wrongly point to the source. The next attempt checks the stored bytes again.
 		return nil, errcode.Errorf(errcode.Reset, "partial file was removed or truncated while it was being read")
 	}
 	if err != nil {
@@ -101,7 +101,7 @@ func (p *Prefixed) openStored(ctx context.Context, offset int64) (io.ReadCloser,
 	return resp.Body, nil
 }
 
-// Open implements [backend.Opener]. A response from the store ends with the stored bytes.
+// Open implements [backend.Opener]. A response served from the store stops at the end of the stored bytes.
 func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	if req.Offset >= p.size {
 		return p.Source.Open(ctx, req)
@@ -127,7 +127,7 @@ func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Resp
 	return &answer, nil
 }
 
-// openSingle returns the whole content: the stored bytes, and a response that overlaps their end.
+// openSingle returns the whole content by joining the stored bytes with a source response that overlaps their tail.
 func (p *Prefixed) openSingle(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	req.Whole = false
 	req.Offset = max(0, p.size-comparedBytes)

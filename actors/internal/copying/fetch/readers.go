@@ -11,22 +11,22 @@ import (
 	"godwit/transfer"
 )
 
-// Readers connects readers of running downloads with the fetchers that fetch them. The zero value
-// is ready; it is safe for concurrent use.
+// Readers connects the readers of running downloads to their fetchers. The zero value is ready to use. Readers is safe
+// for concurrent use.
 type Readers struct {
 	mu       sync.Mutex
 	fetchers map[string]*fetcher
-	// positions maps the ID of a download with a window to the offset of its reader, as an *atomic.Int64.
+	// positions maps a windowed download's ID to its reader's offset, an *atomic.Int64.
 	positions sync.Map
-	// Windows counts the running downloads with a window, which share the free space.
+	// Windows counts the running windowed downloads, which share the free disk space.
 	Windows atomic.Int64
 }
 
-// ReadRequest is what a reader needs next.
+// ReadRequest describes the bytes that a reader needs next.
 type ReadRequest struct {
-	// Reader is the name of the reader; a new request replaces its earlier one.
+	// Reader identifies the reader. A new request replaces the reader's previous one.
 	Reader string
-	// Offset is the first byte. Ahead is how many bytes from there on will be needed soon.
+	// Offset is the first byte needed. Ahead is the read-ahead length, in bytes from Offset.
 	Offset, Ahead int64
 }
 
@@ -56,7 +56,7 @@ func (r *Readers) Await(ctx context.Context, id string, w ReadRequest) (end int6
 	}
 }
 
-// Leave removes the request of a reader.
+// Leave withdraws a reader's request.
 func (r *Readers) Leave(id, reader string) {
 	if s := r.fetcher(id); s != nil {
 		s.direct.left(reader)
@@ -100,7 +100,7 @@ const (
 	// spareConnections is how many extra connections may be opened for readers while other
 	// connections are still stopping.
 	spareConnections = 2
-	// maxReadable is about how many bytes are returned as readable at a time.
+	// maxReadable is the approximate limit on the bytes reported as readable at once.
 	maxReadable = 4 << 20
 )
 
@@ -127,7 +127,7 @@ type span struct{ from, to int64 }
 // reader is a reader of the running download.
 type reader struct {
 	ReadRequest
-	// found receives the end of the readable bytes; nil if the reader does not wait.
+	// found receives the end offset of the readable bytes. It is nil if the reader is not waiting.
 	found chan<- int64
 	asked time.Time
 }
@@ -143,7 +143,7 @@ func (f *fetcher) onReadRequest(m readRequested) {
 // serveReaders responds to readers whose bytes are available, and fetches the bytes for the other
 // readers.
 func (f *fetcher) serveReaders() {
-	f.updateWanted() // workers of earlier requests are free
+	f.updateWanted() // free the workers that served earlier requests
 	for name, r := range f.readers {
 		if r.found == nil {
 			if time.Since(r.asked) > readerTimeout {
@@ -162,7 +162,7 @@ func (f *fetcher) serveReaders() {
 	f.updateWanted()
 }
 
-// readable returns the end of the bytes that can be read from offset on.
+// readable returns the end of the contiguous readable range that starts at offset.
 func (f *fetcher) readable(offset int64) int64 {
 	end := offset
 	for next := f.readableInPart(end); next > end && end-offset < maxReadable; next = f.readableInPart(end) {
@@ -207,7 +207,7 @@ func (f *fetcher) deliversSoon(w *worker, offset int64) bool {
 	rate := float64(f.run.total()-f.totalBefore) / passed / float64(max(len(f.workers), 1))
 	near := int64(rate * time.Duration(f.run.latency.Load()).Seconds())
 	if !w.answered {
-		near /= 4 // it waits for its answer itself
+		near /= 4 // the worker is still waiting for its own response
 	}
 	r := f.workerSpan(w)
 	return r.from <= offset && offset < r.to && offset-w.at.Load() <= near && !w.retired.Load()
@@ -222,8 +222,7 @@ func (f *fetcher) isComing(offset int64) bool {
 	return false
 }
 
-// fetchFrom starts a connection at a byte. If there are too many connections, another one is
-// stopped.
+// fetchFrom opens a connection at offset. If there are too many connections, it stops another one.
 func (f *fetcher) fetchFrom(offset int64) {
 	if len(f.workers) >= f.maxWorkers() {
 		if w := f.stopNewest(); w != nil {
@@ -277,7 +276,7 @@ func (f *fetcher) onFlushed(m bytesFlushed) {
 			return
 		}
 	}
-	// Stored parts are in the ledger.
+	// Drop the ranges of stored parts, which the ledger already covers.
 	f.flushed = append(slices.DeleteFunc(f.flushed, func(seen span) bool { return f.Gen.Ledger.Has(f.partOf(seen.from)) }), m.span)
 	f.serveReaders()
 }
@@ -294,7 +293,7 @@ func (f *fetcher) nextReadAhead() (part int, ok bool) {
 		last := min(f.partOf(r.Offset+r.Ahead), f.Gen.Plan.Count())
 		busy := f.dispatcher.Busy(first, last)
 		if 2*busy > last-first || (ok && busy >= fewest) {
-			continue // it is served well, or better than another one
+			continue // this reader has enough connections, or another has fewer
 		}
 		if n, missing := f.dispatcher.Missing(first, last); missing {
 			part = n

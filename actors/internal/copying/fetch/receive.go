@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Receive returns the first size bytes of the kept response, counted and limited like those of any
-// connection. It calls received to count the bytes. All errors are of type *errcode.Error.
+// Receive returns a reader for the first size bytes of the saved response, with the usual byte counting and rate
+// limiting. It reports byte counts to received. All errors are of type *errcode.Error.
 func (r *Run) Receive(size int64, received func(n int64)) (io.ReadCloser, error) {
 	resp := r.Take()
 	if resp == nil {

@@ -8,7 +8,7 @@ import (
 	"godwit/storage/backend"
 )
 
-// retryingSink stores a buffered part again after a temporary error; see [Config.PartRetries].
+// retryingSink retries storing a buffered part after a transient error; see [Config.PartRetries].
 type retryingSink struct {
 	backend.PartSink
 	cfg *Config

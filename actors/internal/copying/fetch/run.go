@@ -12,20 +12,20 @@ import (
 	"godwit/storage/backend"
 )
 
-// Run is one uninterrupted period of work on a transfer, from when the work starts until it is
-// halted. Stop cancels the run's context, and Wait returns when all its work has ended.
+// Run is one uninterrupted period of activity of a transfer, from start until it is halted. Stop cancels the run's
+// context, and Wait returns once all its goroutines have finished.
 type Run struct {
 	ctx    context.Context
 	cancel context.CancelFunc
-	// Outflow counts the content that the requests of the run have sent.
+	// Outflow counts the content bytes sent by the run's requests.
 	Outflow outflow.Meter
-	// Job describes the transfer to the gates that its requests pass.
+	// Job identifies the transfer to the host limiters that its requests go through.
 	Job hostgate.Job
 
-	mu      sync.Mutex // guards what follows, up to the next blank line
+	mu      sync.Mutex // guards the fields up to the next blank line
 	stopped bool
 	kept    *backend.Response
-	// working counts running work; idle is closed when there is none. Work may start during Wait,
+	// working counts running goroutines, and idle is closed when it drops to zero. Goroutines may start during Wait,
 	// which a sync.WaitGroup does not allow.
 	working int
 	idle    chan struct{}
@@ -39,21 +39,21 @@ type Run struct {
 	// returned yet, flight counts the bytes that are not yet stored or confirmed, and ever counts
 	// all bytes.
 	wire, flight, ever atomic.Int64
-	// atSource, atLimiter and onPath count connections that wait for the source, the limiter and
-	// the path.
+	// atSource, atLimiter and onPath count the connections that are blocked on the source, the rate limiter and the
+	// network path, respectively.
 	atSource, atLimiter, onPath atomic.Int32
 	// latency is how long the last request waited for its response.
 	latency atomic.Int64
 	// share is how many connections the transfer may open, 0 for no limit.
 	share atomic.Int32
-	// finishing means that the parts in flight are being finished, and no new work starts.
+	// finishing is set while in-flight parts are being completed. No new parts are started.
 	finishing atomic.Bool
 
-	// limiter is nil until the run has had a rate limit.
+	// limiter is nil until a rate limit is first set.
 	limiter atomic.Pointer[limiter]
 	// path is the network path, nil for no limit.
 	path Path
-	// permit blocks until the node may move bytes. It is nil if the node always may.
+	// permit blocks until the node is allowed to transfer data. It is nil if there is no such restriction.
 	permit func(context.Context) error
 }
 
@@ -67,9 +67,9 @@ type limiter struct {
 
 // Path is a network path that several runs share.
 type Path interface {
-	// Wait counts n bytes and returns when more may be moved. It fails only when ctx ends.
+	// Wait accounts for n bytes and blocks until more may be transferred. It fails only when ctx is done.
 	Wait(ctx context.Context, n int) error
-	// ChunkSize returns how many of n bytes to move at once.
+	// ChunkSize returns how many of n bytes to transfer at once.
 	ChunkSize(n int) int
 	// Limited reports whether a rate limit applies.
 	Limited() bool
@@ -83,14 +83,14 @@ const minBurst = 4 << 10
 // a waiting reader gets nearly the whole rate.
 const restShare = 8
 
-// NewRun returns a run that ends with the parent context at the latest.
+// NewRun returns a run whose context is derived from parent.
 func NewRun(parent context.Context) *Run {
 	r := &Run{}
 	r.ctx, r.cancel = context.WithCancel(hostgate.WithJob(outflow.WithMeter(parent, &r.Outflow), &r.Job))
 	return r
 }
 
-// Context returns the context of the run.
+// Context returns the run's context.
 func (r *Run) Context() context.Context { return r.ctx }
 
 // Begin registers a goroutine of the run. Wait blocks until the goroutine calls Done.
@@ -111,8 +111,8 @@ func (r *Run) Done() {
 	}
 }
 
-// Keep stores an open response for the fetcher that follows. It closes the response and returns
-// false if the run was stopped.
+// Keep saves an open response for the next fetcher to use. If the run was stopped, it closes the response and returns
+// false.
 func (r *Run) Keep(resp *backend.Response) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -127,7 +127,7 @@ func (r *Run) Keep(resp *backend.Response) bool {
 	return true
 }
 
-// Take returns the kept response and removes it.
+// Take removes and returns the response saved by Keep, or nil if there is none.
 func (r *Run) Take() *backend.Response {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -136,7 +136,7 @@ func (r *Run) Take() *backend.Response {
 	return resp
 }
 
-// opensOnce reports whether the kept response is of a file that must not be opened again.
+// opensOnce reports whether the saved response is for a file that must not be opened again.
 func (r *Run) opensOnce() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -159,10 +159,10 @@ func (r *Run) Stop() {
 // stored as they are; otherwise they are completed first. Wait returns once they are stored.
 func (r *Run) Finish() { r.finishing.Store(true) }
 
-// Finishing reports whether nothing new may start.
+// Finishing reports whether Finish was called, in which case nothing new may start.
 func (r *Run) Finishing() bool { return r.finishing.Load() }
 
-// Sent counts n sent bytes, and waits for the rate limit. It fails only when the run ends.
+// Sent records n sent bytes and waits for the rate limiter. It fails only when the run is stopped.
 func (r *Run) Sent(n int) error {
 	r.wire.Add(int64(n))
 	r.ever.Add(int64(n))
@@ -189,14 +189,14 @@ func (r *Run) step(n int, wanted bool) int {
 	return min(n, most)
 }
 
-// Through sets the network path. It must be called before anything is moved.
+// Through sets the network path. It must be called before any data is transferred.
 func (r *Run) Through(p Path) { r.path = p }
 
-// Require makes each chunk wait until permit returns. If permit fails, the chunk waits until the
-// run ends. Require must be called before any bytes are moved.
+// Require makes each chunk wait until permit returns. If permit fails, the chunk blocks until the run is stopped.
+// Require must be called before any data is transferred.
 func (r *Run) Require(permit func(context.Context) error) { r.permit = permit }
 
-// RemoveInFlight subtracts n bytes from those in flight.
+// RemoveInFlight subtracts n from the in-flight byte count.
 func (r *Run) RemoveInFlight(n int64) {
 	if left := r.flight.Add(-n); left < 0 {
 		r.flight.Add(-left)
@@ -206,14 +206,14 @@ func (r *Run) RemoveInFlight(n int64) {
 // Connections returns how many connections the transfer may open, 0 for no limit.
 func (r *Run) Connections() int { return int(r.share.Load()) }
 
-// Ended reports whether all work has ended.
+// Ended reports whether all of the run's goroutines have finished.
 func (r *Run) Ended() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.working == 0
 }
 
-// Wait returns when all work of a stopped or finishing run has ended.
+// Wait blocks until all goroutines of a stopped or finishing run have returned.
 func (r *Run) Wait() {
 	r.mu.Lock()
 	if r.working == 0 {
@@ -228,10 +228,10 @@ func (r *Run) Wait() {
 	<-idle
 }
 
-// TakeOnWire returns the bytes moved since the last call.
+// TakeOnWire returns the number of bytes transferred since the last call.
 func (r *Run) TakeOnWire() int64 { return r.wire.Swap(0) }
 
-// total returns all bytes moved in this run.
+// total returns the number of bytes transferred in this run.
 func (r *Run) total() int64 { return r.ever.Load() }
 
 func (r *Run) limited() bool {
@@ -239,7 +239,7 @@ func (r *Run) limited() bool {
 	return l != nil && l.Limit() != rate.Inf
 }
 
-// Limited reports whether a rate limit of the run or of its path applies.
+// Limited reports whether the run or its network path has a rate limit.
 func (r *Run) Limited() bool { return r.limited() || (r.path != nil && r.path.Limited()) }
 
 // OnWire is like TakeOnWire, but does not reset the count.
@@ -274,9 +274,8 @@ func (r *Run) checkShare() {
 	}
 }
 
-// wait blocks until the limits and the permit allow n bytes. Wanted bytes, for which a reader is
-// waiting, take precedence. A signal on hurry, which may be nil, marks the bytes as wanted. wait
-// fails only when the run ends.
+// wait blocks until the rate limits and the permit allow n bytes. Wanted bytes, which a reader is waiting for, take
+// priority. A signal on hurry, which may be nil, marks the bytes as wanted. wait fails only when the run is stopped.
 func (r *Run) wait(n int, wanted bool, hurry <-chan struct{}) error {
 	err := r.awaitLimits(n, wanted, hurry)
 	if err == nil && r.permit != nil && r.permit(r.ctx) != nil {

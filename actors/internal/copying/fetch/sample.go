@@ -23,7 +23,7 @@ func (r *Run) Open(ctx context.Context, source backend.Opener, req backend.Reque
 	return resp, err
 }
 
-// Sample records what the connections wait for, and returns the recent samples.
+// Sample records what the connections are blocked on and returns the recent samples.
 func (r *Run) Sample() RecentSamples {
 	s := waitSample{
 		At:     time.Now(),

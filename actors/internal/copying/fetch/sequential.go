@@ -10,8 +10,8 @@ import (
 // needsOrder reports whether the parts must be fetched from first to last.
 func (f *fetcher) needsOrder() bool { return f.Hash || f.appends != nil }
 
-// appendQueue lets the next part arrive while a part is sent to a store that accepts parts only in order. It
-// belongs to the only worker of its fetcher.
+// appendQueue pipelines commits to a store that accepts parts only in order, so that the next part can download while
+// the previous one is stored. It is owned by the fetcher's single worker.
 type appendQueue struct {
 	// last delivers the result of the latest commit, after the fetcher has received that result.
 	last chan error
@@ -23,7 +23,7 @@ func newAppendQueue() *appendQueue {
 	return q
 }
 
-// commitInOrder stores a part in the background, after the part before it.
+// commitInOrder stores a part in the background once the previous part is stored.
 func (w *worker) commitInOrder(pw backend.PartSink, done committed, size int64) {
 	queued := queuedSink{PartSink: pw, previous: w.appends.last}
 	result := make(chan error, 1)
@@ -35,7 +35,7 @@ func (w *worker) commitInOrder(pw backend.PartSink, done committed, size int64) 
 	})
 }
 
-// queuedSink is a part that waits for the result of the previous part, and shares its failure.
+// queuedSink is a PartSink whose commit waits for the previous part's commit and fails if that one failed.
 type queuedSink struct {
 	backend.PartSink
 	previous <-chan error

@@ -14,8 +14,8 @@ import (
 // serverSideRequests is the default number of parts that a server copies at a time.
 const serverSideRequests = 8
 
-// CopyParts has a server copy the missing parts of a generation, at most connections at a time (0
-// for the default), and reports each one. It returns the first error of copyPart.
+// CopyParts copies a generation's missing parts on the server side and reports each one. At most connections parts are
+// copied at a time (0 for the default). It returns the first error from copyPart.
 func CopyParts(
 	run *Run, gen transfer.Generation, connections int,
 	copyPart func(context.Context, backend.Part) (etag string, err error), report func(transfer.Event),

@@ -53,7 +53,7 @@ func (f *fetcher) checkStart(resp *backend.Response) *errcode.Error {
 	resp.Body = peeked{Reader: io.MultiReader(bytes.NewReader(head[:n]), body), Closer: body}
 	start := f.firstBytes.Load()
 	switch {
-	case err != nil: // the next read says it again
+	case err != nil: // the next read returns the error again
 	case resp.Offset == 0:
 		f.setFirstBytes(head)
 	case start != nil && bytes.Equal(*start, head):

@@ -35,7 +35,7 @@ func (w *worker) fetchTail() (more bool, err *errcode.Error, storeErr error) {
 	return whole && w.part <= w.last, err, storeErr
 }
 
-// flush makes the bytes of a part readable.
+// flush makes a part's received bytes available to readers.
 func (w *worker) flush(pw backend.PartSink, offset int64) error {
 	err := pw.Flush()
 	if err == nil {
@@ -45,7 +45,7 @@ func (w *worker) flush(pw backend.PartSink, offset int64) error {
 	return err
 }
 
-// isWaitedFor reports whether a reader waits for bytes that have arrived.
+// isWaitedFor reports whether a reader is waiting for bytes that were received but not yet flushed.
 func (w *worker) isWaitedFor() bool {
 	wanted := w.wanted.Load()
 	return w.unflushed > 0 && wanted >= 0 && w.at.Load() > wanted

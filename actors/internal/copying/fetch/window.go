@@ -10,9 +10,9 @@ import (
 // windowPollInterval is how often a waiting worker checks the window. The reader has a full window to read meanwhile.
 const windowPollInterval = 5 * time.Millisecond
 
-// Window keeps the connections of a download within a range of bytes, which its owner moves forward. Parts are
-// assigned in order and in short runs, and none begins beyond the window. A worker that reaches the end of the window
-// exits, unless it is the last one and has the first missing part. Waiting workers therefore never keep an earlier part
+// Window restricts a download's connections to a sliding byte range, which its owner advances. Parts are assigned in
+// order and in short runs, and no part starts beyond the window. A worker that reaches the end of the window exits,
+// unless it is the last worker and has the first missing part. Waiting workers therefore never block an earlier part
 // from being fetched. A Window is safe for concurrent use.
 type Window struct {
 	size  int64
@@ -31,7 +31,7 @@ func NewWindow(start, size int64) *Window {
 // Start returns the offset at which the window begins.
 func (w *Window) Start() int64 { return w.start.Load() }
 
-// MoveTo makes the window begin at start, unless it is already further.
+// MoveTo advances the window to start. It never moves the window backward.
 func (w *Window) MoveTo(start int64) {
 	for old := w.start.Load(); old < start && !w.start.CompareAndSwap(old, start); {
 		old = w.start.Load()
@@ -52,7 +52,7 @@ func (f *fetcher) isBeyondWindow(part int) bool {
 	return offset-start >= f.Window.size || offset > max(start, f.Window.limit.Load())
 }
 
-// shortenRun frees the end of a worker's run, so that all connections fit into the window.
+// shortenRun releases the tail of a worker's run of parts, so that all connections fit in the window.
 func (f *fetcher) shortenRun(id int) {
 	const noWorker = -1
 	if f.Window == nil || f.connectionLimit == 1 {
@@ -81,7 +81,7 @@ func (f *fetcher) mustYield(part int) bool {
 	return earlier || len(f.workers) > 1
 }
 
-// awaitWindow waits until the worker's part is in the window. It returns false if the run ends first.
+// awaitWindow waits until the worker's part is inside the window. It returns false if the run stops first.
 func (w *worker) awaitWindow() bool {
 	for w.isBeyondWindow(w.part) {
 		if w.run.finishing.Load() || retry.Sleep(w.run.ctx, windowPollInterval) != nil {

@@ -26,8 +26,8 @@ const (
 	storeInterval = 500 * time.Millisecond
 	minStored     = 32 << 10
 	maxSteps      = 50
-	// shortRest is how many bytes a retired worker still reads if they complete its part, until its step has
-	// taken slowStep.
+	// shortRest is the maximum number of remaining bytes for which a retired worker still completes its part, as long
+	// as its current step has taken less than slowStep.
 	shortRest = 16 << 10
 	slowStep  = 5 * time.Second
 )
@@ -43,29 +43,28 @@ type worker struct {
 	assignment
 	next chan assignment
 	resp *backend.Response
-	// left is how many bytes of the open response are still to be read, and gained is how many have
-	// arrived.
+	// left is the number of unread bytes in the open response, and gained is the number read from it so far.
 	left, gained int64
-	// unstored is how many bytes have arrived since stepBegan and are not stored.
+	// unstored is the number of bytes received since stepBegan and not yet stored.
 	unstored  int64
 	stepBegan time.Time
-	// keptTokens is how many of the fetcher's tokens are out of use because the parts have grown.
+	// keptTokens is the number of the fetcher's tokens that are withheld because the part size has grown.
 	keptTokens int
-	// extra means that the worker was added to others and has sent no request yet. declined means that it has
-	// ended because the host had no connection for it.
+	// extra is true if the worker was started alongside others and has not sent a request yet. declined is true if it
+	// exited because no connection to the host was available.
 	extra, declined bool
-	// These fields belong to the loop. answered means that the server has responded to a request of
-	// this worker, and begun means that the worker has finished a part. partBegan is when the
-	// worker began the current part.
+	// These fields are owned by the fetcher's loop. answered is set once the server responds to this worker, and begun
+	// once the worker finishes a part. partBegan is when the worker started its current part.
 	answered, begun bool
 	partBegan       time.Time
-	// at is the offset of the next byte. wanted is the offset of the first byte that a reader needs
-	// from this worker, or negative if there is none. unflushed is how many received bytes the
-	// reader cannot read yet. retired means that the worker must store its bytes and exit.
+	// at is the offset of the next byte. wanted is the offset of the first byte that a reader needs from this worker,
+	// or negative if there is none. unflushed is the number of received bytes that are not yet readable. retired tells
+	// the worker to store its bytes and exit.
 	at, wanted atomic.Int64
 	unflushed  int64
 	retired    atomic.Bool
-	// displaced means that a reader waits for the retired worker to exit, so it does not complete its part.
+	// displaced is set if a reader is waiting for this retired worker to exit. The worker then does not complete its
+	// part.
 	displaced atomic.Bool
 	// urgent is signaled to give the worker's current bytes precedence at the rate limiter.
 	urgent chan struct{}
@@ -98,7 +97,7 @@ func (w *worker) use(resp *backend.Response) {
 	}
 }
 
-// work fetches the run of parts until its end or a failure.
+// work fetches the assigned parts until they are done or an error occurs.
 func (w *worker) work() {
 	end := finished{worker: w}
 	defer func() { w.messages <- end }()
@@ -124,11 +123,11 @@ func (w *worker) work() {
 	}
 }
 
-// expedite makes the worker's current bytes pass the rate limit before others.
+// expedite gives the worker's current bytes priority at the rate limiter.
 func (w *worker) expedite() {
 	select {
 	case w.urgent <- struct{}{}:
-	default: // it knows
+	default: // already signaled
 	}
 }
 
@@ -146,7 +145,7 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 		return false, nil, nil
 	}
 	offset, size := w.Gen.Plan.Part(w.part)
-	// A stream has one worker, which keeps some tokens when the parts grow so that fewer of them are in flight.
+	// A stream has a single worker. As the parts grow, it withholds tokens so that fewer parts are in flight.
 	for ; w.Gen.Plan.Growing && cap(w.tokens)-w.keptTokens > w.partsInFlight(size); w.keptTokens++ {
 		w.tokens <- struct{}{}
 	}
@@ -180,11 +179,11 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 		return false, nil, nil
 	}
 	w.messages <- advance{worker: w, part: w.part, more: w.resp != nil && w.left != 0}
-	w.run.AwaitSource(1) // what follows may be another connection's answer
+	w.run.AwaitSource(1) // may block on another connection's response
 	w.assignment = <-w.next
 	w.run.AwaitSource(-1)
 	if w.beginning.Size > 0 {
-		w.closeAnswer() // it would bring again what is stored
+		w.closeAnswer() // the response would repeat stored bytes
 	}
 	return w.ok, nil, nil
 }
@@ -207,7 +206,7 @@ func (w *worker) drop(pw backend.PartSink) {
 	<-w.tokens
 }
 
-// fillSafely is fill, but releases the part's memory if the source panics.
+// fillSafely is like fill, but releases the part's memory if the source panics.
 func (w *worker) fillSafely(pw backend.PartSink, offset, size int64) (ended bool, err *errcode.Error, storeErr error) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -262,7 +261,7 @@ func (w *worker) fill(pw backend.PartSink, offset, size int64) (ended bool, err 
 	return false, nil, nil
 }
 
-// open requests the rest of the run from offset on.
+// open requests the remaining assigned parts, starting at offset.
 func (w *worker) open(offset int64) *errcode.Error {
 	w.closeAnswer()
 	if !w.Gen.Resumable {
@@ -280,8 +279,8 @@ func (w *worker) open(offset int64) *errcode.Error {
 	return nil
 }
 
-// openRun sends the request of open. An extra worker does not wait for its first connection, which the worker
-// before it would hold meanwhile; see fetcher.held.
+// openRun sends the request for open. An extra worker does not wait for its first connection, because the preceding
+// worker would be holding that connection in the meantime; see fetcher.held.
 func (w *worker) openRun(offset int64) (resp *backend.Response, err *errcode.Error) {
 	length := w.Gen.Plan.End(w.last) - offset
 	if !w.extra {
@@ -295,7 +294,7 @@ func (w *worker) openRun(offset int64) (resp *backend.Response, err *errcode.Err
 	return resp, err
 }
 
-// openAt requests length bytes from offset on, of the content that the fetcher fetches.
+// openAt requests length bytes of the generation's content, starting at offset.
 func (f *fetcher) openAt(ctx context.Context, offset, length int64) (*backend.Response, *errcode.Error) {
 	req := f.Request(offset, length)
 	req.Size = f.Gen.Plan.Size
@@ -315,15 +314,14 @@ func (f *fetcher) openAt(ctx context.Context, offset, length int64) (*backend.Re
 	return resp, nil
 }
 
-// fullAnswerError returns the error for a response with the whole content where a range was
-// requested.
+// fullAnswerError returns the error for a range request that received the whole content.
 func (f *fetcher) fullAnswerError(resp *backend.Response) *errcode.Error {
 	change := f.Gen.Validator.Change(resp.Validator)
 	switch {
 	case content.IsPage(resp.ContentType) && !f.page:
 		return content.PageError(resp.Redacted.StatusCode)
 	case resp.Validator.Empty() && resp.Size < webpage.HeadSize:
-		// This may be an error message, so the stored bytes stay until the transfer has judged the next response.
+		// This may be an error page, so keep the stored bytes until the transfer has checked the next response.
 	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != f.Gen.Plan.Size:
 		return errcode.Errorf(errcode.SourceChanged, "file changed since the transfer started")
 	case change != "":
@@ -363,12 +361,11 @@ func (w *worker) commitBeginning(pw backend.PartSink) bool {
 	return done.err == nil && !w.run.finishing.Load() && !w.retired.Load()
 }
 
-// store commits a part with size new bytes. A panic of the store is passed on to the fetcher's
-// loop.
+// store commits a part with size new bytes. A panic in the store is forwarded to the fetcher's loop.
 func (w *worker) store(pw backend.PartSink, done committed, size int64) (out committed) {
 	ctx := w.run.ctx
 	if !w.buffered {
-		ctx = context.WithoutCancel(ctx) // what was received is not lost when the run is stopped
+		ctx = context.WithoutCancel(ctx) // keep received bytes even if the run is stopped
 	}
 	defer func() {
 		out.cause = panics.Recovered(recover())
@@ -393,13 +390,13 @@ func (w *worker) isDue() bool {
 	return w.run.finishing.Load() || leaves || (w.tail == 0 && w.unstored >= enough && time.Since(w.stepBegan) >= storeInterval)
 }
 
-// completesSoon reports whether the part lacks so little that closing the response might read it anyway, to
-// reuse the connection.
+// completesSoon reports whether so little of the part remains that closing the response might drain it anyway to reuse
+// the connection.
 func (w *worker) completesSoon() bool {
 	return w.tail == 0 && w.Gen.Plan.End(w.part)-w.at.Load() <= shortRest && time.Since(w.stepBegan) < slowStep
 }
 
-// meteredReader counts and limits the bytes of a response.
+// meteredReader counts and rate-limits the bytes read from a response.
 type meteredReader struct{ *worker }
 
 func (r *meteredReader) Read(p []byte) (int, error) {

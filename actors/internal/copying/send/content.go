@@ -20,8 +20,7 @@ import (
 // only part of such a range, that part is read again to compute its checksum.
 const pieceSize = 1 << 20
 
-// Content is the content of an upload: texts and stored sources, in order. It is safe for
-// concurrent use.
+// Content is the body of an upload: a sequence of literal text and source files. It is safe for concurrent use.
 type Content struct {
 	segments []segment
 	size     int64
@@ -30,7 +29,7 @@ type Content struct {
 	pieceSize  int64
 	// verify, if not nil, must succeed before the last bytes are sent.
 	verify func(context.Context) error
-	// run counts and limits the sent bytes; onSent is called with their number too.
+	// run counts and rate-limits the bytes sent. onSent is also called with each count.
 	run    *fetch.Run
 	onSent func(n int64)
 
@@ -48,18 +47,18 @@ type segment struct {
 	source       Source // nil for text
 }
 
-// Source is one version of a file that is sent: a [Pinned] or a [ServerFile].
+// Source is a specific version of a file to upload: a [Pinned] or a [ServerFile].
 type Source interface {
 	// OpenRange returns length bytes from offset on. The reader's errors are of type
 	// *errcode.Error. If the file has changed, the reader withholds its last bytes, so that no
 	// server completes the upload.
 	OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error)
-	// Lost returns why the version cannot be read any more, nil if it can.
+	// Lost returns the reason why this version has become unreadable, or nil if it is still readable.
 	Lost() *errcode.Error
 }
 
-// NewContent returns the content made of segments. sourceOf returns the source of a segment that
-// has one. counted is called for all sent bytes; run counts and limits them.
+// NewContent returns the content made up of segments. sourceOf returns the Source for each segment that is not literal
+// text. counted is called with the number of bytes sent, and run counts and rate-limits them.
 func NewContent(run *fetch.Run, segments []request.Segment, sourceOf func(request.Segment) Source, counted func(n int64)) *Content {
 	c := &Content{run: run, onSent: counted, pieceSize: pieceSize}
 	for _, s := range segments {
@@ -72,7 +71,7 @@ func NewContent(run *fetch.Run, segments []request.Segment, sourceOf func(reques
 			at.source = sourceOf(s)
 		}
 		if serverFile, ok := at.source.(*ServerFile); ok {
-			// reading again would cost a request
+			// Checksum every read separately, because rereading would cost a request.
 			c.serverFile = serverFile
 			c.pieceSize = 1
 		}
@@ -96,7 +95,7 @@ func (c *Content) mode() fs.FileMode {
 	return 0
 }
 
-// Lost returns why the content cannot be sent any more, nil if it can.
+// Lost returns the reason why the content has become unsendable, or nil if it can still be sent.
 func (c *Content) Lost() *errcode.Error {
 	for i := range c.segments {
 		if p := c.segments[i].source; p != nil && p.Lost() != nil {
@@ -106,8 +105,8 @@ func (c *Content) Lost() *errcode.Error {
 	return nil
 }
 
-// Open returns length bytes of the content from offset on, for sending: they are counted and
-// limited, and their checksums are kept. The result implements io.WriterTo with large buffers.
+// Open returns a reader for sending length bytes starting at offset. The bytes are counted, rate-limited and
+// checksummed. The reader implements io.WriterTo with large buffers.
 func (c *Content) Open(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	raw, err := c.open(ctx, offset, length)
@@ -116,13 +115,13 @@ func (c *Content) Open(ctx context.Context, offset, length int64) (io.ReadCloser
 		return nil, err
 	}
 	r := &reader{raw: raw, cancel: cancel, content: c, start: offset, at: offset}
-	if refused := c.latest.Swap(r); refused != nil && refused.start == offset { // a repeated request is no progress
+	if refused := c.latest.Swap(r); refused != nil && refused.start == offset { // resent bytes do not count as progress
 		c.run.RemoveInFlight(min(refused.sent.Load(), c.run.InFlight()))
 	}
 	return r, nil
 }
 
-// openQuietly is like Open, for bytes that are not sent.
+// openQuietly is like Open, but for bytes that are only read and not sent.
 func (c *Content) openQuietly(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
 	raw, err := c.open(ctx, offset, length)
 	if err != nil {
@@ -131,13 +130,13 @@ func (c *Content) openQuietly(ctx context.Context, offset, length int64) (io.Rea
 	return raw, nil
 }
 
-// open is Open without counting and limits.
+// open is like Open, but without counting or rate limiting.
 func (c *Content) open(ctx context.Context, offset, length int64) (*rawReader, error) {
 	if offset < 0 || length < 0 || offset > c.size-length {
 		return nil, errcode.Errorf(errcode.Internal, "invalid byte range %d to %d for size %d", offset, offset+length, c.size)
 	}
 	r := &rawReader{ctx: ctx, content: c, at: offset, end: offset + length}
-	// A changed source is found before anything is sent.
+	// Open the source now to detect a change before anything is sent.
 	if err := r.next(); err != nil {
 		return nil, err
 	}
@@ -150,7 +149,7 @@ type rawReader struct {
 	content *Content
 	at, end int64
 	index   int
-	body    io.ReadCloser // of the segment at hand, nil for text or none
+	body    io.ReadCloser // current segment's reader; nil for text or none
 }
 
 // next moves to the segment with the next byte.
@@ -211,7 +210,7 @@ func (r *rawReader) Close() error {
 
 func (r *rawReader) close() {
 	if r.body != nil {
-		_ = r.body.Close() // nothing was written
+		_ = r.body.Close() // read-only, so the error is irrelevant
 		r.body = nil
 	}
 }
@@ -221,7 +220,7 @@ func (r *rawReader) close() {
 type reader struct {
 	content *Content
 	cancel  context.CancelFunc
-	// sent counts the bytes from the offset start.
+	// sent is the number of bytes sent, counted from offset start.
 	start int64
 	sent  atomic.Int64
 
@@ -270,7 +269,7 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// buffers are for WriteTo.
+// buffers pools copy buffers.
 var buffers = sync.Pool{New: func() any { return new([backend.StreamBuffer]byte) }}
 
 // WriteTo implements io.WriterTo with large reads.

@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// asError converts a read error to an error with a code.
+// asError converts a read error to an *errcode.Error.
 func asError(err error) *errcode.Error {
 	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// PinOf returns the version of stored content.
+// PinOf returns a pin that identifies the version described by info.
 func PinOf(info backend.Info) request.Pin {
 	pin := request.Pin{ETag: info.ETag, Size: info.Size, Modified: info.ModTime.UTC()}
 	if original := info.Metadata.ModTime; !original.Equal(pin.Modified) {
@@ -27,16 +27,16 @@ type Pinned struct {
 	Pin   request.Pin
 	// Growing accepts a file that was appended to. Only the recorded size is read.
 	Growing bool
-	// What names the content in error messages, for example "the source".
+	// What describes the content in error messages, for example "the source".
 	What string
-	// lost is the error after the content was found changed, or nil.
+	// lost is set to an error once the content is found to have changed.
 	lost atomic.Pointer[errcode.Error]
-	// mode has the permissions once the content was opened.
+	// mode holds the file's permissions once it has been opened.
 	mode atomic.Uint32
 }
 
-// OpenRange implements [Source]. It fails with source.changed if the content is missing or has
-// changed, and with store.invalid without a store.
+// OpenRange implements [Source]. It fails with source.changed if the content is missing or changed, and with
+// store.invalid if Store is nil.
 func (p *Pinned) OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
 	if p.Store == nil {
 		return nil, &errcode.Error{
@@ -63,14 +63,15 @@ func (p *Pinned) OpenRange(ctx context.Context, offset, length int64) (io.ReadCl
 	return pinnedRange{ReadCloser: resp.Body, source: p}, nil
 }
 
-// pinnedRange notes in its source if the content changes while it is read.
+// pinnedRange is a reader that marks its source as lost if the content changes during the read.
 type pinnedRange struct {
 	io.ReadCloser
 	source *Pinned
 }
 
 func (r pinnedRange) Read(p []byte) (int, error) {
-	// A read for a checksum found another version. Stop before the server has a file that cannot be confirmed.
+	// Another read, for a checksum, may have found a different version. Stop before the server gets a file that cannot
+	// be verified.
 	if lost := r.source.Lost(); lost != nil {
 		return 0, lost
 	}
@@ -81,7 +82,7 @@ func (r pinnedRange) Read(p []byte) (int, error) {
 	return n, r.source.failed(err)
 }
 
-// failed returns the error for a failure of the store.
+// failed converts a store error, marking the content as lost if it is missing or changed.
 func (p *Pinned) failed(err error) *errcode.Error {
 	e := backend.AsError(err)
 	switch e.Code {
@@ -104,5 +105,5 @@ func (p *Pinned) markLost(why string) *errcode.Error {
 	return e
 }
 
-// Lost returns why the content cannot be sent any more, nil if it can.
+// Lost returns the reason why the content has become unsendable, or nil if it can still be sent.
 func (p *Pinned) Lost() *errcode.Error { return p.lost.Load() }

@@ -20,12 +20,12 @@ import (
 	"godwit/transfer/outgoing"
 )
 
-// maxRefs limits the total length in bytes of the names that the server gives to the parts of an
-// upload, because the transfer's record stores them.
+// maxRefs limits the total length in bytes of an upload's server-assigned part names, because they are stored in the
+// transfer's record.
 const maxRefs = 1 << 20
 
-// Sender makes the requests of one run of an upload. Each method returns the event that results
-// from its effect, or nil if the run has ended or was told to finish.
+// Sender sends the requests for one run of an upload. Each method performs an effect and returns the resulting event,
+// or nil if the run was stopped or told to finish.
 type Sender struct {
 	uploader backend.StreamWriter
 	run      *fetch.Run
@@ -36,12 +36,12 @@ type Sender struct {
 	// CRC.
 	expected content.Checksum
 	mismatch atomic.Pointer[errcode.Error]
-	// completed means that the server has accepted the whole content.
+	// completed is set once the server accepts the whole content.
 	completed bool
 
 	mu sync.Mutex
-	// session is the state of the upload on the server, including this run's part; refs is the
-	// total length of the names of its parts.
+	// session is the upload's state on the server, including this run's progress. refs is the total length of its part
+	// names.
 	session outgoing.Session
 	refs    int
 }
@@ -64,7 +64,7 @@ func NewSender(far backend.StreamWriter, run *fetch.Run, content *Content, uploa
 	return s
 }
 
-// Probe asks the server for its protocol.
+// Probe detects the server's upload protocol.
 func (s *Sender) Probe(ctx context.Context) transfer.Event {
 	choice, f := s.uploader.Probe(ctx, &s.upload)
 	if f != nil {
@@ -73,7 +73,7 @@ func (s *Sender) Probe(ctx context.Context) transfer.Event {
 	return transfer.Probed{Protocol: choice.Protocol, Reason: choice.Reason}
 }
 
-// Open creates the session.
+// Open creates the upload session.
 func (s *Sender) Open(ctx context.Context) transfer.Event {
 	opened, f := s.uploader.OpenSession(ctx, &s.upload)
 	switch {
@@ -87,7 +87,7 @@ func (s *Sender) Open(ctx context.Context) transfer.Event {
 	return transfer.SessionOpened{Session: opened.Session}
 }
 
-// Find asks the server which bytes it has.
+// Find queries how many bytes the server has received.
 func (s *Sender) Find(ctx context.Context) transfer.Event {
 	found, f := s.uploader.FindSession(ctx, &s.upload)
 	switch {
@@ -132,12 +132,12 @@ func (s *Sender) CRC64(ctx context.Context, n int64) (uint64, error) {
 	return s.content.crc64(ctx, 0, n)
 }
 
-// Failed returns the event for an error that has kept the caller from sending.
+// Failed returns the event for an error that prevented the caller from sending.
 func (s *Sender) Failed(ctx context.Context, err error) transfer.Event {
 	return s.failed(ctx, &upload.Failure{Err: backend.AsError(err)})
 }
 
-// Digest computes the SHA-256 and the CRC-64/NVME of the content, and its digests in other algorithms.
+// Digest computes the content's SHA-256 and CRC-64/NVME, plus a digest for each of the given algorithms.
 func (s *Sender) Digest(ctx context.Context, algorithms []string) transfer.Event {
 	if !slices.Contains(algorithms, "sha256") {
 		algorithms = append([]string{"sha256"}, algorithms...)
@@ -222,7 +222,7 @@ func (s *Sender) failed(ctx context.Context, f *upload.Failure) transfer.Event {
 	return ev
 }
 
-// confirmed reports how many bytes the server has, with their checksum.
+// confirmed reports the offset that the server acknowledged, along with the checksum up to that offset.
 func (s *Sender) confirmed(ctx context.Context, offset int64, expires time.Time, synced bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -242,7 +242,7 @@ func (s *Sender) confirmed(ctx context.Context, offset int64, expires time.Time,
 	s.report(transfer.Confirmed{Offset: offset, CRC64: s.session.CRC64, Expires: expires, Synced: synced})
 }
 
-// partSent reports a part that the server has, with its checksum.
+// partSent reports a part that the server acknowledged, along with its checksum.
 func (s *Sender) partSent(ctx context.Context, p outgoing.SessionPart) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -307,8 +307,7 @@ func (s *Sender) checksum(ctx context.Context) (uint64, error) {
 	return backend.CombineCRC64(crc, rest, s.content.Size()-at), err
 }
 
-// unreadable returns the event for content that cannot be read, so that the checksum of the upload
-// is not known.
+// unreadable returns the event for an upload whose checksum is unknown because the content cannot be read.
 func (s *Sender) unreadable(ctx context.Context, err error) transfer.Event {
 	return s.failed(ctx, &upload.Failure{Err: asError(err), Unknown: true})
 }

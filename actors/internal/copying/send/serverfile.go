@@ -17,28 +17,27 @@ const (
 	// minBeforeReopen is how many bytes a broken connection must have delivered to be reopened
 	// immediately. The request to the destination then continues.
 	minBeforeReopen = 64 << 10
-	// minRechecked is the smallest file whose version is requested again after it was read over HTTP.
+	// minRechecked is the minimum file size for rechecking the version after the file is read over HTTP.
 	minRechecked = 256 << 10
 )
 
 // ServerFile reads one version of a file on a server. It is safe for concurrent use.
 type ServerFile struct {
 	Backend backend.Opener
-	// Request has the URL, the credentials, and the size and validator of the version.
+	// Request holds the URL, the credentials, and the expected size and validator.
 	Request backend.Request
-	// Run may have kept a response with the whole file.
+	// Run may hold an open response for the whole file.
 	Run *fetch.Run
-	// Received is called for all bytes that are read.
+	// Received is called with the number of bytes read.
 	Received func(n int64)
 
 	lost, failure atomic.Pointer[errcode.Error]
 }
 
-// SourceError wraps an error of a copy's source so that it cannot be mistaken for an error of the
-// destination.
+// SourceError wraps an error from a copy's source so that it cannot be mistaken for a destination error.
 func SourceError(err error) *errcode.Error {
 	e := *backend.AsError(err)
-	if !e.Reason.ConcernsLogin() { // a long-retry job would no longer wait for the login
+	if !e.Reason.ConcernsLogin() { // keep login reasons, which long-retry jobs wait on
 		e.Reason = errcode.AtSource
 	}
 	e.Message = errcode.AboutSource(e.Message)
@@ -48,7 +47,7 @@ func SourceError(err error) *errcode.Error {
 // Lost implements [Source].
 func (s *ServerFile) Lost() *errcode.Error { return s.lost.Load() }
 
-// fail records an error of the server, unless the bytes are no longer needed.
+// fail records a source server error, unless ctx is already done.
 func (s *ServerFile) fail(ctx context.Context, err error) *errcode.Error {
 	e := SourceError(err)
 	switch {
@@ -58,7 +57,7 @@ func (s *ServerFile) fail(ctx context.Context, err error) *errcode.Error {
 	default:
 		s.failure.Store(e)
 	}
-	copied := *e // writers add to the errors that they return
+	copied := *e // writers modify the errors they return
 	return &copied
 }
 
@@ -103,8 +102,8 @@ func (s *ServerFile) open(ctx context.Context, offset, length int64) (*backend.R
 	return nil, err
 }
 
-// recheck fails if the file was rewritten while the range up to end was read. A refusal of the request,
-// as for a single-use link, does not invalidate the bytes.
+// recheck fails if the file was rewritten while the range up to end was being read. If the server rejects the check, as
+// it does for a single-use link, the bytes are still considered valid.
 func (s *ServerFile) recheck(ctx context.Context, end int64) error {
 	last := end == s.Request.Size
 	if place.SchemeOf(s.Request.URL).ReadsUnchecked() || s.Request.Validator.FromFileServer() {
@@ -113,8 +112,8 @@ func (s *ServerFile) recheck(ctx context.Context, end int64) error {
 		}
 		return s.checkVersion(ctx, end-1, 0)
 	}
-	// Each response of an HTTP server names its version, so the next range reveals a change. Only the last range
-	// has no such successor.
+	// Every HTTP response identifies its version, so the next range request detects a change. Only the last range needs
+	// an extra request.
 	if !last || end < minRechecked {
 		return nil
 	}
@@ -125,7 +124,7 @@ func (s *ServerFile) recheck(ctx context.Context, end int64) error {
 func (s *ServerFile) checkVersion(ctx context.Context, offset, length int64) error {
 	resp, err := s.open(ctx, offset, length)
 	if err == nil {
-		_, _ = io.Copy(io.Discard, resp.Body) // so that the connection is kept
+		_, _ = io.Copy(io.Discard, resp.Body) // drain so that the connection can be reused
 		_ = resp.Body.Close()
 		return nil
 	}
@@ -142,7 +141,7 @@ type serverRange struct {
 	ctx     context.Context
 	source  *ServerFile
 	at, end int64
-	// body is nil between two responses; opened is the offset of its first byte.
+	// body is nil between responses. opened is the offset of its first byte.
 	body   io.ReadCloser
 	opened int64
 	err    error
@@ -187,7 +186,7 @@ func (r *serverRange) read(p []byte) (int, error) {
 	r.source.Received(int64(n))
 	ended := err == io.EOF //nolint:errorlint // the errors of a broken connection may wrap io.EOF
 	if err != nil && !ended {
-		n = 0 // the error may be about these very bytes
+		n = 0 // the error may apply to these bytes
 	}
 	r.at += int64(n)
 	switch {
@@ -212,7 +211,7 @@ func (r *serverRange) read(p []byte) (int, error) {
 // Close implements io.Closer.
 func (r *serverRange) Close() error {
 	if r.body != nil {
-		_ = r.body.Close() // nothing was written
+		_ = r.body.Close() // read-only, so the error is irrelevant
 		r.body = nil
 	}
 	return nil

@@ -16,11 +16,11 @@ type piece struct {
 
 func (p piece) end() int64 { return p.offset + p.size }
 
-// sums has the checksums of ranges that were read, sorted and without overlaps.
+// sums holds the checksums of the ranges read so far, sorted and non-overlapping.
 type sums struct{ pieces []piece }
 
-// maxPieces is the limit for kept ranges: beyond it neighbors are merged, so that memory does not
-// grow with the content.
+// maxPieces limits the number of pieces. Above it, adjacent pieces are merged so that memory use does not grow with the
+// content size.
 const maxPieces = 4096
 
 // from returns the index of the first piece that ends after offset.
@@ -28,7 +28,7 @@ func (s *sums) from(offset int64) int {
 	return sort.Search(len(s.pieces), func(i int) bool { return s.pieces[i].end() > offset })
 }
 
-// add adds a piece and replaces those that overlap it.
+// add adds a piece, replacing any pieces that overlap it.
 func (s *sums) add(p piece) {
 	if p.size == 0 {
 		return

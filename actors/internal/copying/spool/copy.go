@@ -14,8 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// URLFor returns where a copy between two servers spools its source, "" if this node has no spool
-// folder.
+// URLFor returns the URL where a server-to-server copy spools its source, or "" if this node has no spool folder.
 func (s *Spool) URLFor(t *transfer.State) string {
 	if s.Folder == "" {
 		return ""
@@ -23,8 +22,8 @@ func (s *Spool) URLFor(t *transfer.State) string {
 	return place.BelowURL(s.Folder, namespace.Qualify(namespace.Of(t.Spec.ID), "copy-"+t.Nonce))
 }
 
-// Copy is the spooled source of a copy between two servers. Its name and token are derived from the
-// transfer, so that every owner finds the data that a previous owner left.
+// Copy is the spooled source of a server-to-server copy. Its name and token are derived from the transfer, so that a
+// new owner can find data left by a previous one.
 type Copy struct {
 	spool      *Spool
 	store      backend.PartWriter
@@ -32,8 +31,7 @@ type Copy struct {
 	since      time.Time
 }
 
-// CopyOf returns the spooled source of a transfer; nil if the transfer has none, or this node has no
-// store for it.
+// CopyOf returns a transfer's spooled source, or nil if the transfer has none or this node has no store for it.
 func (s *Spool) CopyOf(t *transfer.State) *Copy {
 	if t.Spool == "" {
 		return nil
@@ -45,7 +43,7 @@ func (s *Spool) CopyOf(t *transfer.State) *Copy {
 	return &Copy{spool: s, store: store, url: t.Spool, token: t.Nonce + ".spool", since: t.Created}
 }
 
-// Write replaces the content, and returns its version. Errors of r are returned as they are.
+// Write replaces the content and returns its version. Errors from r are returned unchanged.
 func (c *Copy) Write(ctx context.Context, r io.Reader) (request.Pin, error) {
 	if err := c.Remove(ctx); err != nil {
 		return request.Pin{}, err

@@ -53,8 +53,8 @@ func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Er
 	return record.CheckSize(spec)
 }
 
-// CheckStored refuses a new transfer whose source does not exist. It accepts an existing transfer,
-// which might no longer need its source.
+// CheckStored rejects a new transfer whose source does not exist. It accepts an existing transfer, which may be done
+// with its source.
 func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
 	if !spec.Source.Scheme().IsStore() || spec.Stream || spec.Piped() {
 		return nil
@@ -64,7 +64,7 @@ func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
 		_, err = s.pinSource(ctx, spec)
 	}
 	if err != nil && (errors.Is(err, backend.ErrBusy) || ends.MayQueue(ctx, spec, err)) {
-		err = nil // the transfer retries
+		err = nil // the transfer will retry
 	}
 	if err == nil {
 		err = checkAge(spec, time.Now())
@@ -88,8 +88,8 @@ func sameSources(a, b *request.Spec) bool {
 	return sameParts && (y.Boundary == "" || x.Boundary == y.Boundary)
 }
 
-// TakePins gives an upload the recorded versions of an existing transfer. It reports false, and does
-// nothing, if that transfer has other sources.
+// TakePins copies the pinned source versions from an existing transfer to spec. If that transfer has different sources,
+// it does nothing and returns false.
 func TakePins(spec, existing *request.Spec) bool {
 	if !sameSources(existing, spec) {
 		return false
@@ -98,7 +98,7 @@ func TakePins(spec, existing *request.Spec) bool {
 	from := &existing.Outgoing
 	to.SourcePin = from.SourcePin
 	if from.Name == "" {
-		to.Name = "" // an earlier version created it without a name
+		to.Name = "" // created by an older release, without a name
 	}
 	to.Form.Boundary = from.Form.Boundary
 	to.Form.Parts = append([]request.FormPart(nil), to.Form.Parts...)
@@ -108,10 +108,10 @@ func TakePins(spec, existing *request.Spec) bool {
 	return true
 }
 
-// RenewPins replaces the recorded versions of an upload with those that its stored sources have now. It
-// fails with source.not_found, or with an error of the store.
+// RenewPins updates an upload's pins to the current versions of its stored sources. It fails with source.not_found or a
+// store error.
 func (s *Spool) RenewPins(ctx context.Context, spec *request.Spec) *errcode.Error {
-	if spec.BetweenServers() || spec.Outgoing.Spooled { // spooled content never changes, and is removed
+	if spec.BetweenServers() || spec.Outgoing.Spooled { // spooled content is immutable and may already be removed
 		return nil
 	}
 	return s.pinSources(ctx, spec)
@@ -160,7 +160,7 @@ func pin(ctx context.Context, store backend.PartWriter, source, field string) (r
 	}
 	ctx, cancel := ends.WithCheckTimeout(ctx)
 	defer cancel()
-	// The source is opened, so that missing permissions are found at once.
+	// Open the source so that permission errors are detected immediately.
 	req := backend.At(source).Request()
 	req.Length = 1
 	resp, err := store.Open(ctx, req)
@@ -179,8 +179,8 @@ func pin(ctx context.Context, store backend.PartWriter, source, field string) (r
 	return request.Pin{}, &e
 }
 
-// checkSpooled refuses a spooled source outside the spool folder, because a spooled source is
-// removed with its transfer.
+// checkSpooled rejects a spooled source outside the spool folder, because a spooled source is deleted along with its
+// transfer.
 func (s *Spool) checkSpooled(spec *request.Spec) *errcode.Error {
 	if !spec.Outgoing.Spooled || s.Owns(spec) {
 		return nil
@@ -198,8 +198,8 @@ func (s *Spool) checkSpooled(spec *request.Spec) *errcode.Error {
 // may be deleted at any time.
 const unclaimedTimeout = 12 * time.Hour
 
-// checkAge refuses a new transfer of content that was spooled too long ago. The name of the content
-// contains the time of spooling.
+// checkAge rejects a new transfer whose content was spooled too long ago. The spool time is encoded in the content's
+// name.
 func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
 	id, err := ulid.Parse(namespace.Plain(record.IDOfKey(spec.Source.URL())))
 	if !spec.Outgoing.Spooled || err != nil || now.Sub(id.Timestamp()) < unclaimedTimeout {
@@ -214,7 +214,7 @@ func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
 	}
 }
 
-// Owns reports whether the source was written for this transfer only.
+// Owns reports whether the source was spooled exclusively for this transfer.
 func (s *Spool) Owns(spec *request.Spec) bool {
 	name, below := strings.CutPrefix(spec.Source.URL(), s.Folder)
 	return spec.Outgoing.Spooled && s.Folder != "" && below &&

@@ -10,9 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// PinBody records the version of the body of a new transfer's request, so that each request sends
-// the same body. If the transfer exists already, its recorded version is used, and the body need
-// not exist any more.
+// PinBody records the version of a new transfer's request body, so that every attempt sends the same body. If the
+// transfer already exists, its recorded version is used and the body does not have to exist.
 func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 	if spec.BodySource.IsZero() {
 		return nil

@@ -16,9 +16,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// A pipe is a source that does not fit on the disk: its start is spooled, and its rest is read from a command while the
-// transfer runs. It exists only in the memory of the node. No file has its URL, so the start can never be published
-// alone, even after a crash or by an older version.
+// A pipe is a source that does not fit on disk. Its start is spooled, and the rest is read from a command while the
+// transfer runs. It exists only in the node's memory. Its URL does not refer to any file, so the start can never be
+// published on its own, even after a crash or by an older version.
 type pipe struct {
 	start *os.File
 	rest  io.Reader
@@ -28,9 +28,9 @@ type pipe struct {
 	claimed atomic.Bool
 }
 
-// AddPipe turns spooled content into the start of a source whose URL ends with [request.PipeSuffix]. Reads of rest must
-// return [io.EOF] only at the true end of the content, and must fail after interrupt was called. The caller must call
-// remove, which frees the disk space of the start.
+// AddPipe registers a source that consists of the spooled content at start followed by rest. The source's URL ends with
+// [request.PipeSuffix]. Reads from rest must return [io.EOF] only at the true end of the content, and must fail after
+// interrupt is called. The caller must call remove, which frees the spooled content's disk space.
 func (s *Spool) AddPipe(start string, rest io.Reader, interrupt func()) (remove func(), err error) {
 	if name, below := strings.CutPrefix(start, s.Folder); !below || strings.Contains(name, "/") || !place.SchemeOf(start).IsLocal() {
 		return nil, errors.New("start is not in the spool folder")
@@ -39,7 +39,7 @@ func (s *Spool) AddPipe(start string, rest io.Reader, interrupt func()) (remove 
 	if err != nil {
 		return nil, err
 	}
-	// Without a name, the file cannot outlast the process.
+	// Unlink the file so that it cannot outlive the process.
 	if err := os.Remove(file.Name()); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
@@ -67,7 +67,7 @@ func (s *Spool) OpenPipe(ctx context.Context, req backend.Request) (*backend.Res
 type pipeReader struct {
 	*pipe
 	ctx context.Context
-	// offset is the position in the start, and inRest reports that this reader claimed the rest.
+	// offset is the read position in the spooled start. inRest is set once this reader has claimed the rest.
 	offset int64
 	inRest bool
 }

@@ -24,8 +24,7 @@ import (
 // concurrent use.
 type Spool struct {
 	Stores ends.Stores
-	// Folder is the URL of the folder for spooled content, with a slash at its end; "" if this
-	// node stores none.
+	// Folder is the URL of the spool folder, with a trailing slash, or "" if this node has none.
 	Folder string
 	// Find returns an existing transfer.
 	Find func(ctx context.Context, id string) (*record.View, error)
@@ -33,7 +32,7 @@ type Spool struct {
 	DropTimeout time.Duration
 	Logger      *slog.Logger
 
-	// pipes has a *pipe for each URL from [Spool.AddPipe].
+	// pipes maps each URL registered by [Spool.AddPipe] to its *pipe.
 	pipes sync.Map
 }
 
@@ -78,7 +77,7 @@ func (s *Spool) store(ctx context.Context) (backend.PartWriter, *errcode.Error) 
 	return store, nil
 }
 
-// write stores the content of r at a URL. Errors of r are returned as they are.
+// write stores the content of r at url. Errors from r are returned unchanged.
 func (s *Spool) write(ctx context.Context, store backend.PartWriter, url, token string, r io.Reader) (backend.Info, error) {
 	upload := backend.Multipart{
 		Store:   store,
@@ -89,8 +88,8 @@ func (s *Spool) write(ctx context.Context, store backend.PartWriter, url, token 
 	return upload.PublishFrom(ctx, r)
 }
 
-// dropSpooled removes incomplete content, even if it was published and the response was lost. The
-// caller waits for it.
+// dropSpooled synchronously removes content after a failed write, even if it was published and only the response was
+// lost.
 func (s *Spool) dropSpooled(ctx context.Context, store backend.PartWriter, url string, up backend.Upload) {
 	ctx, cancel := context.WithTimeout(ctx, s.DropTimeout)
 	defer cancel()

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// KeepStream stores the content of a stream, and returns the command that gives it to the transfer. Each
-// call uses another name, so that concurrent requests cannot mix. Its errors are those of [Spool.Keep].
+// KeepStream stores a stream's content and returns the command that supplies it to the transfer. Each call uses a
+// unique name, so that concurrent requests cannot interleave. It returns the same errors as [Spool.Keep].
 func (s *Spool) KeepStream(ctx context.Context, spec *request.Spec, r io.Reader) (transfer.Supply, error) {
 	store, e := s.store(ctx)
 	if e != nil {
@@ -30,7 +30,7 @@ func (s *Spool) KeepStream(ctx context.Context, spec *request.Spec, r io.Reader)
 	return transfer.Supply{Source: url, Pin: version}, nil
 }
 
-// Discard removes spooled content that no transfer has taken, even if ctx has ended.
+// Discard removes spooled content that no transfer claimed, even if ctx is done.
 func (s *Spool) Discard(ctx context.Context, url string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.DropTimeout)
 	defer cancel()

@@ -18,9 +18,9 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Runs makes the spans of the runs of one sync. Each run is a trace. The ids and the start of its span
-// follow from the sync's record, so the node that ends a run exports the whole span, whichever nodes
-// had the run before. Without a Tracer it does nothing.
+// Runs creates the spans for a sync's runs. Each run is one trace. The span's IDs and start time are derived from the
+// sync's record, so the node that finishes a run can export the whole span even if the run started on another node.
+// Runs does nothing if Tracer is nil.
 type Runs struct {
 	Tracer trace.Tracer
 	// Node is the name of this node.
@@ -35,13 +35,13 @@ func (r *Runs) Traceparent(run *syncs.Run) string {
 	if r.Tracer == nil {
 		return ""
 	}
-	// The span is never ended, and so not exported. It has the decision of the sampler.
+	// This span only supplies the sampling decision. It is never ended, so it is not exported.
 	_, span := r.start(context.Background(), "sync", run.Number, run.Started)
 	return format(span.SpanContext())
 }
 
-// End exports the span of an ended run; cause may be nil. A run that has waited for approval ends a
-// second time, with a span for its deletions below the first.
+// End exports the span of a finished run; cause may be nil. A run that waited for approval finishes a second time,
+// which exports a child span for its deletions.
 func (r *Runs) End(run *syncs.Run, cause *errcode.Error) {
 	if r.Tracer == nil {
 		return

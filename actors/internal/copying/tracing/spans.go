@@ -30,11 +30,11 @@ type Spans struct {
 	Tracer trace.Tracer
 	// Node is the name of this node.
 	Node string
-	// export exports an ended span once its end is recorded.
+	// export exports a finished span. It is called once the span's end is persisted.
 	export func()
 }
 
-// TakeOver ends the span of another owner, and begins a new span unless the transfer is held.
+// TakeOver ends the previous owner's span and starts a new one unless held is set.
 func (s *Spans) TakeOver(rec *record.Transfer, state *transfer.State, held bool) {
 	last := rec.Body.GetSpan()
 	if s.Tracer == nil || last.GetStart() == nil {
@@ -52,8 +52,8 @@ func (s *Spans) TakeOver(rec *record.Transfer, state *transfer.State, held bool)
 	}
 }
 
-// Follow begins and ends spans as the transfer changes. It reports whether a span began, in which
-// case the record must be written, so that the next owner knows of the span.
+// Follow starts and ends spans as the transfer's status changes. It reports whether a span was started, in which case
+// the record must be written so that the next owner can find the span.
 func (s *Spans) Follow(rec *record.Transfer, before, now *transfer.State) (began bool) {
 	if s.Tracer == nil || now.Phase.Status() == before.Phase.Status() {
 		return false
@@ -66,7 +66,7 @@ func (s *Spans) Follow(rec *record.Transfer, before, now *transfer.State) (began
 			s.begin(rec, now)
 			return true
 		}
-	case string(transfer.PhaseQueued): // it continues here, or is released
+	case string(transfer.PhaseQueued): // the transfer either continues here or is released
 	default:
 		if open {
 			end := time.Now()
@@ -79,7 +79,7 @@ func (s *Spans) Follow(rec *record.Transfer, before, now *transfer.State) (began
 	return false
 }
 
-// Recorded exports the span whose end is now in the record.
+// Recorded exports the finished span, if any, after its end has been persisted.
 func (s *Spans) Recorded() {
 	if s.export != nil {
 		s.export()
@@ -87,7 +87,7 @@ func (s *Spans) Recorded() {
 	}
 }
 
-// Released exports the span of a transfer that another node resumes.
+// Released exports the open span of a transfer that is handed off to another node.
 func (s *Spans) Released(rec *record.Transfer, state *transfer.State) {
 	if s.Tracer != nil && rec != nil && rec.Body.GetSpan().GetStart() != nil {
 		s.end(rec.Body.GetSpan(), state, state.Done(), time.Now())
@@ -163,6 +163,6 @@ func server(state *transfer.State) []attribute.KeyValue {
 	if err != nil {
 		return []attribute.KeyValue{attribute.String("server.address", address)}
 	}
-	number, _ := strconv.Atoi(port) // of a URL that was checked
+	number, _ := strconv.Atoi(port) // the URL was already validated
 	return []attribute.KeyValue{attribute.String("server.address", host), attribute.Int("server.port", number)}
 }

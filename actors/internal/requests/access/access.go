@@ -14,11 +14,11 @@ import (
 	"godwit/transfer/task"
 )
 
-// Rules has the rules of one namespace. Each method returns nil or a new error.
+// Rules is the set of access rules for one namespace. Each method returns nil or a newly allocated error.
 type Rules interface {
 	// Check checks a normalized transfer.
 	Check(ctx context.Context, spec *request.Spec) *errcode.Error
-	// CheckURL checks the new URL of an existing transfer.
+	// CheckURL checks a new URL for an existing transfer.
 	CheckURL(url string) *errcode.Error
 	// CheckTask checks a task, which may be nil.
 	CheckTask(spec *task.Spec) *errcode.Error
@@ -31,12 +31,12 @@ type Namespaces func(ns string) Rules
 // Of returns the rules for the record with a qualified id.
 func (rules Namespaces) Of(id string) Rules { return rules(namespace.Of(id)) }
 
-// CheckTask checks a task of a namespace.
+// CheckTask checks a task against the rules of namespace ns.
 func (rules Namespaces) CheckTask(ns string, spec *task.Spec) *errcode.Error {
 	return rules(ns).CheckTask(spec)
 }
 
-// CheckNewURL checks the URL of a change, which is nil if the URL stays the same.
+// CheckNewURL checks the URL in an update. A nil url means that the URL is unchanged.
 func CheckNewURL(rules Rules, url *string) *errcode.Error {
 	if url == nil {
 		return nil
@@ -64,7 +64,7 @@ func (r Resolver) Resolve(ctx context.Context, question webhook.Delivery) (webho
 	return found, nil
 }
 
-// AllowAll refuses nothing.
+// AllowAll is a [Rules] that permits everything.
 type AllowAll struct{}
 
 // Check implements [Rules].

@@ -23,7 +23,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Nodes is safe for concurrent use. Its errors are *errcode.Error.
+// Nodes performs administrative operations on cluster nodes. It is safe for concurrent use. Its errors are
+// *errcode.Error.
 type Nodes struct {
 	// Self is the name of this node, and Lease is the actor that renews its lease.
 	Self   string
@@ -31,24 +32,24 @@ type Nodes struct {
 	Owners *ownership.Directory
 	Router *router.Router
 	Lister *lists.Lister
-	// Gossip has the loads of the nodes; it may be nil.
+	// Gossip provides the nodes' loads. It may be nil.
 	Gossip admission.Gossip
-	// Records is the store of leases.
+	// Records is the store that holds the leases.
 	Records storage.RecordStore
 }
 
-// NodeStatus describes a member and its work.
+// NodeStatus describes a cluster member and its workload.
 type NodeStatus struct {
 	placement.Member
 	// Shards is the number of shards that the node owns; Running and Queued count its transfers.
 	Shards, Running, Queued int
-	// WarningDetails has the descriptions of the node's warnings by name, if the node responds.
+	// WarningDetails maps the node's warning names to descriptions. It is empty if the node does not respond.
 	WarningDetails map[string]string
-	// Finishing describes the work that planned moves wait for. It names records of all namespaces.
+	// Finishing describes the jobs that planned shard moves are waiting for. It may name records in any namespace.
 	Finishing []string
 	// Load is the node's last reported load, or nil.
 	Load *placement.Load
-	// Rate is in bytes per second, and nil if the node does not respond. History has its past values.
+	// Rate is in bytes per second, or nil if the node does not respond. History holds past rates.
 	Rate    *int64
 	History lists.RateHistory
 	// Since is when this node saw the member enter its state.
@@ -114,8 +115,8 @@ func (a *Nodes) fillStatus(ctx context.Context, n *NodeStatus) {
 	}
 }
 
-// Cordon moves all work from a node to other nodes and assigns it no new work. If cordoned is
-// false, Cordon ends a cordon or a drain.
+// Cordon moves all jobs off a node and stops assigning new ones to it. If cordoned is false, it lifts a cordon or
+// cancels a drain.
 func (a *Nodes) Cordon(ctx context.Context, name string, cordoned bool) (NodeStatus, error) {
 	if err := a.assign(ctx, name, ownership.Role{Cordoned: cordoned}); err != nil {
 		return NodeStatus{}, err
@@ -131,8 +132,8 @@ func (a *Nodes) Cordon(ctx context.Context, name string, cordoned bool) (NodeSta
 	return a.node(ctx, name)
 }
 
-// Drain moves everything from a node to others, and returns when that is done, or has been undone. If ctx
-// ends before, the drain continues.
+// Drain moves all jobs off a node and waits until the drain finishes or is canceled. If ctx is done first, the drain
+// continues in the background.
 func (a *Nodes) Drain(ctx context.Context, name string) (NodeStatus, error) {
 	if err := a.assign(ctx, name, ownership.Role{Draining: true}); err != nil {
 		return NodeStatus{}, err
@@ -211,7 +212,7 @@ func nodeUnreachable(name string, err error) *errcode.Error {
 	}
 }
 
-// setRole sets the role of this node, which is announced to others and kept in the lease.
+// setRole sets this node's role, which is announced to other nodes and stored in the lease.
 func (a *Nodes) setRole(ctx context.Context, role ownership.Role) error {
 	storing, cancel := context.WithTimeout(ctx, storeWait)
 	defer cancel()
@@ -227,7 +228,7 @@ func (a *Nodes) setRole(ctx context.Context, role ownership.Role) error {
 	return err
 }
 
-// ServeRole sets the role of this node for another node.
+// ServeRole handles another node's request to set this node's role.
 func (a *Nodes) ServeRole(ctx context.Context, c *clusterpb.RoleCall) (*clusterpb.RoleResult, error) {
 	return &clusterpb.RoleResult{}, a.setRole(ctx, ownership.Role{Draining: c.GetDraining(), Cordoned: c.GetCordoned()})
 }

@@ -30,7 +30,7 @@ func (a *Nodes) Remove(ctx context.Context, name string) error {
 		return errcode.Errorf(errcode.State, "cannot remove a running node; stop it first")
 	}
 	lease.Removed = true
-	body, _ := proto.Marshal(lease) // it was just decoded
+	body, _ := proto.Marshal(lease) // cannot fail: it was just decoded
 	if _, err := a.Records.CompareAndSwap(ctx, ownership.LeasePrefix+name, body, version); err != nil {
 		return backend.StoreError(err)
 	}

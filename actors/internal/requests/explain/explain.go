@@ -30,7 +30,7 @@ type Explainer struct {
 	Router *router.Router
 	Lister *lists.Lister
 	Groups *groups.Requests
-	// GateLimit names the limit of a host for which the requests of some work wait, or returns "".
+	// GateLimit names the host limit that a job's requests are waiting on, or returns "".
 	GateLimit func(*request.Spec) string
 }
 
@@ -47,8 +47,8 @@ func (e *Explainer) Explain(ctx context.Context, id string) (*record.View, []str
 	return res.View, append(res.Reasons, e.troubles(id)...), nil
 }
 
-// troubles names the nodes that cannot work, for the work with the given id. Only the default namespace
-// gets the causes, which may name the servers and folders of other namespaces.
+// troubles describes the degraded nodes, for explaining the job with the given ID. Causes are included only for the
+// default namespace, because they may reveal other namespaces' servers and folders.
 func (e *Explainer) troubles(id string) (sentences []string) {
 	t := e.Router.Topology()
 	if t == nil {
@@ -65,12 +65,12 @@ func (e *Explainer) troubles(id string) (sentences []string) {
 	return sentences
 }
 
-// Serve explains a transfer of this node to another node.
+// Serve handles another node's request to explain a local transfer.
 func (e *Explainer) Serve(ctx context.Context, c *clusterpb.ExplainCall) (*clusterpb.Result, error) {
 	return e.Router.ServeExplain(ctx, c, e.here)
 }
 
-// here explains a transfer of this node.
+// here explains a transfer on this node.
 func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 	res := e.Router.Local(ctx, &message.Get{ID: id})
 	if res.Err != nil {
@@ -97,7 +97,7 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 		Gate:             e.GateLimit(&res.View.State.Spec),
 	}
 	sentences := reasons(&res.View.State, waiting, now)
-	for i, sentence := range sentences { // they may quote a server
+	for i, sentence := range sentences { // sentences may contain text from a server
 		sentences[i] = chars.EscapeInvalid(sentence)
 	}
 	return &message.Result{View: res.View, Reasons: sentences}

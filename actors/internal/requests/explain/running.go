@@ -22,7 +22,7 @@ type progress struct {
 	Host string
 	// InFlight is the number of bytes that have been transferred but are not stored yet.
 	InFlight int64
-	// Gate names the limit of a host for which requests wait, or is "".
+	// Gate names the host limit that requests are waiting on, or is "".
 	Gate string
 }
 

@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/warm"
 )
 
-// The files of a sync or a warm set are held back by the same few limits, so a sample of them is
-// enough. Whatever does not respond within sampleTimeout is left out.
+// The files of a sync or warm set are held back by the same few limits, so a sample is enough. Responses that take
+// longer than sampleTimeout are ignored.
 const (
 	sampleSize    = 8
 	sampleTimeout = 3 * time.Second
@@ -44,13 +44,13 @@ func (e *Explainer) WarmLimits(ctx context.Context, set *warm.State) []string {
 			ids = append(ids, item.Transfer)
 		}
 	}
-	if len(ids) > sampleSize { // the first probably run, and the last wait
+	if len(ids) > sampleSize { // the first are probably running and the last waiting
 		ids = slices.Delete(ids, sampleSize/2, len(ids)-sampleSize/2)
 	}
 	return distinct(collect(ctx, ids, e.limitsOfTransfer))
 }
 
-// openBatches returns the first batches of a sync that have not ended.
+// openBatches returns the IDs of a sync's first few unfinished batches.
 func (e *Explainer) openBatches(ctx context.Context, name string) (ids []string) {
 	var sync recordpb.Sync
 	at := record.Address{Kind: record.KindSync, ID: name}
@@ -65,7 +65,7 @@ func (e *Explainer) openBatches(ctx context.Context, name string) (ids []string)
 	return ids
 }
 
-// largeFiles returns some transfers of a sync that wait, and some that run.
+// largeFiles returns a sample of a sync's waiting and running transfers.
 func (e *Explainer) largeFiles(ctx context.Context, name string) (ids []string) {
 	prefix := syncid.Prefix(name)
 	for _, phase := range []transfer.Phase{transfer.PhaseQueued, transfer.PhasePaused, transfer.PhaseRunning} {
@@ -112,7 +112,7 @@ func collect(ctx context.Context, ids []string, limitsOf func(context.Context, s
 	return slices.Concat(found...)
 }
 
-// distinct returns each sentence that names a limit once.
+// distinct returns the sentences that describe a limit, without duplicates.
 func distinct(sentences []string) (limits []string) {
 	for _, s := range sentences {
 		if s != "" && s != admission.AboutToRun && !slices.Contains(limits, s) {

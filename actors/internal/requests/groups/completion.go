@@ -23,7 +23,7 @@ func (s *Requests) CreateCompletion(ctx context.Context, spec completion.Spec) (
 	return s.createCompletion(ctx, message.OpCreate, completion.State{Spec: spec})
 }
 
-// RecreateCompletion is like CreateCompletion, but replaces a group that has ended. If the group only waits for a
+// RecreateCompletion is like CreateCompletion, but replaces a finished group. If the group is only waiting for a
 // failing task, that task first gets an extra attempt.
 func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
 	c, created, err := s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
@@ -40,11 +40,12 @@ func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec)
 	return c, created, err
 }
 
-// attemptWait is how long RecreateCompletion waits for an extra attempt. It is less than the timeout of a client's call.
+// attemptWait is how long RecreateCompletion waits for an extra attempt. It is shorter than the client's request
+// timeout.
 const attemptWait = 20 * time.Second
 
-// attemptFailingTask makes an extra attempt at a group's task if the last one failed, and returns the group afterward
-// and whether that attempt failed. The attempt continues if it takes longer than attemptWait.
+// attemptFailingTask retries a group's task once if its last attempt failed. It returns the updated group and whether
+// the retry failed. A retry that takes longer than attemptWait continues in the background.
 func (s *Requests) attemptFailingTask(ctx context.Context, id string) (Completion, bool) {
 	ctx, cancel := context.WithTimeout(ctx, attemptWait)
 	defer cancel()
@@ -97,13 +98,14 @@ func completionAt(id string) record.Address {
 	return record.Address{Kind: record.KindCompletion, ID: id}
 }
 
-// EnableCompletion closes a group and lets it fire. It does nothing if the group is enabled.
+// EnableCompletion closes a group to new members and allows it to trigger its task. It does nothing if the group is
+// already enabled.
 func (s *Requests) EnableCompletion(ctx context.Context, id string) (Completion, error) {
 	return s.askCompletion(ctx, id, message.OpEnable)
 }
 
-// CancelCompletion ends a group without its task, and fails if that may have started. It does nothing if the group
-// was canceled before.
+// CancelCompletion finishes a group without running its task. It fails if the task may already have started, and does
+// nothing if the group is already canceled.
 func (s *Requests) CancelCompletion(ctx context.Context, id string) (Completion, error) {
 	err := entity.Ask(ctx, s.cluster, completionAt(id), message.OpCancel, &clusterpb.Empty{}, nil)
 	if err == nil || (errcode.Has(err, errcode.State) && s.cancelWaitingTask(ctx, id)) {
@@ -115,7 +117,8 @@ func (s *Requests) CancelCompletion(ctx context.Context, id string) (Completion,
 	return Completion{}, err
 }
 
-// cancelWaitingTask cancels a group's command that is waiting for its first permit, and reports whether the group ended.
+// cancelWaitingTask cancels a group's command if it is still waiting for its first permit, and reports whether the
+// group finished.
 func (s *Requests) cancelWaitingTask(ctx context.Context, id string) bool {
 	t, err := s.askTask(ctx, completion.TaskID(id, ""), message.OpCancelWaiting)
 	to, report := EndOfTask(&t.State)
@@ -134,7 +137,7 @@ func (s *Requests) askCompletion(ctx context.Context, id, op string) (Completion
 func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]Completion, bool, error) {
 	read := s.Completion
 	if _, recent := s.rollbacks.Recent(); recent {
-		ctx = entity.WithHealthy(ctx) // the actors of groups do not know of rollbacks
+		ctx = entity.WithHealthy(ctx) // group actors are unaware of rollbacks
 		read = func(ctx context.Context, id string) (Completion, error) {
 			c, err := s.Completion(ctx, id)
 			c.CheckRollbacks(ctx, s.cluster, s.rollbacks)
@@ -146,12 +149,12 @@ func (s *Requests) Completions(ctx context.Context, after string, limit int) ([]
 	})
 }
 
-// DeleteCompletion removes a group that has ended, or has no members. With force, it removes any open group.
+// DeleteCompletion removes a group that is finished or has no members. With force, it also removes any open group.
 func (s *Requests) DeleteCompletion(ctx context.Context, id string, force bool) error {
 	return entity.Ask(ctx, s.cluster, completionAt(id), message.OpDelete, &clusterpb.DeleteCompletionCall{Force: force}, nil)
 }
 
-// withTask adds the group's task, if there is one that can be read.
+// withTask fills in the group's task, if it exists and is readable.
 func (s *Requests) withTask(ctx context.Context, c Completion) (Completion, error) {
 	if c.State.TaskID == "" {
 		return c, nil

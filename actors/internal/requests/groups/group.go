@@ -38,7 +38,7 @@ func (s *Requests) ensureGroup(ctx context.Context, name string) error {
 	}
 	_, _, err = s.CreateGroup(ctx, group.Spec{Name: name, Behavior: group.Parallel})
 	if err != nil && backend.AsError(err).Code == errcode.IDConflict {
-		return nil // it was created meanwhile with other settings
+		return nil // created concurrently with different settings
 	}
 	return err
 }
@@ -51,8 +51,7 @@ func (s *Requests) groupExists(ctx context.Context, name string) (bool, error) {
 	return err == nil, err
 }
 
-// checkQuota refuses a group beyond the limit. The limit can be exceeded a little if several
-// groups are created at the same time.
+// checkQuota rejects a new group if the group limit is reached. Concurrent creations can exceed the limit slightly.
 func (s *Requests) checkQuota(ctx context.Context, name string) error {
 	exists, err := s.groupExists(ctx, name)
 	if exists || err != nil {
@@ -81,7 +80,7 @@ func (s *Requests) Group(ctx context.Context, name string) (Group, error) {
 	return decodeGroup(&res), nil
 }
 
-// Groups lists transfer groups by name, without their order.
+// Groups lists transfer groups by name, omitting the member order.
 func (s *Requests) Groups(ctx context.Context, after string, limit int) ([]Group, bool, error) {
 	page, more, err := entity.Page(ctx, s.cluster, record.KindGroup, after, limit, errcode.GroupNotFound, s.Group, func(name string, why *errcode.Error) Group {
 		return Group{State: group.State{Spec: group.Spec{Name: name}}, Err: why}
@@ -102,7 +101,7 @@ func (s *Requests) ChangeGroup(ctx context.Context, name string, c group.Change,
 	return decodeGroup(&res), nil
 }
 
-// DeleteGroup removes a group without live members.
+// DeleteGroup removes a group that has no unfinished members.
 func (s *Requests) DeleteGroup(ctx context.Context, name string) error {
 	return entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindGroup, ID: name}, message.OpDelete, &clusterpb.Empty{}, nil)
 }

@@ -26,8 +26,8 @@ func Join(ctx context.Context, through entity.Requester, completion, id string) 
 	return askLoaded(ctx, through, completion, message.OpJoin, id, nil)
 }
 
-// ResumeJoin is Join for a transfer whose creation may have been interrupted. A transfer that is older than
-// the group was meant for an earlier group with the same id, and runs without joining.
+// ResumeJoin is like Join, for a transfer whose creation may have been interrupted. A transfer that is older than the
+// group was meant for an earlier group with the same ID, and runs without joining.
 func ResumeJoin(ctx context.Context, through entity.Requester, completion, id string, created time.Time) *errcode.Error {
 	switch g, err := lookUp(ctx, through, completion, id); {
 	case err != nil:
@@ -38,7 +38,7 @@ func ResumeJoin(ctx context.Context, through entity.Requester, completion, id st
 	return Join(ctx, through, completion, id)
 }
 
-// askLoaded sends a request about a transfer to a completion group, and repeats it while the group loads its members.
+// askLoaded sends a completion group a request about a transfer, retrying while the group is loading its members.
 func askLoaded(ctx context.Context, through entity.Requester, completion, op, id string, res proto.Message) *errcode.Error {
 	for {
 		err := entity.Ask(ctx, through, completionAt(completion), op, &clusterpb.MemberCall{Id: id}, res)
@@ -51,13 +51,12 @@ func askLoaded(ctx context.Context, through entity.Requester, completion, op, id
 	}
 }
 
-// ReportMember tells a completion group the phase of a member.
+// ReportMember reports a member's phase to its completion group.
 func ReportMember(ctx context.Context, through entity.Requester, completion, id string, phase transfer.Phase) error {
 	return entity.Ask(ctx, through, completionAt(completion), message.OpMember, &clusterpb.MemberCall{Id: id, Status: string(phase)}, nil)
 }
 
-// CreateTask creates a task, if there is none with its id. It fails only when ctx ends or the task
-// is refused.
+// CreateTask creates a task unless one with the same ID exists. It fails only if ctx is done or the task is rejected.
 func CreateTask(ctx context.Context, through entity.Requester, sealer record.Sealer, state *task.State) error {
 	body := &recordpb.Task{}
 	if err := record.EncodeTask(body, state, sealer); err != nil {

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Members of groups.
+// This file manages group membership.
 
 // AddToCompletion adds transfers to an open group.
 func (s *Requests) AddToCompletion(ctx context.Context, id string, transfers []string) (Completion, error) {
@@ -32,8 +32,8 @@ func (s *Requests) AddToCompletion(ctx context.Context, id string, transfers []s
 	return s.Completion(ctx, id)
 }
 
-// AddMember sets the group in the record of an existing transfer, and adds the transfer to the group. If
-// the group refuses, the record is changed back.
+// AddMember sets the group in an existing transfer's record and adds the transfer to the group. If the group rejects
+// the transfer, the record change is reverted.
 func (s *Requests) AddMember(ctx context.Context, id, member string) error {
 	before, err := SetGroup(ctx, s.cluster, id, member)
 	if err != nil {
@@ -48,7 +48,7 @@ func (s *Requests) AddMember(ctx context.Context, id, member string) error {
 	// The group ignored any report that came before the join.
 	view, err := s.cluster.Get(ctx, member)
 	if err == nil && view.State.Phase.Terminal() {
-		_ = ReportMember(ctx, s.cluster, id, member, view.State.Phase) // enabling the group checks all members
+		_ = ReportMember(ctx, s.cluster, id, member, view.State.Phase) // on error, enabling the group rechecks all members
 	}
 	return err
 }
@@ -75,7 +75,7 @@ func SetGroup(ctx context.Context, through entity.Requester, id, member string) 
 	return t, err
 }
 
-// CheckNew refuses a new transfer whose groups would refuse it, before anything is written.
+// CheckNew rejects a new transfer that its groups would not accept, before the transfer is written.
 func CheckNew(ctx context.Context, s *Requests, spec *request.Spec) error {
 	if spec.Group != "" {
 		if err := s.ensureGroup(ctx, spec.Group); err != nil {
@@ -93,7 +93,7 @@ func CheckNew(ctx context.Context, s *Requests, spec *request.Spec) error {
 	if err == nil {
 		return nil
 	}
-	// The transfer may already exist, in which case this request is a repetition.
+	// The transfer may already exist, in which case this request is a retry.
 	if _, missing := s.cluster.Get(ctx, spec.ID); missing == nil {
 		return nil
 	}
@@ -112,8 +112,8 @@ func MustJoin(ctx context.Context, s *Requests, spec *request.Spec) (bool, error
 	return true, nil
 }
 
-// lookUp returns the phase, the error, the creation time and the task of a completion group, and whether it has a
-// member. The state is zero if there is no such group.
+// lookUp returns a completion group's phase, error, creation time and task, and whether member belongs to it. The state
+// is zero if the group does not exist.
 func lookUp(ctx context.Context, through entity.Requester, id, member string) (completion.State, error) {
 	if id == "" {
 		return completion.State{}, nil
@@ -128,7 +128,7 @@ func lookUp(ctx context.Context, through entity.Requester, id, member string) (c
 	return completion.State{}, nil
 }
 
-// undecidedError returns the error for taking a member away from an undecided group.
+// undecidedError returns the error for removing a member from a group that has not triggered its task yet.
 func undecidedError(op string, t *transfer.State) error {
 	return &errcode.Error{
 		Code:    errcode.State,

@@ -1,24 +1,24 @@
 package groups
 
-// The steps between the end of a group's last member and the delivery of its task. Tests stop a
-// node at each of them.
+// Crash points between a group's last member finishing and the delivery of the group's task. Tests stop a node at each
+// point.
 const (
-	// PointMemberRecorded: a member's record says that it has ended.
+	// PointMemberRecorded is reached after a member is recorded as finished.
 	PointMemberRecorded = "member-recorded"
-	// PointMemberReported: its completion group has been told.
+	// PointMemberReported is reached after the member's completion group is notified.
 	PointMemberReported = "member-reported"
-	// PointGroupDecided: the group is about to create its task.
+	// PointGroupDecided is reached just before the group creates its task.
 	PointGroupDecided = "group-decided"
-	// PointTaskCreated: the task's record exists.
+	// PointTaskCreated is reached after the task's record is written.
 	PointTaskCreated = "task-created"
-	// PointGroupTriggered: the group is recorded as triggered.
+	// PointGroupTriggered is reached after the group is recorded as triggered.
 	PointGroupTriggered = "group-triggered"
-	// PointAttemptBegun: an attempt is about to start.
+	// PointAttemptBegun is reached just before an attempt starts.
 	PointAttemptBegun = "attempt-begun"
-	// PointAttemptMade: the attempt has ended, and is not recorded yet.
+	// PointAttemptMade is reached after the attempt finishes but before it is recorded.
 	PointAttemptMade = "attempt-made"
-	// PointAttemptRecorded: the attempt is in the task's record.
+	// PointAttemptRecorded is reached after the attempt is saved in the task's record.
 	PointAttemptRecorded = "attempt-recorded"
-	// PointGroupEnded: the group's record says how its task ended.
+	// PointGroupEnded is reached after the task's outcome is saved in the group's record.
 	PointGroupEnded = "group-ended"
 )

@@ -14,21 +14,21 @@ import (
 	"godwit/transfer/task"
 )
 
-// Requests has the requests for all groups and tasks of a cluster. It is safe for concurrent use; its
-// errors are *errcode.Error.
+// Requests is a client for the groups and tasks in a cluster. It is safe for concurrent use. Its errors are
+// *errcode.Error.
 type Requests struct {
 	cluster   Router
 	sealer    record.Sealer
 	rollbacks *record.Rollbacks
-	// checkTask refuses a new or changed task that the access rules forbid, or whose record format some
-	// node does not know.
+	// checkTask rejects a new or updated task if the access rules forbid it or some node does not support its record
+	// format.
 	checkTask func(ns string, spec *task.Spec, format uint32) *errcode.Error
-	// timeout is how long a request waits for an entity that is moving.
+	// timeout is how long a request waits for an entity that is migrating.
 	timeout time.Duration
 }
 
-// NewRequests returns the requests for a cluster. CheckTask is applied to every new or changed task; timeout
-// is how long a request waits for an entity that is moving.
+// NewRequests returns a Requests for a cluster. checkTask is applied to every new or updated task. timeout is how long
+// a request waits for an entity that is migrating.
 func NewRequests(cluster Router, sealer record.Sealer, rollbacks *record.Rollbacks, checkTask func(ns string, spec *task.Spec, format uint32) *errcode.Error, timeout time.Duration) *Requests {
 	return &Requests{cluster: cluster, sealer: sealer, rollbacks: rollbacks, checkTask: checkTask, timeout: timeout}
 }
@@ -45,7 +45,7 @@ type Router interface {
 // Cluster sends requests to transfers, groups and tasks on all nodes.
 type Cluster interface {
 	entity.Requester
-	// Members returns all transfers of a group, including ended ones.
+	// Members returns all of a group's transfers, including finished ones.
 	Members(ctx context.Context, of record.Address) ([]message.Member, *errcode.Error)
 }
 

@@ -14,11 +14,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// CompletionResult is like [Requests.Completion], but sets MemberError and MemberWarning if the group has ended.
-// It also sets RollbackWarning.
+// CompletionResult is like [Requests.Completion], but also sets RollbackWarning and, if the group is finished,
+// MemberError and MemberWarning.
 func (s *Requests) CompletionResult(ctx context.Context, id string) (Completion, error) {
 	c, err := s.Completion(ctx, id)
-	if err == nil && c.State.Phase.Ended() { // only then, because clients poll unfinished groups
+	if err == nil && c.State.Phase.Ended() { // skipped for unfinished groups, which clients poll
 		err = s.rollbacks.Refresh(ctx)
 	}
 	c.CheckRollbacks(ctx, s.cluster, s.rollbacks)

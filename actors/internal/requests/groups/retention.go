@@ -18,9 +18,9 @@ func IsHeld(ctx context.Context, through entity.Requester, group, id string, fin
 	return err != nil || (g.HasMember(id) && g.HoldsMember(finished, time.Now()))
 }
 
-// PreparePurge refuses to delete a transfer that its completion group still needs. Once the group has recorded how
-// its members ended, users may delete them, unless the task submits transfers for them. If the group's event is still
-// to be delivered, PreparePurge saves what that event says about the transfer.
+// PreparePurge rejects deleting a transfer that its completion group still needs. Once the group has recorded its
+// members' outcomes, users may delete them, unless the task submits transfers for them. If the group's event is not
+// delivered yet, PreparePurge saves the transfer details that the event needs.
 func PreparePurge(ctx context.Context, s *Requests, records *record.Store, id string) error {
 	view, err := s.cluster.Get(ctx, id)
 	if err != nil {

@@ -20,16 +20,16 @@ import (
 const (
 	// maxMemberReads is how many members are read at a time.
 	maxMemberReads = 64
-	// groupPoll is the interval for checking a group that takes over members, or whose task is being attempted.
+	// groupPoll is the polling interval for a group that is adopting members or attempting its task.
 	groupPoll = 25 * time.Millisecond
-	// completedWait is how long a retry waits for the completed members to move.
+	// completedWait is how long a retry waits for completed members to move to the new group.
 	completedWait = 2 * time.Second
 )
 
-// RetryCompletion creates the group that retries an ended group; see [completion.RetrySpec]. A second call
-// returns the same group.
+// RetryCompletion creates a new group that retries a finished one; see [completion.RetrySpec]. Repeated calls return
+// the same group.
 func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, error) {
-	// The members are read first, because a retry that another call creates meanwhile takes them away.
+	// Read the members first, because a concurrent call may create the retry group and move them there.
 	parent, current, err := s.retrySource(ctx, id)
 	if err != nil {
 		return Completion{}, err
@@ -55,12 +55,12 @@ func (s *Requests) retrySource(ctx context.Context, id string) (g completion.Sta
 	return g, current, err
 }
 
-// currentStates returns the states of a group's unsuccessful members. An outage or a deadline can end
-// thousands of them, so large numbers are taken from the index.
+// currentStates returns the states of a group's unsuccessful members. An outage or a deadline can fail thousands of
+// them, so large numbers are read from the index.
 func (s *Requests) currentStates(ctx context.Context, g *completion.State) (completion.Current, error) {
 	current := completion.Current{}
 	if len(g.Unsuccessful) > maxMemberReads {
-		// The first ones are still read, because a message may name their files.
+		// The first members are still read in full, because a message may name their files.
 		after := index.Cursor{ID: g.Unsuccessful[maxMemberReads-1]}
 		listed, err := s.listBrief(ctx, index.Query{CompletionGroup: g.Spec.ID, Order: index.ByID, After: after})
 		if err != nil {
@@ -96,7 +96,7 @@ func (s *Requests) retryOf(ctx context.Context, parent *completion.State, curren
 		return Completion{}, err
 	case last.State.IsRetryOf(parent):
 		return last, nil
-	case last.State.Created.Before(parent.Created): // left over from an earlier group with the id of the parent
+	case last.State.Created.Before(parent.Created): // left over from an earlier group with the parent's ID
 		op = message.OpCreateAgain
 	}
 	spec, adopt, refused := completion.RetrySpec(*parent, current, time.Now().UTC())
@@ -111,8 +111,8 @@ func (s *Requests) retryOf(ctx context.Context, parent *completion.State, curren
 	return c, err
 }
 
-// adopted waits until a group has taken over its members and enabled itself, or until the timeout. The
-// unsuccessful members move first. A large number of completed ones is left to move in the background.
+// adopted waits until a group has adopted its members and enabled itself, or until the timeout. Unsuccessful members
+// move first. If there are many completed members, they finish moving in the background.
 func (s *Requests) adopted(ctx context.Context, c Completion, unsuccessful int) (Completion, error) {
 	began := time.Now()
 	retryCtx, cancel := context.WithTimeout(ctx, s.timeout)
@@ -130,8 +130,9 @@ func (s *Requests) adopted(ctx context.Context, c Completion, unsuccessful int) 
 	return c, nil
 }
 
-// noteRetry tells a failed group if its retry exists, which ends its attention. Each read does so, because the
-// creator of the retry may have died first, or may be of an earlier release. The next read makes up for an error.
+// noteRetry notifies a failed group if its retry group exists, so that it stops needing attention. Every read does
+// this, because the retry's creator may have crashed first or may run an older release. Errors are ignored because the
+// next read tries again.
 func (s *Requests) noteRetry(ctx context.Context, g *completion.State) {
 	if !g.AwaitsRetry() {
 		return
@@ -143,7 +144,8 @@ func (s *Requests) noteRetry(ctx context.Context, g *completion.State) {
 	}
 }
 
-// noteNoRetry adds to the error of a failed group why it cannot be retried. Errors are left to the retry.
+// noteNoRetry appends the reason why a failed group cannot be retried, if any, to the group's error. Lookup errors are
+// ignored, since an actual retry reports them.
 func (s *Requests) noteNoRetry(ctx context.Context, g *completion.State) {
 	if !g.AwaitsRetry() || g.Err == nil {
 		return

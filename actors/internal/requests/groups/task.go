@@ -34,7 +34,7 @@ func ReadTask(ctx context.Context, through entity.Requester, id string) (task.St
 	return DecodeTask(&res).State, nil
 }
 
-// TryTaskAgain asks for an extra attempt; see [task.TryAgain].
+// TryTaskAgain requests an extra attempt; see [task.TryAgain].
 func TryTaskAgain(ctx context.Context, through entity.Requester, id string) error {
 	at := record.Address{Kind: record.KindTask, ID: id}
 	return entity.Ask(ctx, through, at, message.OpTryAgain, &clusterpb.Empty{}, nil)
@@ -48,7 +48,7 @@ func (s *Requests) RedeliverTask(ctx context.Context, id string) (Task, error) {
 	return s.askTask(ctx, id, message.OpRedeliver)
 }
 
-// deliverableTask returns a task, or an error if it reports the members of a group that no longer exists.
+// deliverableTask returns a task, or an error if the task belongs to a completion group that was removed or replaced.
 func (s *Requests) deliverableTask(ctx context.Context, id string) (Task, error) {
 	found, err := s.Task(ctx, id)
 	t := &found.State
@@ -90,8 +90,8 @@ func (s *Requests) UpdateTask(ctx context.Context, id string, spec task.Spec) (T
 	return DecodeTask(&res), nil
 }
 
-// DeleteTask deletes an ended task. The task's group is notified of the end first, because it would
-// otherwise consider the task lost.
+// DeleteTask deletes a finished task. It first reports the outcome to the task's group, which would otherwise consider
+// the task lost.
 func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 	found, err := s.Task(ctx, id)
 	if err != nil {
@@ -142,8 +142,9 @@ func (s *Requests) Tasks(ctx context.Context, after string, limit int) ([]Task, 
 	})
 }
 
-// EndOfTask returns the report of a task to its group. It is nil if no group waits for the task, or if the
-// task has not ended: it may have been redelivered since the report was queued.
+// EndOfTask returns the address of a task's group and the outcome report to send to it. The report is nil if no group
+// is waiting for the task, or if the task is unfinished, which happens when it was redelivered after the report was
+// queued.
 func EndOfTask(t *task.State) (record.Address, *recordpb.Task) {
 	if !t.Phase.Ended() || t.CompletionGroup == "" || t.Spec.Kind == task.Notification {
 		return record.Address{}, nil
@@ -161,11 +162,12 @@ type TaskCreator struct {
 	Cluster entity.Requester
 }
 
-// Create is [CreateTask], and also ensures that no later write of the calling actor outlives the task.
+// Create is like [CreateTask], but also ensures that the calling actor's later writes cannot survive a rollback that
+// loses the task.
 //
-// A rollback of the state store loses the last writes, but a write that follows it may succeed. So the actor
-// writes its own record, and the task is then read back. An earlier rollback shows in that read. A later one
-// cannot lose the task without the actor's write, on which all its next writes are conditional.
+// A state store rollback loses the most recent writes, but writes after the rollback may succeed. The actor therefore
+// writes its own record and then reads the task back. That read detects an earlier rollback. A later rollback cannot
+// lose the task without also losing the actor's write, on which all its later writes are conditional.
 func (c TaskCreator) Create(ctx context.Context, state *task.State, flush owner.Flush) error {
 	records := c.Config.Records
 	for {

@@ -19,12 +19,13 @@ import (
 type Completion struct {
 	State completion.State
 	ETag  string
-	// Total, Completed, Failed and Canceled count members; WaitingOn has some that have not ended.
+	// Total, Completed, Failed and Canceled are member counts. WaitingOn lists some of the unfinished members.
 	Total, Completed, Failed, Canceled int
 	WaitingOn                          []string
 	// Task is nil before the group has fired, and if the group has no task.
 	Task *Task
-	// MemberError and MemberWarning describe the first member with each; see [Requests.CompletionResult].
+	// MemberError and MemberWarning describe the first member with an error and with a warning; see
+	// [Requests.CompletionResult].
 	MemberError, MemberWarning *errcode.Error
 	// RollbackWarning is set by [Completion.CheckRollbacks].
 	RollbackWarning *errcode.Error
@@ -43,7 +44,7 @@ func (c *Completion) CheckRollbacks(ctx context.Context, through entity.Requeste
 	}
 }
 
-// Attention returns why a person should look at the group or its task, or nil.
+// Attention returns the reason why the group or its task needs attention, or nil.
 func (c *Completion) Attention() *errcode.Error {
 	if c.Task != nil {
 		return c.Task.State.Attention()
@@ -55,7 +56,7 @@ func (c *Completion) Attention() *errcode.Error {
 type Task struct {
 	State task.State
 	ETag  string
-	// Sync is the name of the sync whose webhook or command this is, or "".
+	// Sync is the name of the sync that this webhook or command belongs to, or "".
 	Sync string
 }
 
@@ -63,11 +64,11 @@ type Task struct {
 type Group struct {
 	State group.State
 	ETag  string
-	// Total, Running, Queued and Paused count members that have not ended.
+	// Total, Running, Queued and Paused count unfinished members.
 	Total, Running, Queued, Paused int
-	// Order has the first members in the order in which they run; nil in lists.
+	// Order lists the first members in run order. It is nil in list results.
 	Order []string
-	// Err is why the group was set aside; only in lists.
+	// Err is the reason why the group was quarantined. It is set only in list results.
 	Err *errcode.Error
 }
 

@@ -24,7 +24,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Inspector is safe for concurrent use.
+// Inspector examines sources and destinations. It is safe for concurrent use.
 type Inspector struct {
 	Stores ends.Stores
 	Access access.Namespaces
@@ -32,9 +32,9 @@ type Inspector struct {
 
 // Comparison is the result of comparing the destination of a download with its source.
 type Comparison struct {
-	// Unchanged: the destination holds the content that the source has now.
+	// Unchanged is true if the destination matches the source's current content.
 	Unchanged bool
-	// Source is nil if the source was not asked.
+	// Source is nil if the source was not queried.
 	Source *current.Source
 	// Response is the response that describes Source.
 	Response content.Response
@@ -68,7 +68,7 @@ func (in *Inspector) CompareWith(ctx context.Context, spec *request.Spec, there 
 		},
 		readSource: func() ([]content.Checksum, error) { return in.readSource(ctx, spec) },
 		readDestination: func(there *current.Destination) error {
-			there.Checksums, _ = readChecksums(ctx, in.downloadedFile(ctx, spec), there.ETag, policy.Checksums) // unreadable is outdated
+			there.Checksums, _ = readChecksums(ctx, in.downloadedFile(ctx, spec), there.ETag, policy.Checksums) // treat an unreadable file as outdated
 			return nil
 		},
 	}
@@ -87,7 +87,7 @@ func (in *Inspector) Destination(ctx context.Context, spec *request.Spec) (there
 	return AsDestination(info), err == nil
 }
 
-// AsDestination returns the description of a stored file that package current needs.
+// AsDestination converts a stored file's metadata to a [current.Destination].
 func AsDestination(info backend.Info) current.Destination {
 	there := current.Destination{
 		Size:     info.Size,
@@ -154,11 +154,11 @@ func (in *Inspector) askSources(ctx context.Context, spec *request.Spec, suffice
 	return Comparison{}, first
 }
 
-// askSource describes a source without fetching its content. It tries HEAD first, because some
-// links are valid for only one GET, and requests the first byte if the response does not suffice.
+// askSource describes a source without fetching its content. It tries HEAD first, because some links are valid for only
+// one GET, and requests the first byte if the HEAD response is insufficient.
 //
-// No request is conditional: a server responds to If-Modified-Since with 304 for an older version
-// too, and a 304 contains neither size nor URL.
+// The requests are never conditional: a server also responds to If-Modified-Since with 304 if it has an older version,
+// and a 304 contains neither size nor URL.
 func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url string, suffices func(*current.Source) bool) (Comparison, error) {
 	req := transferactor.RequestFor(&transfer.State{Spec: *spec}, url, 0, content.UnknownSize)
 	if spec.Method != "" && spec.Method != http.MethodGet {
@@ -177,7 +177,7 @@ func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url stri
 		return c, err
 	}
 	if e, ok := errors.AsType[*errcode.Error](err); ok && (e.Code == errcode.Range || e.Code == errcode.Status || e.Code == errcode.Timeout) {
-		req.Whole = true // the server may refuse ranges
+		req.Whole = true // the server may reject range requests
 		return in.describeSource(ctx, spec, req)
 	}
 	return c, err

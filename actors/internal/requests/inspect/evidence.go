@@ -10,16 +10,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// evidence fetches the facts that [current.Compare] asks for.
+// evidence lazily fetches the information that [current.Compare] needs.
 type evidence struct {
 	there current.Destination
-	// askSource may make a second request if the first description does not suffice.
+	// askSource describes the source. It may send a second request if the first response is insufficient.
 	askSource       func(suffices func(*current.Source) bool) (Comparison, error)
 	readSource      func() ([]content.Checksum, error)
 	readDestination func(*current.Destination) error
 }
 
-// compare fetches each fact at most once, the cheapest first.
+// compare runs the comparison, fetching each piece of information at most once, cheapest first.
 func (e *evidence) compare(remembered *current.Remembered, policy current.Policy) (c Comparison, err error) {
 	judge := func(source *current.Source) current.Status {
 		return current.Compare(source, e.there, remembered, policy)

@@ -20,7 +20,7 @@ import (
 type Inspected struct {
 	Response  content.Response
 	Validator content.Validator
-	// Name is the file name from the server with safe characters, "" if there is none.
+	// Name is the sanitized file name from the server, or "" if there is none.
 	Name string
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
@@ -41,7 +41,7 @@ func (in *Inspector) Inspect(ctx context.Context, spec request.Spec, known conte
 		head := spec
 		head.Method = http.MethodHead
 		found, err := in.inspect(hostgate.BeforeGET(ctx), head, known, 0)
-		// Opening a file on an SFTP server reveals nothing more, and a mailbox would delete the file.
+		// Opening a file on an SFTP server reveals nothing more, and a delete-on-read server would delete the file.
 		if err == nil && (spec.Source.Scheme().SSH || found.Unchanged || found.Name != "" || (!known.Empty() && !found.Validator.Empty())) {
 			return found, nil
 		}

@@ -14,11 +14,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// CheckResult fails with id.conflict unless the completed transfer done can stand in for spec, which repeats its
-// request and has the login. It also fails if a server is unreachable. It asks only the source of a move, and
-// applies no access rules.
+// CheckResult fails with id.conflict unless the completed transfer done satisfies spec, which repeats the same request
+// and carries the credentials. It also fails if a server is unreachable. The source is queried only for a move, and no
+// access rules are applied.
 //
-// A file that may have changed is read. If that lasts beyond readUntil, its metadata decides. Zero means no limit.
+// A file that may have changed is read. If reading does not finish by readUntil, the decision is based on metadata. A
+// zero readUntil means no limit.
 func (in *Inspector) CheckResult(ctx context.Context, spec *request.Spec, done *transfer.State, readUntil time.Time) error {
 	err := in.checkMoved(ctx, spec, done)
 	if err == nil && (spec.Direction != request.Upload || done.WritesFile()) {
@@ -62,7 +63,8 @@ func (in *Inspector) checkFile(ctx context.Context, spec *request.Spec, done *tr
 		return conflict(done, "the destination file no longer exists; use a different id")
 	case skips && done.Skipped && (spec.Direction == request.Upload || !done.ExaminesKept()):
 		return nil
-	// A web server that only accepts uploads may describe a page of its own. See TestStreamToAWebServer in node/systemtest.
+	// An upload-only web server may return metadata for one of its own pages. See TestStreamToAWebServer in
+	// node/systemtest.
 	case file.At.Scheme().TakesHTTPOptions() && there.Size != done.Done() && !servesFile(ctx, file):
 		return nil
 	case otherSize:
@@ -75,7 +77,7 @@ func (in *Inspector) checkFile(ctx context.Context, spec *request.Spec, done *tr
 	e := evidence{
 		there: there,
 		askSource: func(func(*current.Source) bool) (Comparison, error) {
-			return Comparison{Source: &current.Source{Missing: true}}, nil // Lenient then judges only the destination
+			return Comparison{Source: &current.Source{Missing: true}}, nil // makes Lenient check only the destination
 		},
 		readDestination: func(there *current.Destination) error { return readResult(ctx, spec, file, there, readUntil) },
 	}
@@ -121,7 +123,7 @@ func readResult(ctx context.Context, spec *request.Spec, f filemove.File, there 
 	}
 	there.Unreadable = true
 	if !spec.HasChecksum() {
-		there.Modified = time.Time{} // touch changes it too, so it is evidence only against a declared checksum
+		there.Modified = time.Time{} // touch also changes it, so use it only with a declared checksum
 	}
 	return nil
 }
@@ -143,8 +145,8 @@ func (in *Inspector) downloadedFile(ctx context.Context, spec *request.Spec) fil
 	return filemove.File{Backend: in.Stores.For(ctx).DestinationStore(spec), At: backend.At(spec.Destination.URL())}
 }
 
-// ResultMissing reports whether the file of the completed transfer done is known to be gone. spec has the same
-// destination, and the login.
+// ResultMissing reports whether the file written by the completed transfer done is known to be gone. spec has the same
+// destination and carries the credentials.
 func (in *Inspector) ResultMissing(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
 	result, err := in.resultFile(ctx, spec, done)
 	if err != nil {

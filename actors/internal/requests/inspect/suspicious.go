@@ -11,14 +11,16 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// Versions up to 0.6.0 have saved web pages in place of files, some without a warning.
+// Versions up to 0.6.0 could save a web page in place of the requested file, sometimes without a warning.
 
-// IsSuspicious reports whether the result of the completed transfer done is no proof for spec, which repeats it.
+// IsSuspicious reports whether the result of the completed transfer done may have the wrong content, and so cannot
+// satisfy the repeated request spec.
 func (in *Inspector) IsSuspicious(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
 	return done.HasContentWarning() || in.judgeSaved(ctx, spec, done) != webpage.Accept
 }
 
-// Disproves is like Doubts, but needs evidence. A repeated request that cannot replace the result fails only then.
+// Disproves is like [Inspector.IsSuspicious], but requires definite evidence that the content is wrong. A repeated
+// request that cannot replace the result fails only in that case.
 func (in *Inspector) Disproves(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
 	warning := done.Warning()
 	return (warning != nil && warning.Code.DisprovesContent()) || in.judgeSaved(ctx, spec, done) == webpage.Refuse
@@ -31,8 +33,8 @@ func (in *Inspector) judgeSaved(ctx context.Context, spec *request.Spec, done *t
 	return webpage.JudgeSaved(spec, done.Response, in.savedHead(ctx, spec))
 }
 
-// IsUnrecordedSuspicious is like Disproves for a result of size bytes whose record has expired. If the result is HTML, the
-// source shows whether that is right.
+// IsUnrecordedSuspicious is like Disproves, for a result of the given size whose record has expired. If the result is
+// HTML, it queries the source to check whether HTML is expected.
 func (in *Inspector) IsUnrecordedSuspicious(ctx context.Context, spec *request.Spec, size int64) bool {
 	if size > webpage.MaxSize {
 		return false
@@ -46,7 +48,8 @@ func (in *Inspector) IsUnrecordedSuspicious(ctx context.Context, spec *request.S
 	return sendsFile || webpage.JudgeSaved(spec, now.Response, head) == webpage.Refuse
 }
 
-// savedHead returns the first bytes of the destination, or nil if it cannot be read or may have any content.
+// savedHead returns the first bytes of the destination, or nil if it is unreadable or web page detection does not
+// apply.
 func (in *Inspector) savedHead(ctx context.Context, spec *request.Spec) []byte {
 	if spec.Direction == request.Upload || !webpage.Applies(spec, "") {
 		return nil

@@ -55,8 +55,7 @@ func (in *Inspector) CompareUpload(ctx context.Context, spec *request.Spec, last
 	return c.Unchanged, err
 }
 
-// Probe asks the destination of an upload for its protocol, and returns the session with which the upload begins.
-// It applies no access rules.
+// Probe detects the upload protocol of the destination and returns the initial session. It applies no access rules.
 func (in *Inspector) Probe(ctx context.Context, spec *request.Spec) (outgoing.Session, error) {
 	to := &spec.Destination
 	server, e := in.Stores.For(ctx).UploadsOf(spec, to.URL())
@@ -77,7 +76,7 @@ func (in *Inspector) Probe(ctx context.Context, spec *request.Spec) (outgoing.Se
 	return outgoing.Session{Protocol: choice.Protocol, Reason: choice.Reason}, nil
 }
 
-// uploadedFile returns the file that an upload has written, with the login of spec.
+// uploadedFile returns the file that an upload wrote, using the credentials in spec.
 func (in *Inspector) uploadedFile(ctx context.Context, spec *request.Spec, last *transfer.State) (filemove.File, error) {
 	b, err := in.Stores.For(ctx).Destination(spec)
 	at := backend.LocationOf(spec, spec.Destination)
@@ -86,12 +85,12 @@ func (in *Inspector) uploadedFile(ctx context.Context, spec *request.Spec, last 
 	return filemove.File{Backend: b, At: at}, err
 }
 
-// isAboutWrite reports whether a header of an upload describes its content or is its precondition.
+// isAboutWrite reports whether an upload header describes the content or is a precondition.
 func isAboutWrite(h place.Header) bool {
 	return strings.HasPrefix(h.Name, "Content-") || strings.HasPrefix(h.Name, "If-")
 }
 
-// describeResult describes the file of a transfer without opening it.
+// describeResult returns the metadata of a transfer's destination file without opening it.
 func describeResult(ctx context.Context, f filemove.File) (current.Destination, error) {
 	info, err := f.Backend.Stat(ctx, f.At)
 	switch {
@@ -105,8 +104,8 @@ func describeResult(ctx context.Context, f filemove.File) (current.Destination, 
 	return current.Destination{}, err
 }
 
-// isRefusal reports whether an error means that a server does not show a file. A web server that only
-// accepts uploads may respond with any status.
+// isRefusal reports whether err means that the server denies access to a file. An upload-only web server may respond
+// with any status.
 func isRefusal(err error, scheme place.Scheme) bool {
 	e := backend.AsError(err)
 	if scheme.TakesHTTPOptions() && e.Status != 0 {

@@ -31,12 +31,12 @@ func (in *Intake) Command(ctx context.Context, id string, ev transfer.Event, eta
 	return in.Router.Command(ctx, id, ev, etag)
 }
 
-// checkNotSuperseded refuses to retry an upload whose file another upload has written since the failure. A failed
-// transfer holds no destination, and background work retries it without being asked.
+// checkNotSuperseded rejects retrying an upload if another upload has written the same file since it failed. A failed
+// transfer does not reserve its destination, and background transfers are retried automatically.
 func (in *Intake) checkNotSuperseded(ctx context.Context, id string) error {
 	rec, unread := in.Records.Read(ctx, id)
 	if unread != nil {
-		return nil // the command reports it
+		return nil // the command itself reports the error
 	}
 	failed := rec.State()
 	q := sameDestination(failed)
@@ -53,7 +53,7 @@ func (in *Intake) checkNotSuperseded(ctx context.Context, id string) error {
 	return errcode.Errorf(errcode.State, "transfer %s uploaded a newer file to this destination; to replace it, start a new upload", newer.State.Spec.ID)
 }
 
-// hasWritten reports whether a completed transfer has done more than keep the file that it found.
+// hasWritten reports whether a completed transfer produced its destination, rather than just skipping an existing file.
 func hasWritten(s *transfer.State) bool {
 	return !s.Skipped || s.Spec.IfExists != request.IfExistsSkip
 }

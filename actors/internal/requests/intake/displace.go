@@ -22,24 +22,25 @@ import (
 	"godwit/transfer/warm"
 )
 
-// A transfer gives up its destination when a later one needs it, if [transfer.State.DisplacementBy] says so. So does a stream
-// that waits for content for ever, because its client was killed or refused by a proxy.
+// A transfer is canceled when a later one needs its destination, if [transfer.State.DisplacementBy] allows it. The same
+// applies to a stream that would wait for content forever because its client was killed or rejected by a proxy.
 
-// displaceDelay lets the client of a new stream begin its request, and lets a request that was just cut off end.
+// displaceDelay gives a new stream's client time to start its request, and an interrupted request time to finish.
 const displaceDelay = time.Second
 
 // displacePoll is the time between two attempts to cancel a stalled upload.
 const displacePoll = 100 * time.Millisecond
 
-// maxDisplaced bounds the transfers that one request cancels. Each node of a cluster may have one for a destination.
+// maxDisplaced limits how many transfers one request cancels. Each cluster node may have its own transfer for the same
+// destination.
 const maxDisplaced = 8
 
-// freeDestination is called when the destination of the new transfer t is busy. It reports whether another attempt to
-// create t may succeed, and returns the id of a transfer that it has canceled, or "". The argument requested means
-// that a caller has asked for t, and not a task, a sync or a warm set.
+// freeDestination tries to free the busy destination of the new transfer t. It returns the ID of a transfer that it
+// canceled, or "", and whether retrying the creation may succeed. requested is true if t comes from a client rather
+// than from a task, sync or warm set.
 func (in *Intake) freeDestination(ctx context.Context, t *transfer.State, requested bool) (displaced string, again bool) {
-	// The URL may be a tus endpoint, which takes many files. Without the probe, the upload of one file would refuse
-	// or cancel that of another. See TestUploadsShareAnEndpoint in node/systemtest.
+	// The URL may be a tus endpoint, which accepts many files. Without the probe, uploading one file would reject or
+	// cancel the upload of another. See TestUploadsShareAnEndpoint in node/systemtest.
 	if t.Spec.Outgoing.Protocol == outgoing.ProtocolAuto && !t.Spec.Destination.Scheme().ServesFiles() {
 		session, err := in.Inspector.Probe(ctx, &t.Spec)
 		if err != nil && !in.isKnownAsFile(ctx, t) {
@@ -65,10 +66,10 @@ func (in *Intake) freeDestination(ctx context.Context, t *transfer.State, reques
 			displaced = id
 		}
 	}
-	return displaced, true // a rival may also have finished meanwhile
+	return displaced, true // the conflicting transfer may also have finished by now
 }
 
-// isKnownAsFile reports whether an earlier upload has found that the URL of t names a file.
+// isKnownAsFile reports whether an earlier upload found that t's URL refers to a single file.
 func (in *Intake) isKnownAsFile(ctx context.Context, t *transfer.State) bool {
 	q := sameDestination(t)
 	q.Descending = true
@@ -76,19 +77,19 @@ func (in *Intake) isKnownAsFile(ctx context.Context, t *transfer.State) bool {
 	return earlier != nil
 }
 
-// sameDestination returns a query, without a limit, for the transfers that have the namespace and the destination of t.
+// sameDestination returns an unlimited query for the transfers with the same namespace and destination as t.
 func sameDestination(t *transfer.State) index.Query {
 	return index.Query{Namespace: namespace.Of(t.Spec.ID), Direction: t.Spec.Direction, Destination: index.DestinationKey(t)}
 }
 
-// displace cancels the transfer with an id if a later one displaces it, and reports whether it has. It waits while a
-// stalled upload refuses, because its response is due.
+// displace cancels the transfer with the given ID if later may displace it, and reports whether it did. It retries
+// while a stalled upload rejects the cancellation because it still expects a response.
 func (in *Intake) displace(ctx context.Context, id string, later *transfer.State, requested bool) bool {
 	deadline := time.Now().Add(message.DisplaceGrace + displaceDelay)
 	for {
 		displaced, err := in.tryDisplace(ctx, id, later, requested)
 		if !errcode.Has(err, errcode.State) || time.Now().After(deadline) || retry.Sleep(ctx, displacePoll) != nil {
-			return displaced // after any failure the destination stays busy, which the caller reports
+			return displaced // on failure, the caller reports the destination as busy
 		}
 	}
 }
@@ -103,7 +104,7 @@ func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.St
 	_, ofSync := syncid.SyncOf(id)
 	standalone := requested && !ofSync && !warm.IsRunID(earlier.Spec.CompletionGroup)
 	cancel := transfer.Cancel{By: later.Spec.CreatedBy, ByUser: later.Spec.CreatedByUser}
-	// Without the ETag, the command would also cancel a transfer that has just been resumed or got its content.
+	// Without the ETag, the command would also cancel a transfer that was just resumed or just received its content.
 	etag := view.ETag
 	switch why := earlier.DisplacementBy(later, standalone); {
 	case earlier.AwaitsContent() && !in.mayBeReceiving(ctx, id):
@@ -112,7 +113,8 @@ func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.St
 		cancel.Reason = "it was paused"
 	case why == transfer.DisplacedStalled:
 		cancel.Reason = "it was making no progress"
-		// Each attempt changes the ETag, and so does the revival after a crash, so the transfer itself checks again.
+		// Every attempt changes the ETag, as does resuming after a crash, so have the transfer recheck the condition
+		// instead.
 		cancel.IfStalled = true
 		etag = ""
 	default:
@@ -123,8 +125,8 @@ func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.St
 	return err == nil && view.State.Phase.Terminal(), err
 }
 
-// mayBeReceiving asks all nodes, because a client may send content to any of them. A node that does not respond
-// may be receiving it.
+// mayBeReceiving reports whether any node may be receiving content for a stream. It queries all nodes, because a client
+// may send content to any of them, and assumes that an unresponsive node is receiving.
 func (in *Intake) mayBeReceiving(ctx context.Context, id string) bool {
 	topology := in.Router.Topology()
 	if topology == nil || in.receiving.has(id) {
@@ -140,12 +142,12 @@ func (in *Intake) mayBeReceiving(ctx context.Context, id string) bool {
 	})
 }
 
-// ServeReceiving tells another node whether this node is receiving content for a stream.
+// ServeReceiving handles another node's query whether this node is receiving content for a stream.
 func (in *Intake) ServeReceiving(_ context.Context, c *clusterpb.GetCall) (*wrapperspb.BoolValue, error) {
 	return wrapperspb.Bool(in.receiving.has(c.GetId())), nil
 }
 
-// openRequests has a transfer's id once for each request that is sending its content.
+// openRequests tracks the requests that are sending stream content, with one transfer ID per request.
 type openRequests struct {
 	mu  sync.Mutex
 	ids []string

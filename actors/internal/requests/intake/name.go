@@ -11,12 +11,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// A user who has not typed the name of a file cannot know that another URL has the same name. The policy for
-// existing files therefore does not apply to the file of that URL.
+// A user who did not choose a file's name cannot know that another URL resolves to the same name. The policy for
+// existing files therefore does not apply to a file downloaded from that other URL.
 
-// AskName returns the name that the server of the source gives to its file, or "" if there is none.
+// AskName returns the file name suggested by the source server, or "" if there is none.
 func (in *Intake) AskName(ctx context.Context, spec request.Spec) (string, error) {
-	// The link may work only once, so it is not spent on a request that will be refused.
+	// Check access first, so that a single-use link is not wasted on a request that will be rejected.
 	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
 		return "", e
 	}
@@ -27,8 +27,8 @@ func (in *Intake) AskName(ctx context.Context, spec request.Spec) (string, error
 	return found.Name, err
 }
 
-// CheckName fails with name.collision if a transfer of another source writes to the destination of spec, or if the
-// result of such a transfer is still there.
+// CheckName fails with name.collision if a transfer from a different source is writing to spec's destination, or wrote
+// the file that is still there.
 func (in *Intake) CheckName(ctx context.Context, spec request.Spec) error {
 	_, err := in.checkName(ctx, spec)
 	return err
@@ -50,7 +50,7 @@ func (in *Intake) checkName(ctx context.Context, spec request.Spec) (*transfer.S
 	if last == nil {
 		return nil, err
 	}
-	rec, unread := in.Records.Read(ctx, last.State.Spec.ID) // in a list, the URLs from other nodes have no query
+	rec, unread := in.Records.Read(ctx, last.State.Spec.ID) // listed URLs from other nodes have no query string
 	if unread != nil {
 		return nil, unread
 	}
@@ -68,8 +68,8 @@ func (in *Intake) checkName(ctx context.Context, spec request.Spec) (*transfer.S
 		spec.Destination.NameInFolder(), other.Spec.ID)
 }
 
-// LockName locks a destination while it is checked and taken. Without the lock, a small file could be written
-// between the check of another transfer and its creation.
+// LockName locks a destination while it is checked and claimed. Without the lock, a small file could be written between
+// another transfer's check and its creation.
 func (in *Intake) LockName(destination string) (unlock func()) {
 	own := make(chan struct{})
 	for {
@@ -85,18 +85,19 @@ func (in *Intake) LockName(destination string) (unlock func()) {
 	}
 }
 
-// Name gives a running download the destination of spec, after the checks that a new download would get. If another
-// URL of the same list has that name, it adds a hash. The argument ordered is the time of its [transfer.State.Order].
+// Name assigns spec's destination to a running download, after the same checks as for a new download. If another URL in
+// the same list already uses that name, Name adds a hash to it. ordered is the time from the download's
+// [transfer.State.Submission].
 func (in *Intake) Name(ctx context.Context, spec request.Spec, ordered time.Time) error {
 	other, err := in.claimName(ctx, spec, ordered)
 	if other == nil || spec.ListID == "" || other.Spec.ListID != spec.ListID {
 		return err
 	}
-	rec, unread := in.Records.Read(ctx, other.Spec.ID) // other may lack the query of its URL
+	rec, unread := in.Records.Read(ctx, other.Spec.ID) // other's URL may have no query string
 	if unread != nil {
 		return unread
 	}
-	if sameSource(rec.State().Spec, &spec) { // the list was repeated, and a hash would lead to a second copy
+	if sameSource(rec.State().Spec, &spec) { // same list run again: a hashed name would create a duplicate
 		return err
 	}
 	spec.Destination.Place = spec.Destination.WithName(place.HashedName(spec.Destination.NameInFolder(), spec.Source.URL()))
@@ -132,7 +133,8 @@ func (in *Intake) claimName(ctx context.Context, spec request.Spec, ordered time
 	if _, err := in.Router.Command(ctx, spec.ID, transfer.Named{As: t}, ""); err != nil {
 		return nil, err
 	}
-	// The lock covers only this node. If two nodes claim a name at once, at least one of them sees the other now.
+	// The lock covers only this node. If two nodes claim a name concurrently, at least one of them sees the other in
+	// this final check.
 	return in.checkLateName(ctx, spec)
 }
 
@@ -145,7 +147,7 @@ func (in *Intake) checkLateName(ctx context.Context, spec request.Spec) (*transf
 	return other, err
 }
 
-// sameSource reports whether two transfers ask for the same file, although it may have changed between them.
+// sameSource reports whether two transfers request the same file, even if its content changed in between.
 func sameSource(earlier request.Spec, spec *request.Spec) bool {
 	earlier.BodyPin = spec.BodyPin
 	return place.IsRenewal(earlier.Source.URL(), spec.Source.URL()) && transfer.SameRequest(&earlier, spec)

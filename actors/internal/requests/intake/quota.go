@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// recountAfter is how long a node relies on a count of the waiting transfers of a namespace.
+// recountAfter is how long a node caches a namespace's count of waiting transfers.
 const recountAfter = time.Second
 
 // Quota limits the number of waiting transfers per namespace. A node requests the counts of
@@ -27,7 +27,7 @@ const recountAfter = time.Second
 // store.
 type Quota struct {
 	Namespaces namespace.Directory
-	// Counts returns the numbers for the namespace of its context.
+	// Counts returns the transfer counts for the namespace in ctx.
 	Counts interface {
 		Summary(ctx context.Context) (lists.Summary, error)
 	}
@@ -36,25 +36,25 @@ type Quota struct {
 	}
 	Meter Meter
 
-	// backlogs has a *backlog for each namespace that has had a limit.
+	// backlogs maps each namespace that has ever had a limit to its *backlog.
 	backlogs sync.Map
 }
 
-// Meter must be safe for concurrent use and must not block.
+// Meter records quota metrics. It must be safe for concurrent use and must not block.
 type Meter interface {
 	// QuotaExceeded counts a transfer that was rejected because its namespace has too many waiting
 	// transfers.
 	QuotaExceeded(namespace string)
 }
 
-// backlog is a node's estimate of the waiting transfers of a namespace.
+// backlog is a node's estimate of the number of waiting transfers in a namespace.
 type backlog struct {
 	// mutex guards waiting and counted.
 	mutex   *semaphore.Weighted
 	waiting int
 	counted time.Time
-	// creating is a semaphore of which each creation in progress holds one unit. inProgress is the
-	// number of such creations.
+	// creating is a semaphore in which each in-progress creation holds one unit. inProgress is the number of such
+	// creations.
 	creating   *semaphore.Weighted
 	inProgress atomic.Int64
 	// exactCounts counts the calls of countExactly.
@@ -80,7 +80,7 @@ func (q *Quota) reserve(ctx context.Context, id string) (done func(), err error)
 	case reserved:
 		return b.done, nil
 	}
-	// A repeated call returns the transfer that it has created before.
+	// A retried call is not rejected if its transfer already exists.
 	if _, err := q.Transfers.Get(ctx, id); err == nil || backend.AsError(err).Code != errcode.NotFound {
 		return func() {}, err
 	}
@@ -92,7 +92,7 @@ func (q *Quota) reserve(ctx context.Context, id string) (done func(), err error)
 	return nil, e
 }
 
-// count returns how many transfers of a namespace have not ended and do not run.
+// count returns the number of idle, queued and paused transfers in a namespace.
 func (q *Quota) count(ctx context.Context, ns string) (waiting int, err error) {
 	summary, err := q.Counts.Summary(caller.WithNamespace(ctx, ns))
 	for _, phase := range []transfer.Phase{transfer.PhaseIdle, transfer.PhaseQueued, transfer.PhasePaused} {

@@ -16,7 +16,7 @@ import (
 // An upload or a move is compared with the transfer that has its id, because several of them may have
 // the same destination.
 
-// findRepeated is [Intake.FindResult] for an upload or a move.
+// findRepeated implements [Intake.FindResult] for an upload or a move.
 func (in *Intake) findRepeated(ctx context.Context, spec *request.Spec) (Result, error) {
 	last, err := in.Router.Get(ctx, spec.ID)
 	if errcode.Has(err, errcode.NotFound) {
@@ -37,7 +37,7 @@ func (in *Intake) findRepeated(ctx context.Context, spec *request.Spec) (Result,
 	return Result{Current: last}, nil
 }
 
-// unfinishedDownload returns the spec of the unfinished download that a command asks about, or nil.
+// unfinishedDownload returns the stored spec of the unfinished download with spec's derived ID, or nil.
 func (in *Intake) unfinishedDownload(ctx context.Context, spec *request.Spec) *request.Spec {
 	if spec.Direction == request.Upload || !spec.HasDerivedID() {
 		return nil
@@ -45,15 +45,15 @@ func (in *Intake) unfinishedDownload(ctx context.Context, spec *request.Spec) *r
 	if view, err := in.Router.Get(ctx, spec.ID); err != nil || view.State.Phase.Terminal() {
 		return nil
 	}
-	rec, err := in.Records.Read(ctx, spec.ID) // the URLs from other nodes have no query
+	rec, err := in.Records.Read(ctx, spec.ID) // URLs from other nodes have no query string
 	if err != nil {
 		return nil
 	}
 	return &rec.State().Spec
 }
 
-// sourceChanged reports whether an unfinished upload was created for another version of its source. A
-// source that cannot be examined is left to the upload.
+// sourceChanged reports whether an unfinished upload was created for a different version of its source. If the source
+// cannot be examined, it returns false and lets the upload handle the error.
 func (in *Intake) sourceChanged(ctx context.Context, spec *request.Spec, last *record.View) bool {
 	if spec.Direction != request.Upload || !spool.TakePins(spec, &last.State.Spec) {
 		return false
@@ -61,7 +61,8 @@ func (in *Intake) sourceChanged(ctx context.Context, spec *request.Spec, last *r
 	if in.Spool.RenewPins(ctx, spec) != nil {
 		return false
 	}
-	// After a chmod, a command with a derived id starts over with a new transfer. A chosen id cannot be replaced.
+	// After a chmod, a command with a derived ID starts over with a new transfer. A transfer with a user-chosen ID
+	// cannot be replaced.
 	repins := !spec.HasDerivedID() && last.State.CanRepin() && spool.OnlyStatusDiffers(&last.State.Spec, spec)
 	return !repins && last.State.SendsOtherVersion(spec)
 }
@@ -77,7 +78,7 @@ func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *reco
 		return false, nil // a new upload keeps the file without reading it
 	}
 	if sent.Skipped && sent.Spec.ComparesExisting() && strictness != current.Lenient {
-		return false, nil // the file is not the result of that upload, so the policy of spec applies to it
+		return false, nil // that upload did not write the file, so spec's policy applies
 	}
 	e := in.Spool.RenewPins(ctx, spec)
 	missing := e != nil && e.Code == errcode.SourceMissing
@@ -93,7 +94,7 @@ func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *reco
 	return unchanged, nil
 }
 
-// isRepetition reports whether an upload sends its content as an earlier one did.
+// isRepetition reports whether spec sends its content in the same way as an earlier upload.
 func isRepetition(spec, earlier *request.Spec) bool {
 	same := earlier.WithOptionsOf(spec)
 	if !spec.HasDerivedID() {
@@ -102,8 +103,8 @@ func isRepetition(spec, earlier *request.Spec) bool {
 	return !place.IsOtherSite(earlier.Site, spec.Site) && record.SameSpec(spec, &same)
 }
 
-// isMoved reports whether a completed move has done what spec asks for. A source that exists is a new
-// file, however much it resembles the earlier one.
+// isMoved reports whether a completed move already satisfies spec. If the source exists, it counts as a new file, even
+// if it looks identical to the moved one.
 func (in *Intake) isMoved(ctx context.Context, spec *request.Spec, last *record.View) (bool, error) {
 	moved := &last.State
 	sameEnds := moved.Spec.Source.Place == spec.Source.Place && moved.Spec.Destination.Place == spec.Destination.Place

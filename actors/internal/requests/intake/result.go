@@ -26,23 +26,23 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// A result outlives the record of its transfer. The token stored with the result contains a hash of
-// the request, so that an identical request recognizes the result.
+// A transfer's result outlives its record. The token stored with the result contains a hash of the request, so that an
+// identical request can recognize the result.
 
-// hashSize is the length of the hash of a request in bytes.
+// hashSize is the length of a request hash in bytes.
 const hashSize = 9
 
 // newNonce returns the nonce of a new transfer, which contains the hash of its request. The hash
 // is keyed, because every reader of the result can read its token, and the URL may contain a
 // password.
 func (in *Intake) newNonce(spec *request.Spec) string {
-	if spec.RemoveSource { // a later request for this source means another file
+	if spec.RemoveSource { // a later request for this source refers to a different file
 		return record.NewNonce() + in.markOf(spec)
 	}
 	return record.NewNonce() + hashRequest(in.ResultKeys()[0], spec) + in.markOf(spec)
 }
 
-// markOf returns the end of a nonce by which a sync recognizes the partial file of a lost transfer, or "".
+// markOf returns the nonce suffix that lets a sync recognize the partial file of a lost transfer, or "".
 func (in *Intake) markOf(spec *request.Spec) string {
 	_, ofSync := syncid.SyncOf(spec.ID)
 	if !ofSync || in.ClusterID == "" || !spec.Destination.Scheme().IsLocal() {
@@ -78,7 +78,7 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	if recorded && in.Inspector.Disproves(ctx, &t.Spec, &last.State) {
 		return false
 	}
-	var warning *errcode.Error // it stays with the result
+	var warning *errcode.Error // carried over to the new transfer
 	if recorded && last.State.HasContentWarning() {
 		warning = last.State.Warning()
 	}
@@ -86,7 +86,7 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 		return false
 	}
 	var remembered *current.Remembered
-	if recorded && onlyReads(&t.Spec) { // its record knows more than the token
+	if recorded && onlyReads(&t.Spec) { // the record has more detail than the token
 		remembered = rememberedOf(last)
 	}
 	byToken := remembered == nil && !t.Spec.Source.Scheme().IsStore()
@@ -98,7 +98,7 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 		}
 	}
 	if remembered == nil && t.KeepsEqual() {
-		return true // the token proves only the size, and reading a large file would outlast this call
+		return true // the token proves only the size, and a large file takes too long to read here
 	}
 	if byToken {
 		// No server is queried here; callers that need that check use FindResult.
@@ -115,8 +115,8 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	return true
 }
 
-// wroteForOtherUser reports whether the last download to the destination of spec has read its source as
-// another user. The token of a result does not include the user.
+// wroteForOtherUser reports whether the last download to spec's destination read its source as a different user. A
+// result's token does not include the user.
 func (in *Intake) wroteForOtherUser(ctx context.Context, spec *request.Spec) (bool, error) {
 	key := spec.Source.UserKey()
 	if key == "" {
@@ -126,12 +126,12 @@ func (in *Intake) wroteForOtherUser(ctx context.Context, spec *request.Spec) (bo
 	return last != nil && place.OtherUser(last.State.Spec.Source.UserKey(), key), err
 }
 
-// Result is what [Intake.FindResult] has found.
+// Result is the outcome of [Intake.FindResult].
 type Result struct {
 	// Current is the completed transfer whose result is current, or nil if the content must be copied.
 	Current *record.View
-	// SourceChanged: the transfer with the id is unfinished. It is an upload that cannot send what its source has
-	// now, or a download of another source.
+	// SourceChanged is true if the transfer with this ID is unfinished and is either an upload whose source has changed
+	// or a download from a different source.
 	SourceChanged bool
 }
 
@@ -175,8 +175,8 @@ func (in *Intake) findIdentical(ctx context.Context, spec *request.Spec) *record
 	return last
 }
 
-// FindIntact finds the completed download with the id and the destination of spec, if that destination still has
-// its result and the checksums of spec.
+// FindIntact finds the completed download with spec's ID and destination, if the destination still holds its result and
+// matches spec's checksums.
 func (in *Intake) FindIntact(ctx context.Context, spec request.Spec) (Result, error) {
 	if e := in.Access.Of(spec.ID).Check(ctx, &spec); e != nil {
 		return Result{}, e
@@ -220,7 +220,8 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 	if !spec.BodySource.IsZero() || (last != nil && !transfer.SameRequest(&last.State.Spec, &spec)) {
 		return nil, nil
 	}
-	// The files of export?day=1 and export?day=2 may have the same name, size and date.
+	// Without an ETag, the files at export?day=1 and export?day=2 are indistinguishable if they have the same name,
+	// size and date.
 	lacksTag := last != nil && last.State.Gen.Validator.ETag == ""
 	if policy.Overwrite && lacksTag && !place.IsRenewal(last.State.Spec.Source.URL(), spec.Source.URL()) {
 		return nil, nil
@@ -251,12 +252,12 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 	return res.View, nil
 }
 
-// changesHeaders reports whether spec may store its object with other headers than the download last did.
+// changesHeaders reports whether spec may store its object with different headers than the previous download did.
 func (in *Intake) changesHeaders(ctx context.Context, spec *request.Spec, last *record.View) bool {
 	if last.State.Skipped || !spec.Destination.Scheme().HasBuckets() {
 		return len(spec.ObjectHeaders) > 0
 	}
-	rec, err := in.Records.Read(ctx, last.State.Spec.ID) // snapshots from other nodes have no headers
+	rec, err := in.Records.Read(ctx, last.State.Spec.ID) // views from other nodes have no headers
 	if err != nil {
 		return true
 	}
@@ -274,7 +275,7 @@ func rememberedOf(last *record.View) *current.Remembered {
 	return remembered
 }
 
-// downloadStrictness returns how strictly to check whether spec has anything to do after the download lastID.
+// downloadStrictness returns how strictly to check whether the result of download lastID satisfies spec.
 func downloadStrictness(spec *request.Spec, lastID string, adopt bool) current.Strictness {
 	switch derived := spec.HasDerivedID(); {
 	case adopt, !onlyReads(spec):
@@ -287,7 +288,7 @@ func downloadStrictness(spec *request.Spec, lastID string, adopt bool) current.S
 	return current.ByVersion
 }
 
-// onlyReads reports whether the request of a download can be repeated just to compare its response.
+// onlyReads reports whether a download's request is safe to repeat just to compare the response.
 func onlyReads(spec *request.Spec) bool { return spec.Method == "" || spec.Method == http.MethodGet }
 
 // lastDownload returns the newest completed download that has the destination of spec and a
@@ -304,9 +305,10 @@ func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record
 	return in.first(ctx, q, func(s *transfer.State) bool { return s.Remembered() != nil })
 }
 
-// KeptFile returns a copy of a completed download of the list of spec, or nil. It prefers one from the same host.
+// KeptFile returns the state of a completed download from the same list as spec, or nil. It prefers one from the same
+// host.
 func (in *Intake) KeptFile(ctx context.Context, spec *request.Spec) *transfer.State {
-	// The index does not know lists, so only the newest downloads are read.
+	// The index cannot filter by list, so only the newest downloads are searched.
 	q := index.Query{Namespace: namespace.Of(spec.ID), Statuses: []string{transfer.PhaseCompleted.Status()}, Order: index.ByEnd, Descending: true, Limit: 100}
 	isOfList := func(s *record.View) bool { return spec.ListID != "" && s.State.Spec.ListID == spec.ListID }
 	for _, search := range []string{"//" + spec.Source.Host() + "/", ""} {
@@ -322,10 +324,10 @@ func (in *Intake) KeptFile(ctx context.Context, spec *request.Spec) *transfer.St
 	return nil
 }
 
-// firstPage is how many transfers first lists at a time. The first is nearly always the match.
+// firstPage is the page size used by first. The first transfer is nearly always the match.
 const firstPage = 4
 
-// first returns the first transfer of a list that matches, or nil.
+// first returns the first transfer in the results of q that satisfies matches, or nil.
 func (in *Intake) first(ctx context.Context, q index.Query, matches func(*transfer.State) bool) (*record.View, error) {
 	q.Limit = firstPage
 	for {

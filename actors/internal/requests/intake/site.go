@@ -10,11 +10,11 @@ import (
 	"godwit/transfer/request"
 )
 
-// siteOf returns the site for a transfer that is being created. If the transfer already
-// exists, it keeps its server, unless the current settings name a different one.
+// siteOf returns the site (the object store endpoints) for a transfer that is being created. An existing transfer keeps
+// its server unless the current settings name a different one.
 func (in *Intake) siteOf(ctx context.Context, spec *request.Spec) string {
 	site := place.CompleteSite(spec.Site, in.Stores.For(ctx).SiteOf(spec))
-	if site == "" || spec.Site != "" { // a large file has the site of its sync, even if that is AWS
+	if site == "" || spec.Site != "" { // a large file inherits its sync's site, even if that is AWS
 		return site
 	}
 	if view, err := in.Router.Get(ctx, spec.ID); err == nil && !place.IsOtherSite(view.State.Spec.Site, site) {
@@ -31,7 +31,7 @@ func (in *Intake) NewRequest(spec request.Spec, start bool) *message.Create {
 	return msg
 }
 
-// initialize completes the state of a new transfer, which has only its spec.
+// initialize fills in the state of a new transfer, of which only the spec is set.
 func (in *Intake) initialize(t *transfer.State, start bool) {
 	now := time.Now().UTC()
 	t.Nonce = in.newNonce(&t.Spec)

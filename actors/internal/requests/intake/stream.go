@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Supply stores the content of a stream and starts its transfer. The size is in bytes, and negative if it is
-// unknown. If r fails, the transfer keeps waiting for content.
+// Supply stores a stream's content and starts its transfer. size is in bytes, or negative if unknown. If reading r
+// fails, the transfer keeps waiting for content.
 func (in *Intake) Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.View, error) {
 	in.receiving.add(id)
 	defer in.receiving.remove(id)
@@ -32,7 +32,7 @@ func (in *Intake) Supply(ctx context.Context, id string, r io.Reader, size int64
 	return view, err
 }
 
-// refusesContent reports whether an error proves that the transfer has not taken the content.
+// refusesContent reports whether err proves that the transfer did not accept the content.
 func refusesContent(err error) bool {
 	switch backend.AsError(err).Code {
 	case errcode.State, errcode.NotFound, errcode.SizeExceeded, errcode.SizeShort, errcode.Presigned:

@@ -61,7 +61,7 @@ func (l *Lister) entitiesHere(ctx context.Context, c *clusterpb.EntityListCall) 
 	return found[string]{res.IDs, res.Shards}, nil
 }
 
-// ServeEntities handles a request from another node.
+// ServeEntities handles another node's request to list entities.
 func (l *Lister) ServeEntities(ctx context.Context, c *clusterpb.EntityListCall) (*clusterpb.EntityListResult, error) {
 	here, err := l.entitiesHere(ctx, c)
 	return &clusterpb.EntityListResult{Ids: here.values, Shards: here.shards}, err

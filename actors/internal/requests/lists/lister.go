@@ -28,21 +28,21 @@ type Config struct {
 	Registry message.Asker
 	Cluster  Cluster
 	Records  *record.Store
-	// StoreOverNetwork means that each request to Records takes time.
+	// StoreOverNetwork is true if Records is remote, so that each request has network latency.
 	StoreOverNetwork bool
-	// OnDemand is set for the node of a command, which decodes summaries only when it needs them.
+	// OnDemand is set on a CLI command's node, which decodes summaries lazily.
 	OnDemand   bool
 	Stores     ends.Stores
 	Throughput *Throughput
-	// Recent must be told about all writes of Records. It may be nil.
+	// Recent caches listed transfers. It must be notified of every write to Records. It may be nil.
 	Recent *Recent
 	// Warnings returns the descriptions of the node's warnings by name. It may be nil.
 	Warnings func() map[string]string
-	// Timeout is how long a list waits for transfers that move between nodes.
+	// Timeout is how long a list request waits for transfers that are moving between nodes.
 	Timeout time.Duration
 }
 
-// Cluster reaches the other nodes. A *router.Router implements it.
+// Cluster sends requests to other nodes. It is implemented by *router.Router.
 type Cluster interface {
 	Topology() *placement.Topology
 	Call(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error
@@ -54,7 +54,7 @@ type Cluster interface {
 type Lister struct {
 	cfg  Config
 	past pastRates
-	// collected has the reports of rates that this node has yet to forward.
+	// collected queues the rate reports that this node still has to forward.
 	collected chan *clusterpb.RateReport
 }
 
@@ -67,8 +67,8 @@ func New(cfg Config) *Lister {
 	}
 }
 
-// fromAll returns the parts of this node and of all others. The part of another node that fails is
-// the zero value, so the caller must check which shards the parts cover.
+// fromAll queries this node and all others in parallel and returns their results. If another node fails, its result is
+// the zero value, so the caller must check which shards the results cover.
 func fromAll[P any](
 	ctx context.Context,
 	l *Lister,
@@ -79,7 +79,7 @@ func fromAll[P any](
 	if topology == nil {
 		return nil, record.NotHere("")
 	}
-	// An outdated node would omit the records that it does not know.
+	// Skip outdated nodes, which would omit the records that they cannot decode.
 	others := slices.DeleteFunc(topology.Others(l.cfg.Node), func(m placement.Member) bool {
 		return m.Impairment == placement.Outdated && topology.Sidelined(&m)
 	})
@@ -103,14 +103,14 @@ func fromAll[P any](
 	return parts, nil
 }
 
-// found is what one node has found, and the shards that it has searched.
+// found holds one node's results and the shards that it searched.
 type found[T any] struct {
 	values []T
 	shards index.ShardSet
 }
 
-// findAll is like fromAll, but fails if no response covers some shards, because their entries would
-// seem to be missing. The error names op.
+// findAll is like fromAll, but fails if any shard is not covered by a response, because its entries would appear to be
+// missing. The error names op.
 func findAll[T any](
 	ctx context.Context,
 	l *Lister,

@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// This node's part of a list.
+// This file builds the local node's part of a list.
 
 // parallelReads is how many records one list reads in parallel.
 const parallelReads = 16
@@ -53,7 +53,7 @@ func (l *Lister) listHere(ctx context.Context, q index.Query) (part, error) {
 	}
 }
 
-// views returns the snapshots for entries, with the fields that the query needs.
+// views returns the views for entries, with the fields that the query needs.
 func (l *Lister) views(ctx context.Context, q *index.Query, entries []*index.Entry) ([]*record.View, error) {
 	if !q.Brief || q.Destination != "" {
 		return l.getAll(ctx, entries)
@@ -65,7 +65,7 @@ func (l *Lister) views(ctx context.Context, q *index.Query, entries []*index.Ent
 	return out, nil
 }
 
-// getAll reads the transfers of entries; one that was deleted meanwhile is nil.
+// getAll reads the transfers for entries. The result is nil for any transfer that was deleted in the meantime.
 func (l *Lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.View, error) {
 	out := make([]*record.View, len(entries))
 	group, ctx := errgroup.WithContext(ctx)
@@ -85,7 +85,7 @@ func (l *Lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.
 	return out, group.Wait()
 }
 
-// recall is like read, but reads a transfer at rest only once.
+// recall is like read, but caches transfers that are not running.
 func (l *Lister) recall(ctx context.Context, e *index.Entry) (*record.View, *errcode.Error) {
 	if e.Runs() || e.Fault != nil || l.cfg.Recent == nil {
 		return l.read(ctx, e)
@@ -95,7 +95,7 @@ func (l *Lister) recall(ctx context.Context, e *index.Entry) (*record.View, *err
 		return view, nil
 	}
 	view, err := l.read(ctx, e)
-	if err == nil && view.State.Phase == e.Phase() { // otherwise the transfer is changing
+	if err == nil && view.State.Phase == e.Phase() { // do not cache a transfer that is changing
 		keep(view)
 	}
 	return view, err
@@ -115,8 +115,8 @@ func (l *Lister) read(ctx context.Context, e *index.Entry) (*record.View, *errco
 	return res.View, nil
 }
 
-// recorded returns a transfer as recorded. It returns nil if the shard may have a newer state,
-// because the transfer is running, its command was killed, or this node did not write the record.
+// recorded returns a transfer's stored state. It returns nil if the shard may have a newer state, because the transfer
+// is running, its command was killed, or another node wrote the record.
 func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.View {
 	if e.Runs() || e.Fault != nil {
 		return nil
@@ -132,13 +132,12 @@ func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.View {
 	return view
 }
 
-// matchesSpec checks the conditions of q that need the transfer's spec, because an index entry
-// lacks the fields for them.
+// matchesSpec checks the conditions in q that need the transfer's spec, which an index entry does not contain.
 func (l *Lister) matchesSpec(ctx context.Context, q *index.Query, spec *request.Spec) bool {
 	return q.Destination == "" || !place.IsOtherSite(spec.Site, l.cfg.Stores.For(ctx).SiteOf(spec))
 }
 
-// ServeList handles a request from another node.
+// ServeList handles another node's request to list transfers.
 func (l *Lister) ServeList(ctx context.Context, c *clusterpb.ListCall) (*clusterpb.ListResult, error) {
 	part, err := l.listHere(ctx, queryFrom(c))
 	if err != nil {

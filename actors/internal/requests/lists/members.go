@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Members returns all transfers of a group, on all nodes, including those that have ended. It
-// fails while some of them move between nodes.
+// Members returns all of a group's transfers on all nodes, including finished ones. It fails while any of them are
+// moving between nodes.
 func (l *Lister) Members(ctx context.Context, of record.Address) ([]message.Member, *errcode.Error) {
 	here := func(ctx context.Context) (found[message.Member], error) {
 		return allPages(of, func(page *shardactor.Members) (*shardactor.FoundMembers, error) {
@@ -28,7 +28,8 @@ func (l *Lister) Members(ctx context.Context, of record.Address) ([]message.Memb
 	return findAll(ctx, l, "count members", here, there)
 }
 
-// membersPage keeps a response far below the size limit of requests between nodes.
+// membersPage is the page size for listing members. It keeps a response well below the size limit for messages between
+// nodes.
 const membersPage = 10_000
 
 // allPages returns the members on one node, and the shards that the node owned during every page
@@ -69,7 +70,7 @@ func (l *Lister) membersAt(ctx context.Context, to placement.Member, page *shard
 	return out, nil
 }
 
-// ServeMembers handles a request from another node.
+// ServeMembers handles another node's request to list a group's members.
 func (l *Lister) ServeMembers(ctx context.Context, c *clusterpb.CensusCall) (*clusterpb.CensusResult, error) {
 	of := record.Address{Kind: record.KindGroup, ID: c.GetGroup()}
 	if of.ID == "" {

@@ -8,55 +8,55 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Each node keeps the past rates of all nodes, so that the past of a node that dies stays known. Nothing
-// is written to the state store.
+// Each node keeps the rate history of all nodes, so that a node's history survives its death. Nothing is written to the
+// state store.
 
 const (
-	// rateInterval is the time that one value of a history covers.
+	// rateInterval is the time covered by one sample in a history.
 	rateInterval = window * time.Second
-	// keptIntervals is the length of a history, which is 15 minutes.
+	// keptIntervals is the number of samples in a history (15 minutes).
 	keptIntervals = 180
-	// reportDelay is how long a history waits for the reports of other nodes about an interval.
+	// reportDelay is how long to wait for other nodes' reports before an interval appears in a history.
 	reportDelay = time.Second
 )
 
-// RateHistory has the bytes per second in consecutive intervals, oldest first. The last interval ends at
-// End. Rates is nil if nothing has moved.
+// RateHistory holds the throughput in bytes per second for consecutive intervals, oldest first. The last interval ends
+// at End. Rates is nil if no data was transferred.
 type RateHistory struct {
 	End      time.Time
 	Interval time.Duration
 	Rates    []int64
 }
 
-// pastRates has the rates of all nodes in the last intervals. It is safe for concurrent use.
+// pastRates holds the recent rates of all nodes. It is safe for concurrent use.
 type pastRates struct {
-	// began is when this node started. It knows nothing about earlier intervals.
+	// began is when this node started. There is no data for earlier intervals.
 	began time.Time
 
 	mu sync.Mutex
-	// intervals is indexed by the number of an interval modulo its length. It has spare room for the
-	// intervals that a history does not show yet.
+	// intervals is a ring buffer indexed by interval number. It has spare capacity for intervals that are too recent to
+	// appear in a history.
 	intervals [keptIntervals + 2]intervalRates
 }
 
-// intervalRates has the bytes per second in one interval.
+// intervalRates holds the rates for one interval, in bytes per second.
 type intervalRates struct {
 	number              int64
 	byNode, byNamespace map[string]int64
 }
 
-// intervalAt returns the number of the last interval that has ended at t.
+// intervalAt returns the number of the last complete interval at time t.
 func intervalAt(t time.Time) int64 { return t.Unix() / window }
 
 func (p *pastRates) slot(number int64) *intervalRates {
 	return &p.intervals[number%int64(len(p.intervals))]
 }
 
-// add records the report of a node, unless it is known already.
+// add records a node's report, ignoring duplicates.
 func (p *pastRates) add(report *clusterpb.RateReport) {
 	number := intervalAt(report.GetEndTime().AsTime())
 	if now := intervalAt(time.Now()); number > now+1 || number <= now-keptIntervals {
-		return // the sender's clock is wrong, and its report would replace another interval
+		return // the sender's clock is wrong; do not overwrite another interval
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -93,12 +93,12 @@ func (p *pastRates) history(pick func(*intervalRates) int64) RateHistory {
 	return RateHistory{End: time.Unix(last*window, 0), Interval: rateInterval, Rates: rates}
 }
 
-// NodeRates returns what a node has moved for all namespaces.
+// NodeRates returns a node's throughput history across all namespaces.
 func (l *Lister) NodeRates(node string) RateHistory {
 	return l.past.history(func(r *intervalRates) int64 { return r.byNode[node] })
 }
 
-// ratesIn returns what all nodes have moved for a namespace.
+// ratesIn returns a namespace's throughput history across all nodes.
 func (l *Lister) ratesIn(ns string) RateHistory {
 	return l.past.history(func(r *intervalRates) int64 { return r.byNamespace[ns] })
 }

@@ -13,23 +13,23 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// At the end of an interval, each busy node sends its report to one node, the collector. The collector
-// forwards all reports together to all other nodes, and the nodes take turns at that. If each node sent its
-// report to all others, its messages would grow with the size of the cluster. An idle cluster sends nothing.
-// A report that is lost only leaves a dip in a chart.
+// At the end of each interval, every busy node sends its report to one node, the collector, which forwards all reports
+// in one batch to the other nodes. The collector role rotates. If every node broadcast its own report, each node's
+// message count would grow with the cluster size. An idle cluster sends nothing, and a lost report only causes a dip in
+// a chart.
 
 const (
 	// collectTime is how long a collector waits for more reports after the first.
 	collectTime = reportDelay / 2
 	// maxCollected is how many reports may wait to be forwarded.
 	maxCollected = 1024
-	// reportTimeout limits a call to the collector, and the calls to all nodes together.
+	// reportTimeout is the timeout for a call to the collector, and for a whole broadcast to all nodes.
 	reportTimeout = rateInterval / 3
-	// parallelReports is how many nodes get reports at a time.
+	// parallelReports is the maximum number of nodes that reports are sent to concurrently.
 	parallelReports = 16
 )
 
-// ReportRates reports this node's rates at the end of each interval, until ctx ends.
+// ReportRates reports this node's rates at the end of each interval until ctx is done.
 func (l *Lister) ReportRates(ctx context.Context) {
 	for {
 		end := time.Unix((intervalAt(time.Now())+1)*window, 0)
@@ -37,7 +37,7 @@ func (l *Lister) ReportRates(ctx context.Context) {
 			return
 		}
 		rates := l.cfg.Throughput.byNamespace()
-		if len(rates) == 0 || time.Now().Before(end) { // the clock was set back, and the interval ends later
+		if len(rates) == 0 || time.Now().Before(end) { // the clock was set back, so the interval is not over
 			continue
 		}
 		report := &clusterpb.RateReport{Node: l.cfg.Node, EndTime: timestamppb.New(end), Rates: rates}
@@ -48,7 +48,8 @@ func (l *Lister) ReportRates(ctx context.Context) {
 	}
 }
 
-// sendToCollector reports whether another node is the collector of the report's interval, and has accepted the report.
+// sendToCollector sends report to the collector for its interval. It returns false if this node is the collector or the
+// report was not accepted.
 func (l *Lister) sendToCollector(ctx context.Context, report *clusterpb.RateReport) bool {
 	topology := l.cfg.Cluster.Topology()
 	if topology == nil {
@@ -76,7 +77,7 @@ func (l *Lister) collect(report *clusterpb.RateReport) {
 	}
 }
 
-// ForwardRates sends the reports that this node collects to all other nodes, until ctx ends.
+// ForwardRates forwards the collected reports to all other nodes until ctx is done.
 func (l *Lister) ForwardRates(ctx context.Context) {
 	for {
 		var reports []*clusterpb.RateReport
@@ -108,7 +109,7 @@ func (l *Lister) sendToAll(ctx context.Context, call *clusterpb.RatesCall) {
 	})
 }
 
-// ServeRates records the reports that another node has sent.
+// ServeRates records rate reports from another node.
 func (l *Lister) ServeRates(_ context.Context, c *clusterpb.RatesCall) (*clusterpb.Empty, error) {
 	for _, report := range c.GetReports() {
 		l.past.add(report)

@@ -7,32 +7,32 @@ import (
 	"godwit/actors/record"
 )
 
-// maxRecent is how many transfers a [Recent] keeps.
+// maxRecent is the capacity of a [Recent], in transfers.
 const maxRecent = 2000
 
-// Recent keeps the transfers that lists have read, so that repeating a list reads no records. A transfer
-// is forgotten when this node writes its record, and is not used once its entry has changed, as it does
-// when its shard has been on another node. The zero value is ready to use and safe for concurrent use.
+// Recent caches the transfers read by list requests, so that repeating a request reads no records. A cached transfer is
+// evicted when this node writes its record, and is ignored once its index entry changes, for example after its shard
+// was on another node. The zero value is ready to use and safe for concurrent use.
 type Recent struct {
 	mu    sync.Mutex
 	byKey map[string]*recentTransfer
 }
 
-// recentTransfer has no snapshot while its record is being read.
+// recentTransfer is a cache entry. Its view is nil while the record is being read.
 type recentTransfer struct {
 	entry *index.Entry
 	view  *record.View
 }
 
-// Forget must be called after each attempt to write a record.
+// Forget evicts a record from the cache. It must be called after every attempt to write the record.
 func (r *Recent) Forget(key string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.byKey, key)
 }
 
-// find returns the kept snapshot of an entry. If there is none, it returns a function that keeps one. That
-// function has no effect if the record was written in the meantime, so an outdated snapshot is never kept.
+// find returns the cached view for an entry. On a miss, it returns a function that caches one. That function has no
+// effect if the record was written in the meantime, so a stale view is never cached.
 func (r *Recent) find(e *index.Entry) (_ *record.View, keep func(*record.View)) {
 	key := record.TransferKey(e.ID)
 	r.mu.Lock()

@@ -17,14 +17,13 @@ import (
 	"godwit/transfer/request"
 )
 
-// Transfers of nodes that are lost or cannot be reached are listed from their records. Nothing is
-// claimed or written.
+// Transfers on lost or unreachable nodes are listed from their stored records, without claiming or writing anything.
 
 // storedReads is how many records are read in parallel.
 const storedReads = 32
 
-// listStored returns, in order, the first transfers of some shards that match a query. It returns
-// up to one more than the query's limit.
+// listStored returns the first transfers in the given shards that match q, in order. It returns at most q.Limit+1
+// transfers.
 func (l *Lister) listStored(ctx context.Context, shards []int, q index.Query) ([]*record.View, *errcode.Error) {
 	ids, ended, err := l.storedIDs(ctx, shards, &q)
 	if err != nil {
@@ -36,7 +35,7 @@ func (l *Lister) listStored(ctx context.Context, shards []int, q index.Query) ([
 			return nil, err
 		}
 		if len(out) > q.Limit {
-			break // the others come later in the order
+			break // the remaining transfers sort after this page
 		}
 	}
 	for some := range slices.Chunk(ids, record.ListPage) {
@@ -57,7 +56,7 @@ func (l *Lister) addStored(ctx context.Context, page []*record.View, ids []strin
 		group.Go(panics.Func(ctx, func() error {
 			view, err := l.readStored(ctx, id)
 			if err != nil {
-				if err.Code == errcode.NotFound { // it was deleted meanwhile
+				if err.Code == errcode.NotFound { // deleted in the meantime
 					return nil
 				}
 				return err
@@ -118,7 +117,7 @@ func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (i
 	return ids, ended, nil
 }
 
-// readStored returns a transfer as recorded. A transfer with an invalid record is shown as failed.
+// readStored returns a transfer's stored state. A transfer with an invalid record is reported as failed.
 func (l *Lister) readStored(ctx context.Context, id string) (view *record.View, err *errcode.Error) {
 	defer func() {
 		if cause := recover(); cause != nil {

@@ -24,9 +24,9 @@ type Summary struct {
 	Transfers, Attention map[string]int
 	// Received and Sent are in bytes per second.
 	Received, Sent int64
-	// Rates has the bytes per second for each [request.Kind].
+	// Rates holds the bytes per second for each [request.Kind].
 	Rates map[string]int64
-	// History has the past values of the sum of Rates.
+	// History is the history of the combined Rates.
 	History RateHistory
 	// Complete reports whether every shard was counted and no count is based on an unverified
 	// summary.
@@ -36,7 +36,7 @@ type Summary struct {
 // summaryTimeout is the timeout for a node's response.
 const summaryTimeout = time.Second
 
-// Summary returns the sum of the numbers of all nodes for the namespace of ctx.
+// Summary returns the statistics for the namespace in ctx, summed over all nodes.
 func (l *Lister) Summary(ctx context.Context) (Summary, error) {
 	topology := l.cfg.Cluster.Topology()
 	if topology == nil {
@@ -49,7 +49,7 @@ func (l *Lister) Summary(ctx context.Context) (Summary, error) {
 	for i, m := range topology.Members {
 		if m.Serves() {
 			group.Go(panics.Func(ctx, func() error {
-				results[i], _ = l.Status(timeoutCtx, m, caller.Namespace(ctx)) // its shards are missing then
+				results[i], _ = l.Status(timeoutCtx, m, caller.Namespace(ctx)) // on error, the node's shards are not counted
 				return nil
 			}))
 		}
@@ -83,7 +83,7 @@ func sum(results []*clusterpb.StatusResult) Summary {
 	return out
 }
 
-// Status returns the counts of a node for one namespace, or for all if ns is "".
+// Status returns a node's counts for one namespace, or for all namespaces if ns is "".
 func (l *Lister) Status(ctx context.Context, m placement.Member, ns string) (*clusterpb.StatusResult, error) {
 	call := &clusterpb.StatusCall{Namespace: ns}
 	if m.Name == l.cfg.Node {

@@ -9,24 +9,23 @@ import (
 	"godwit/transfer/request"
 )
 
-// Throughput measures how many bytes per second the transfers of a node move, by namespace. The zero
-// value is ready to use and safe for concurrent use.
+// Throughput measures a node's transfer rate by namespace. The zero value is ready to use and safe for concurrent use.
 type Throughput struct {
 	received, sent namespaceRates
 	byKind         [len(request.Kinds)]namespaceRates
 	total          atomic.Int64
 }
 
-// Transferred counts n bytes for a kind of transfer. A byte that is received and sent counts once.
+// Transferred records n bytes for the given kind of transfer. A byte that is both received and sent counts once.
 func (t *Throughput) Transferred(ns string, kind request.Kind, n int64) {
 	t.byKind[slices.Index(request.Kinds[:], kind)].add(ns, n)
 	t.total.Add(n)
 }
 
-// Total returns the sum of all bytes that Transferred has counted.
+// Total returns the total number of bytes recorded by Transferred.
 func (t *Throughput) Total() int64 { return t.total.Load() }
 
-// byNamespace returns the bytes per second that Transferred has counted, without the idle namespaces.
+// byNamespace returns each active namespace's rate in bytes per second, as recorded by Transferred.
 func (t *Throughput) byNamespace() map[string]int64 {
 	rates := map[string]int64{}
 	for i := range t.byKind {
@@ -39,10 +38,10 @@ func (t *Throughput) byNamespace() map[string]int64 {
 	return rates
 }
 
-// Received counts n bytes that a transfer of a namespace has received.
+// Received records n bytes received by a transfer in namespace ns.
 func (t *Throughput) Received(ns string, n int64) { t.received.add(ns, n) }
 
-// Sent counts n bytes that a transfer of a namespace has sent.
+// Sent records n bytes sent by a transfer in namespace ns.
 func (t *Throughput) Sent(ns string, n int64) { t.sent.add(ns, n) }
 
 // window is the number of seconds over which a rate is averaged.
@@ -85,7 +84,7 @@ func (m *rateMeter) perSecond() int64 {
 	return sum / window
 }
 
-// namespaceRates has a rateMeter for each namespace. The zero value is ready.
+// namespaceRates holds a rateMeter for each namespace. The zero value is ready to use.
 type namespaceRates struct{ meters sync.Map }
 
 func (r *namespaceRates) add(ns string, n int64) {

@@ -30,9 +30,9 @@ type part struct {
 // List returns a page of transfers from all nodes. Limit must be at least 1. If the query selects a
 // node, a page may be short or empty although more follow.
 func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err error) {
-	// Brief snapshots have no owner.
+	// Brief views do not include the owner, which the Node filter needs.
 	q.Brief = q.Brief && q.Node == ""
-	if l.cfg.OnDemand { // decoding the summaries for the page may take longer than the timeout, which is for other nodes
+	if l.cfg.OnDemand { // decode the summaries first: this may exceed the timeout, which is meant for other nodes
 		if _, err := l.cfg.Registry.Ask(ctx, &shardactor.List{Query: q}); err != nil {
 			return index.Page{}, err
 		}
@@ -57,7 +57,7 @@ func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err 
 	return page, err
 }
 
-// notListed returns the error for transfers for which no node responds.
+// notListed returns the error for transfers that no node's response covers.
 func notListed() *errcode.Error {
 	e := record.NotHere("")
 	e.Op = "list transfers"
@@ -77,7 +77,7 @@ func pageOf(all part, q *index.Query) index.Page {
 	if n := len(page.Transfers); n > 0 && all.more {
 		page.Next = new(index.CursorOf(&page.Transfers[n-1].State, q.Order))
 	}
-	if q.Node != "" { // only records name the owner; filtering the finished page bounds the reads of one request
+	if q.Node != "" { // only records name the owner; filtering last bounds the reads per request
 		page.Transfers = slices.DeleteFunc(page.Transfers, func(s *record.View) bool { return s.Node != q.Node })
 	}
 	return page
@@ -100,7 +100,7 @@ func (l *Lister) listAll(ctx context.Context, q index.Query) (part, *errcode.Err
 	return all, nil
 }
 
-// listAt requests the part of another node.
+// listAt requests another node's part of a page.
 func (l *Lister) listAt(ctx context.Context, to placement.Member, q index.Query) (part, error) {
 	var res clusterpb.ListResult
 	if err := l.cfg.Cluster.Call(ctx, to, router.KindList, listCall(q), &res); err != nil {
@@ -119,8 +119,8 @@ func (l *Lister) listAt(ctx context.Context, to placement.Member, q index.Query)
 // prefixPage is how many transfers WithPrefix lists at a time.
 const prefixPage = 500
 
-// WithPrefix returns the qualified ids of all transfers that begin with a prefix. With an error, it
-// returns those that it has found so far.
+// WithPrefix returns the qualified IDs of all transfers that start with prefix. On error, it also returns the IDs found
+// so far.
 func (l *Lister) WithPrefix(ctx context.Context, prefix string) (ids []string, _ error) {
 	q := index.Query{Namespace: namespace.Of(prefix), Search: namespace.Plain(prefix), Brief: true, Limit: prefixPage}
 	for {

@@ -14,8 +14,8 @@ import (
 
 // Content describes the content of a download.
 type Content struct {
-	// Tag identifies the content: different content, of this transfer or another one, has a
-	// different tag. It has only digits, letters and hyphens.
+	// Tag identifies the content. Different content always has a different tag, even across transfers. It contains only
+	// digits, letters and hyphens.
 	Tag string
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
@@ -50,7 +50,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			store := h.destination(ctx, &state.Spec)
 			info, err := store.Stat(ctx, backend.At(state.Spec.Destination.URL()))
 			if err != nil {
-				return content, backend.StoreError(err) // a missing result is not a missing source
+				return content, backend.StoreError(err) // do not report a missing result as a missing source
 			}
 			content.Tag = publishedTag(state, info)
 			content.Size = info.Size
@@ -63,8 +63,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 	}
 }
 
-// tagOf returns the tag of a generation. It is derived from the token of its object, which is
-// unique.
+// tagOf returns a generation's tag, which is derived from its unique object token.
 func tagOf(g *transfer.Generation) string {
 	return fmt.Sprintf("%d-%x", g.Number, sha256.Sum256([]byte(g.Token)))[:34]
 }

@@ -14,12 +14,12 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// The hubs of all nodes exchange changes: each one polls those that own its watched transfers.
+// Hubs exchange changes by long polling: each hub polls the nodes that own the transfers it watches.
 
 const (
 	// pollTimeout is how long a poll waits for changes.
 	pollTimeout = time.Second
-	// maxViews is the limit for one response.
+	// maxViews is the maximum number of views in one response.
 	maxViews = 256
 	// retryDelay is the delay after a failed request.
 	retryDelay = 250 * time.Millisecond
@@ -50,7 +50,7 @@ func (h *Hub) updatePollers() {
 	}
 }
 
-// poll publishes the changes of another node until ctx ends.
+// poll polls another node and publishes its changes locally until ctx is done.
 func (h *Hub) poll(ctx context.Context, node placement.Member) {
 	call := &clusterpb.FollowCall{Reader: rand.Text()}
 	missed := false
@@ -69,7 +69,7 @@ func (h *Hub) poll(ctx context.Context, node placement.Member) {
 			return nil
 		})
 		if err != nil {
-			missed = true // an answer may have been on its way
+			missed = true // a response may have been lost
 			_ = retry.Sleep(ctx, retryDelay)
 			continue
 		}
@@ -82,7 +82,7 @@ func (h *Hub) poll(ctx context.Context, node placement.Member) {
 	}
 }
 
-// followers are the hubs of other nodes that poll the changes of this node.
+// followers tracks the hubs on other nodes that poll this node for changes.
 type followers struct {
 	own    *feed[*record.View]
 	sealer record.Sealer
@@ -93,7 +93,7 @@ type followers struct {
 
 type follower struct {
 	reader *reader[*record.View]
-	// busy means that a request of this follower is being served.
+	// busy is true while a request from this follower is being served.
 	busy bool
 	// expiry removes the follower.
 	expiry *time.Timer

@@ -6,16 +6,15 @@ import (
 	"sync"
 )
 
-// feed delivers the latest value of each key to any number of readers. A slow reader gets fewer
-// values, but never old ones, and does not block the publisher or other readers. The zero value is
-// ready.
+// feed delivers the latest value for each key to any number of readers. A slow reader skips intermediate values but
+// never gets stale ones, and does not block the publisher or other readers. The zero value is ready to use.
 type feed[T any] struct {
 	mu sync.Mutex
-	// readers has the readers of each key.
+	// readers maps each key to its subscribers.
 	readers map[string][]*reader[T]
 }
 
-// allKeys is the key under which the readers of all keys are found. No transfer has this id.
+// allKeys is the key for readers that subscribe to all keys. No transfer has this ID.
 const allKeys = ""
 
 // publish sets the latest value of key. It does not block.
@@ -89,7 +88,7 @@ func (r *reader[T]) offer(key string, v T) {
 // batched reports whether the reader has so many keys that its values are collected in batches.
 func (r *reader[T]) batched() bool { return len(r.keys) >= batchMinimum }
 
-// Ready returns a channel that receives when poll may have a value.
+// Ready returns a channel that is signaled when poll may have a value.
 func (r *reader[T]) Ready() <-chan struct{} { return r.ready }
 
 // Next waits for a new value and returns it, or the error of ctx.
@@ -107,7 +106,7 @@ func (r *reader[T]) Next(ctx context.Context) (T, error) {
 	}
 }
 
-// peek returns the next value of a key without removing it; false if there is none.
+// peek returns the pending value for key without consuming it, or false if there is none.
 func (r *reader[T]) peek(key string) (T, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -115,7 +114,7 @@ func (r *reader[T]) peek(key string) (T, bool) {
 	return v, ok
 }
 
-// poll returns a new value without waiting; false if there is none.
+// poll returns a new value without blocking, or false if there is none.
 func (r *reader[T]) poll() (T, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -18,19 +18,19 @@ import (
 
 // Config is the configuration of a Hub.
 type Config struct {
-	// Node is the name of this node. Alone means that it has no peers.
+	// Node is the name of this node. Alone is true if it has no peers.
 	Node    string
 	Alone   bool
 	Cluster Cluster
 	Lister  Lister
-	// Stores has the results of downloads.
+	// Stores provides access to downloaded files.
 	Stores ends.Stores
 	// Readers connects readers with the downloads that run on this node.
 	Readers *fetch.Readers
 	Sealer  record.Sealer
 }
 
-// Cluster reaches the transfers and the nodes of a cluster. A *router.Router implements it.
+// Cluster sends requests to the transfers and nodes in a cluster. It is implemented by *router.Router.
 type Cluster interface {
 	View(ctx context.Context, request message.ForTransfer) (*record.View, error)
 	OwnerName(id string) string
@@ -43,11 +43,10 @@ type Lister interface {
 	List(ctx context.Context, q index.Query) (index.Page, error)
 }
 
-// Hub delivers snapshots of transfers to watches. It polls the hubs of the nodes that own watched
-// transfers for changes.
+// Hub delivers transfer updates to watches. It polls the nodes that own watched transfers for changes.
 type Hub struct {
 	cfg Config
-	// own has the snapshots of this node's transfers, and all has the snapshots of all nodes.
+	// own carries updates for this node's transfers, and all carries updates from all nodes.
 	own, all *feed[*record.View]
 	// queued stays empty in a cluster, where a transfer may change on another node.
 	queued justQueued
@@ -59,8 +58,7 @@ type Hub struct {
 	watches map[*Watch]*interest
 	// demand counts the watched transfers by the name of their owner.
 	demand map[string]int
-	// nodes are the other nodes. pollers has the function that stops each poller, by name and
-	// incarnation.
+	// nodes lists the other nodes. pollers holds each poller's cancel function, keyed by node name and incarnation.
 	nodes   []placement.Member
 	pollers map[string]context.CancelFunc
 }
@@ -79,18 +77,18 @@ func New(cfg Config) *Hub {
 	}
 }
 
-// get reads a transfer on behalf of a client that follows it, and notifies the transfer's node that
-// there is a client. With skipQueued it may return nil for a transfer that waits for its first slot.
+// get reads a transfer on behalf of a watching client, and tells the transfer's node that a client is attached. With
+// skipQueued, it may return nil for a transfer that is waiting for its first slot.
 func (h *Hub) get(ctx context.Context, id string, skipQueued bool) (*record.View, error) {
 	return h.cfg.Cluster.View(ctx, &message.Get{ID: id, Attached: true, SkipQueued: skipQueued})
 }
 
-// destination returns the store of a download's result.
+// destination returns a download's destination store.
 func (h *Hub) destination(ctx context.Context, spec *request.Spec) backend.PartWriter {
 	return h.cfg.Stores.For(ctx).DestinationStore(spec)
 }
 
-// Publish publishes a snapshot of one of this node's transfers. It does not block.
+// Publish publishes the state of a local transfer. It does not block.
 func (h *Hub) Publish(id string, s *record.View) {
 	if h.cfg.Alone {
 		h.queued.update(id, s)
@@ -99,14 +97,15 @@ func (h *Hub) Publish(id string, s *record.View) {
 	h.all.publish(id, s)
 }
 
-// Postpone reports whether a change of a local transfer may be published late, which is the case if all its watches
-// deliver changes in batches. It also forgets that the transfer was queued, so that a later watch reads its current state.
+// Postpone reports whether publishing a local transfer's change may be delayed, which is the case if all its watches
+// deliver changes in batches. It also removes the transfer from the just-queued set, so that a later watch reads its
+// current state.
 func (h *Hub) Postpone(id string) bool {
 	h.queued.remove(id)
 	return h.own.onlyBatched(id) && h.all.onlyBatched(id)
 }
 
-// SetNodes sets the other nodes. Transfers may have moved, so all watches read them again.
+// SetNodes updates the list of other nodes. Transfers may have moved, so all watches reread them.
 func (h *Hub) SetNodes(others []placement.Member) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -115,7 +114,7 @@ func (h *Hub) SetNodes(others []placement.Member) {
 	h.reread(allNodes)
 }
 
-// Close stops the exchange with other nodes.
+// Close stops exchanging updates with other nodes.
 func (h *Hub) Close() {
 	h.mu.Lock()
 	h.closed = true

@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// interest is what one watch needs from other nodes. It is guarded by the mutex of the hub.
+// interest tracks the transfers that one watch needs from other nodes. It is guarded by the hub's mutex.
 type interest struct {
-	// owners has the name of the node of each transfer that may still change, or "" while it has none. A watch
-	// of all transfers has the one entry allKeys, with allNodes.
+	// owners maps each transfer that may still change to its owner's name, or to "" while it has no owner. A watch on
+	// all transfers has a single entry that maps allKeys to allNodes.
 	owners map[string]string
-	// stale has the keys of owners whose changes may have been missed. reread receives when it grows.
+	// stale is the set of transfers whose changes may have been missed. reread is signaled when one is added.
 	stale  map[string]struct{}
 	reread chan<- struct{}
 }
@@ -33,7 +33,7 @@ func (h *Hub) ownerOf(id string) string {
 	return h.cfg.Cluster.OwnerName(id)
 }
 
-// add starts polling the owners of the transfers of a watch.
+// add starts polling the nodes that own a watch's transfers.
 func (h *Hub) add(w *Watch) {
 	in := &interest{owners: map[string]string{}, stale: map[string]struct{}{}, reread: w.reread}
 	h.mu.Lock()
@@ -56,7 +56,7 @@ func (h *Hub) remove(w *Watch) {
 	delete(h.watches, w)
 }
 
-// release ends the interest of a watch in some transfers.
+// release stops tracking the given transfers for a watch.
 func (h *Hub) release(w *Watch, ids ...string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -76,7 +76,7 @@ func (h *Hub) release(w *Watch, ids ...string) {
 	}
 }
 
-// lowerDemand counts one followed transfer less on a node. The caller holds mu.
+// lowerDemand decrements the number of watched transfers on a node. The caller holds mu.
 func (h *Hub) lowerDemand(node string) {
 	h.demand[node]--
 	if h.demand[node] == 0 {
@@ -106,7 +106,8 @@ func (h *Hub) relocate() {
 	h.updatePollers()
 }
 
-// reread makes the watches read the transfers of a node, or of allNodes, again. The caller holds mu.
+// reread makes the watches reread their transfers on the given node, or on every node for allNodes. The caller holds
+// mu.
 func (h *Hub) reread(node string) {
 	for _, in := range h.watches {
 		for id, owner := range in.owners {
@@ -117,7 +118,7 @@ func (h *Hub) reread(node string) {
 	}
 }
 
-// takeStale returns the transfers that a watch must read again, and forgets them.
+// takeStale returns and clears the set of transfers that a watch must reread.
 func (h *Hub) takeStale(w *Watch) []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()

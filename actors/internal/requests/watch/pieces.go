@@ -17,11 +17,12 @@ const (
 	// minReadAhead and maxReadAhead limit how many bytes are fetched ahead of a reader.
 	minReadAhead = 1 << 20
 	maxReadAhead = 64 << 20
-	// cancelTimeout is the timeout of the message which reports that a reader has left.
+	// cancelTimeout is the timeout for notifying a node that a reader left.
 	cancelTimeout = time.Second
 )
 
-// nextPiece reads the bytes at Offset; false if the node does not fetch the transfer.
+// nextPiece requests the bytes at Offset from the fetching node. It returns false if that node is not fetching the
+// transfer.
 func (r *stream) nextPiece() (bool, error) {
 	call := &clusterpb.PieceCall{Id: r.id, Reader: r.name, Offset: r.Offset}
 	if inRow := r.Offset - r.first; inRow > 0 {
@@ -33,7 +34,7 @@ func (r *stream) nextPiece() (bool, error) {
 	case r.ctx.Err() != nil:
 		return false, backend.AsError(context.Cause(r.ctx))
 	case err != nil || res.GetIdle():
-		return false, nil // the next state of the transfer has its node
+		return false, nil // the next state update names the current node
 	case r.Tag != "" && r.Tag != res.GetTag():
 		return false, changedContent(r.id)
 	case len(res.GetData()) > 0:
@@ -43,7 +44,7 @@ func (r *stream) nextPiece() (bool, error) {
 	return true, nil
 }
 
-// cancelReadAhead tells the node that this reader has left.
+// cancelReadAhead notifies the fetching node that this reader left.
 func (r *stream) cancelReadAhead() {
 	if r.asked == "" {
 		return
@@ -51,6 +52,6 @@ func (r *stream) cancelReadAhead() {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.ctx), cancelTimeout)
 	panics.Go(ctx, func() {
 		defer cancel()
-		_, _ = r.hub.piece(ctx, r.asked, &clusterpb.PieceCall{Id: r.id, Reader: r.name, Leaves: true}) // the read-ahead also expires
+		_, _ = r.hub.piece(ctx, r.asked, &clusterpb.PieceCall{Id: r.id, Reader: r.name, Leaves: true}) // best effort: the read-ahead also expires
 	})
 }

@@ -60,7 +60,7 @@ func (h *Hub) ServePiece(ctx context.Context, c *clusterpb.PieceCall) (*clusterp
 	}
 	body, err := h.cfg.Stores.At(place.FileURL(gen.Upload.Name)).ReadBack(ctx, backend.Upload(gen.Upload), end)
 	if storage.KindOf(err) == backend.ErrNoUpload {
-		return &clusterpb.PieceResult{Idle: true}, nil // it was published, or removed, just now
+		return &clusterpb.PieceResult{Idle: true}, nil // just published or removed
 	}
 	if err != nil {
 		return nil, backend.AsError(err)

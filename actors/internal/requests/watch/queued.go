@@ -7,18 +7,17 @@ import (
 	"godwit/transfer"
 )
 
-// maxJustQueued bounds a justQueued.
+// maxJustQueued is the capacity of a justQueued.
 const maxJustQueued = 1 << 14
 
-// justQueued has the ids of recent transfers of which nothing but their creation was published. A watch that
-// skips queued transfers need not read them. The zero value is empty, and safe for concurrent use.
+// justQueued is the set of recently created transfers that have had no update since their creation. A watch that skips
+// queued transfers does not have to read them. The zero value is empty and safe for concurrent use.
 type justQueued struct {
 	mu  sync.Mutex
 	ids map[string]struct{}
 }
 
-// update must precede the publication of a snapshot, so that a watch that has missed the snapshot reads
-// the transfer.
+// update must be called before a view is published, so that a watch that missed the view reads the transfer.
 func (q *justQueued) update(id string, s *record.View) {
 	st := &s.State
 	isNew := s.Sequence == 1 && st.Phase == transfer.PhaseQueued && st.Attempts == 0 && st.Err == nil

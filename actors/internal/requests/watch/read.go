@@ -22,7 +22,7 @@ import (
 type ReadOptions struct {
 	// Offset is the first byte.
 	Offset int64
-	// Tag is the tag of the content to read, see [Content]; "" for any.
+	// Tag is the expected content tag (see [Content]), or "" to accept any content.
 	Tag string
 	// PausedTimeout is how long to wait for missing bytes while the transfer is paused or was
 	// never started; see [NoTimeout].
@@ -106,8 +106,8 @@ type stream struct {
 	id     string
 	watch  *Watch
 	ReadOptions
-	// body has the stored bytes from Offset on, or is nil if it must be opened. last means that
-	// body reaches the end.
+	// body reads the stored bytes starting at Offset, or is nil if it must be opened. last is true if body extends to
+	// the end of the content.
 	body io.ReadCloser
 	last bool
 	// first is the initial offset. fetchedBy is the node that fetches the transfer for its readers,
@@ -119,7 +119,7 @@ type stream struct {
 	size             int64
 	// pausedSince is when the transfer was found paused or idle, zero if it is neither.
 	pausedSince time.Time
-	// claimed means that this is the reader of a download with a window, which follows position.
+	// claimed is true if this is the sole reader of a windowed download. The window follows position.
 	claimed  bool
 	position atomic.Int64
 }
@@ -196,7 +196,7 @@ func (r *stream) awaitBody() error {
 	return nil
 }
 
-// openNext waits for the next state of the transfer and opens the bytes that it has.
+// openNext waits for the transfer's next state and opens the bytes that are available.
 func (r *stream) openNext() error {
 	if r.fetchedBy != "" && r.Offset < r.size {
 		if asked, err := r.nextPiece(); asked || err != nil {
@@ -211,7 +211,7 @@ func (r *stream) openNext() error {
 	if s.Spec.Direction == request.Upload {
 		return r.openAnswer(s)
 	}
-	// A service that takes over the data folder uses no window, but the start of the file is still gone.
+	// A service that takes over the data folder does not use a window, but the start of the file is already discarded.
 	if (s.Window() > 0 || s.Gen.Discarded > 0) && !r.claimed {
 		if err := r.claim(); err != nil {
 			return err
@@ -232,14 +232,14 @@ func (r *stream) openNext() error {
 	return r.openPartial(s)
 }
 
-// claim makes r the only reader of a download with a window. It fails if the bytes at Offset were discarded.
+// claim makes r the sole reader of a windowed download. It fails if the bytes at Offset were discarded.
 func (r *stream) claim() error {
 	r.position.Store(r.Offset)
 	r.claimed = r.hub.cfg.Readers.Claim(r.id, &r.position)
 	if !r.claimed {
 		return &errcode.Error{Code: errcode.State, Op: "read transfer", Subject: r.id, Message: "download to standard output already has a reader"}
 	}
-	// The state must be newer than the claim. Until then, the actor could discard bytes for an earlier reader.
+	// Read the state after claiming, because until then the actor could discard bytes on behalf of an earlier reader.
 	view, err := r.hub.get(r.ctx, r.id, false)
 	if err == nil && r.Offset < view.State.Gen.Discarded {
 		return &errcode.Error{Code: errcode.Offset, Op: "read transfer", Subject: r.id, Message: "requested bytes were already read and discarded"}
@@ -247,7 +247,7 @@ func (r *stream) claim() error {
 	return err
 }
 
-// next waits for the next state of the transfer, at most for PausedTimeout while it is paused.
+// next waits for the transfer's next state. While the transfer is paused, it waits at most PausedTimeout.
 func (r *stream) next() (*transfer.State, error) {
 	ctx := r.ctx
 	if !r.pausedSince.IsZero() && r.PausedTimeout >= 0 {
@@ -257,7 +257,7 @@ func (r *stream) next() (*transfer.State, error) {
 	}
 	view, err := r.watch.Next(ctx)
 	if err != nil && ctx.Err() != nil {
-		return nil, backend.AsError(context.Cause(ctx)) // not err, which may be another consequence of the end
+		return nil, backend.AsError(context.Cause(ctx)) // err may be only a side effect of the cancellation
 	}
 	if err == nil && view.State.Waits() && view.State.Spec.WhileAttached {
 		view, err = r.hub.get(ctx, r.id, false) // makes the transfer run for this reader
@@ -307,7 +307,8 @@ func (r *stream) openResult(s *transfer.State) error {
 // openPartial opens the stored bytes of an unpublished object from Offset on.
 func (r *stream) openPartial(s *transfer.State) error {
 	end := storedUntil(&s.Gen.Ledger, r.Offset)
-	// The digest of joined responses is checked first, unless the download cannot finish without its reader.
+	// Content combined from responses of different versions is readable only after its digest is checked, unless the
+	// download cannot finish without its reader.
 	if end <= r.Offset || s.Gen.Upload == (transfer.UploadRef{}) || (s.Gen.Mixed && s.Window() == 0) {
 		return nil
 	}
@@ -315,7 +316,7 @@ func (r *stream) openPartial(s *transfer.State) error {
 	body, err := store.ReadBack(r.ctx, backend.Upload(s.Gen.Upload), end)
 	switch kind := storage.KindOf(err); {
 	case kind == storage.ErrUnsupported || kind == backend.ErrNoUpload:
-		return nil // it is read after publishing
+		return nil // read it after it is published
 	case err != nil:
 		return backend.AsError(err)
 	}
@@ -339,8 +340,8 @@ func storedUntil(l *parts.Ledger, offset int64) int64 {
 	return offset
 }
 
-// openAnswer opens the server's response to an upload that has ended. The transfer is read again,
-// because snapshots of changes omit the response.
+// openAnswer opens the server's response to a finished upload. It rereads the transfer because published updates omit
+// the response.
 func (r *stream) openAnswer(s *transfer.State) error {
 	if !s.Phase.Terminal() {
 		return nil

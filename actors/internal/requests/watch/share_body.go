@@ -15,7 +15,8 @@ import (
 	"godwit/transfer/parts"
 )
 
-// maxPart is the largest part in bytes that is copied: parts are checked in memory.
+// maxPart is the size in bytes of the largest part that can be copied from a leader, since parts are verified in
+// memory.
 const maxPart = 32 << 20
 
 // readTimeout is how long reading a stored part is retried.
@@ -23,16 +24,16 @@ const readTimeout = 2 * time.Second
 
 // body reads the stored bytes of another transfer.
 type body struct {
-	ctx    context.Context // ends with the request
+	ctx    context.Context // canceled when the request ends
 	source *source
 	leader string
 	// at and end are offsets in the content.
 	at, end int64
-	// content is the leader's result from offset on, nil if it is not open.
+	// content reads the leader's result starting at offset. It is nil if not open.
 	content io.ReadCloser
 	offset  int64
-	// buffer holds a part, and ready is its unread remainder. hasBuffer means that the transfer
-	// holds one of the source's buffers.
+	// buffer holds a part, and ready is its unread remainder. hasBuffer is true while the transfer holds one of the
+	// source's buffers.
 	buffer, ready []byte
 	hasBuffer     bool
 }
@@ -107,7 +108,7 @@ func (b *body) next() bool {
 	return false
 }
 
-// read reads a part and checks it, because others may write to the result after publishing.
+// read reads a part and verifies its checksum, because the result may have been modified after publishing.
 func (b *body) read(v *leaderState, part parts.Part) bool {
 	if b.content == nil || b.offset != part.Offset {
 		b.closeContent()
@@ -125,7 +126,7 @@ func (b *body) read(v *leaderState, part parts.Part) bool {
 	_, err := io.ReadFull(b.content, b.buffer)
 	b.offset += part.Size
 	right := err == nil && crc64nvme.Checksum(b.buffer) == part.CRC64
-	if !right || !v.completed() { // an unpublished part ends here
+	if !right || !v.completed() { // a reader of unpublished data covers only this part
 		b.closeContent()
 	}
 	if !right {

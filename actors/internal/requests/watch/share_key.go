@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxChanges is how many times a transfer may have started over and still share a download. Beyond
-// that it fetches for itself, so that it cannot fail because of other transfers' wrong checksums.
+// maxChanges is how many times a transfer may restart and still share a download. After that it fetches on its own, so
+// that it cannot fail because of other transfers' wrong checksums.
 const maxChanges = 1
 
 // keyOf returns a key for a transfer's request, such that transfers with equal keys get the same

@@ -19,7 +19,7 @@ const (
 	// pollsPerCheckpoint limits how often the leader's record is read per checkpoint interval,
 	// which saves reads if progress is rarely recorded.
 	pollsPerCheckpoint = 20
-	// awaitTimeout is the limit for one call of Await, so that a transfer can be stopped.
+	// awaitTimeout limits a single call to Await, so that a transfer can be stopped.
 	awaitTimeout = time.Second
 	// stuckTimeout is how long a leader may make no progress. If progress is recorded less often,
 	// the limit is stuckCheckpoints times that interval.
@@ -52,7 +52,7 @@ func (s *source) Await(ctx context.Context, offset int64) bool {
 	}
 }
 
-// readLeader reads the leader's record; false if it cannot be used.
+// readLeader reads the leader's record and reports whether the leader is still usable.
 func (s *source) readLeader(ctx context.Context, leader string) bool {
 	was := s.leaderState.Load()
 	rec, err := s.cfg.Records.Read(ctx, leader)
@@ -82,7 +82,7 @@ func (s *source) isStuck(v *leaderState) bool {
 	return time.Since(time.Unix(0, s.progressAt.Load())) > limit
 }
 
-// isUseful reports whether to copy from a transfer, and to wait for it.
+// isUseful reports whether the leader l is worth waiting for and copying from.
 func (s *source) isUseful(l *transfer.State, store backend.PartWriter) bool {
 	if l.Err != nil && l.Err.Code == errcode.Mismatch {
 		s.setFailure(errcode.Errorf(errcode.SourceChanged, "checksum mismatch in data copied from another transfer of the same URL"))
@@ -91,15 +91,15 @@ func (s *source) isUseful(l *transfer.State, store backend.PartWriter) bool {
 	switch l.Phase {
 	case transfer.PhaseQueued:
 		if l.Err != nil {
-			return false // it waits for a retry
+			return false // the leader is waiting to retry
 		}
 	case transfer.PhaseCompleted:
 		if l.Skipped || l.Finished.Before(s.since) {
-			return false // it ended before this one was created
+			return false // the leader was skipped, or finished before this transfer was created
 		}
 	case transfer.PhaseRunning, transfer.PhaseVerifying, transfer.PhaseCompleting:
 		if s.grows && store.Limits().Buffered {
-			return false // its bytes can only be read when it is complete, and those of this transfer earlier
+			return false // the leader is readable only when complete, but this transfer is readable sooner
 		}
 	default:
 		return false
@@ -108,7 +108,7 @@ func (s *source) isUseful(l *transfer.State, store backend.PartWriter) bool {
 	return bytes.Equal(keyOf(l), s.key) && (l.Gen.Plan.PartSize == 0 || hasSameContent(&l.Gen, answer))
 }
 
-// hasSameContent reports whether a leader fetches the content that the origin has described.
+// hasSameContent reports whether a leader's content matches the origin's response.
 func hasSameContent(g *transfer.Generation, answer *backend.Response) bool {
 	return answer != nil && !g.Mixed && g.Plan.PartSize <= maxPart && g.Plan.Size == answer.Size &&
 		g.Validator.Strong() && g.Validator.Same(answer.Validator)

@@ -10,11 +10,10 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// If several transfers have the same URL, one node tracks which of them fetches the URL. That node
-// is derived from the URL.
+// If several transfers have the same URL, one node tracks which of them is the leader that fetches it. That node is
+// chosen by hashing the URL.
 
-// leadTimeout is the timeout of a request for the leading transfer. Without a response, each
-// transfer fetches the URL itself.
+// leadTimeout is the timeout for looking up a leader. If the lookup fails, the transfer fetches the URL itself.
 const leadTimeout = 500 * time.Millisecond
 
 // askLeader returns the id of the leader for key: the transfer that fetches the content for all
@@ -34,7 +33,7 @@ func (s *Sharing) askLeader(ctx context.Context, key []byte, id, lost string) (s
 	return res.GetId(), err
 }
 
-// ServeLead names a leader for another node.
+// ServeLead handles another node's request to look up or elect a leader.
 func (s *Sharing) ServeLead(_ context.Context, c *clusterpb.LeadCall) (*clusterpb.LeadResult, error) {
 	return &clusterpb.LeadResult{Id: s.leaders.lead(c.GetKey(), c.GetId(), c.GetLost())}, nil
 }
@@ -42,15 +41,14 @@ func (s *Sharing) ServeLead(_ context.Context, c *clusterpb.LeadCall) (*clusterp
 // maxLeaders is the maximum number of known leaders. When it is reached, all leaders are forgotten.
 const maxLeaders = 10_000
 
-// leaders has the leading transfer of each key. The zero value is ready; it is safe for concurrent
-// use.
+// leaders maps each key to its leading transfer. The zero value is ready to use and safe for concurrent use.
 type leaders struct {
 	mu    sync.Mutex
 	byKey map[string]string
 }
 
-// lead returns the leader of a key. lost is a leader that the caller could not use, if any. If the
-// key has no leader, or its leader is lost, the transfer id becomes the leader.
+// lead returns the leader for key. lost is a leader that the caller could not use, if any. If the key has no leader or
+// its leader is lost, the transfer with the given id becomes the leader.
 func (l *leaders) lead(key []byte, id, lost string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

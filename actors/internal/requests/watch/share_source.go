@@ -25,7 +25,7 @@ type SharingConfig struct {
 	// Node is the name of this node.
 	Node   string
 	Router *router.Router
-	// Records has the progress of leaders.
+	// Records is used to read the leaders' progress.
 	Records *record.Store
 	Stores  ends.Stores
 	// Checkpoint is the shortest time between two writes of progress to the record, for any
@@ -33,15 +33,15 @@ type SharingConfig struct {
 	Checkpoint time.Duration
 }
 
-// maxBuffers is how many transfers copy at a time.
+// maxBuffers is the maximum number of transfers that copy from a leader concurrently.
 const maxBuffers = 8
 
-// Sharing provides the sources of a node's transfers.
+// Sharing deduplicates concurrent downloads of the same URL by providing the sources for a node's transfers.
 type Sharing struct {
-	// leaders are the leaders of the keys for which this node is responsible.
+	// leaders tracks the leaders for the keys that this node is responsible for.
 	leaders leaders
 	cfg     SharingConfig
-	// buffers has an element for each buffer in use.
+	// buffers is a semaphore with one element per buffer in use.
 	buffers chan struct{}
 }
 
@@ -50,7 +50,7 @@ func NewSharing(cfg SharingConfig) *Sharing {
 	return &Sharing{cfg: cfg, buffers: make(chan struct{}, maxBuffers)}
 }
 
-// source is the source of one transfer: its origin, or the leading transfer.
+// source serves one transfer's requests from either the origin or the leading transfer.
 type source struct {
 	*Sharing
 	origin    backend.Opener
@@ -58,7 +58,7 @@ type source struct {
 	id        string
 	since     time.Time
 	onCopying func(bool)
-	// grows means that the transfer's own result can be read while it grows.
+	// grows is true if the transfer's own result is readable while it is being written.
 	grows bool
 	// maxSize is the size above which the transfer may need a window, and must therefore fetch its parts in order.
 	maxSize int64
@@ -67,9 +67,9 @@ type source struct {
 	leaderState atomic.Pointer[leaderState]
 	// progressAt is when the leader last made progress, in nanoseconds since 1970.
 	progressAt atomic.Int64
-	// choosing has an element while the leader is requested.
+	// choosing is a semaphore that is held while the leader is looked up.
 	choosing chan struct{}
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	// leader is the id of the leading transfer. It is this transfer's own id if it fetches for
 	// itself, and "" if the leader is not known. dropped has the leaders that could not be used,
 	// and lastDropped is the latest of them.
@@ -79,12 +79,12 @@ type source struct {
 	answer *backend.Response
 	// copying is the last value that onCopying was called with.
 	copying bool
-	// failure is returned by the next request, because the copied bytes may be wrong.
+	// failure, if set, is returned by the next request because the copied bytes may be wrong.
 	failure *errcode.Error
 }
 
-// Source returns the source of a transfer with the given origin. copies is called before bytes
-// come from another transfer, and when they no longer do.
+// Source returns the source for a transfer with the given origin. copies is called with true before bytes are copied
+// from another transfer, and with false when copying stops.
 func (h *Sharing) Source(s *transfer.State, origin backend.Opener, copies func(bool)) backend.Opener {
 	key := keyOf(s)
 	if key == nil {
@@ -148,7 +148,7 @@ func (s *source) Open(ctx context.Context, req backend.Request) (*backend.Respon
 	return &found, nil
 }
 
-// choose returns the leader, and requests it if it is not known.
+// choose returns the leader, looking it up if it is not known.
 func (s *source) choose(ctx context.Context) (string, *backend.Response) {
 	s.choosing <- struct{}{}
 	defer func() { <-s.choosing }()
@@ -200,7 +200,7 @@ func (s *source) probeOrigin(ctx context.Context, req backend.Request) (*backend
 	return s.origin.Open(ctx, req)
 }
 
-// reportCopying reports whether bytes are copied from now on.
+// reportCopying calls onCopying if the copying state changed.
 func (s *source) reportCopying(copies bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -33,7 +33,7 @@ func (v *leaderState) part(at int64) (parts.Part, bool) {
 
 func (v *leaderState) completed() bool { return v.Phase == transfer.PhaseCompleted }
 
-// progress changes whenever the leader makes progress.
+// progress is a comparable value that changes whenever the leader makes progress.
 type progress struct {
 	phase transfer.Phase
 	bytes int64

@@ -19,16 +19,15 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// In a cluster a watch reads its transfers every rereadInterval, in case the message about a change
-// was lost. Watches of many transfers do so less often: together they read rereadRate transfers per
-// second.
+// In a cluster, a watch rereads its transfers every rereadInterval in case an update was lost. Watches on many
+// transfers do so less often, for a combined rate of rereadRate transfers per second.
 const (
 	rereadInterval = 5 * time.Second
 	rereadRate     = 200
 )
 
-// A watch of many transfers collects changes for a moment, so that most small files are delivered
-// once, when they are complete. It checks every batchStep whether all have ended.
+// A watch on many transfers batches changes briefly, so that most small files are delivered only once, when they are
+// complete. It checks every batchStep whether all of them have finished.
 const (
 	batchMinimum = 64
 	batchDelay   = 200 * time.Millisecond
@@ -50,9 +49,9 @@ type Watch struct {
 	reader *reader[*record.View]
 	// unread are the ids whose current state must be read.
 	unread []string
-	// read has the results for the transfers that were read and are not delivered yet.
+	// read holds results that were read but not yet delivered.
 	read []readResult
-	// skipQueued means that queued transfers among the unread ids need not be delivered.
+	// skipQueued allows omitting queued transfers among the unread IDs.
 	skipQueued bool
 	// unfinished are the ids that are not terminal yet; nil if all transfers are watched.
 	unfinished map[string]struct{}
@@ -61,16 +60,15 @@ type Watch struct {
 	// nil once all have been read.
 	list []*record.View
 	next func(context.Context) ([]*record.View, error)
-	// seen is the time of the last delivered snapshot of each transfer, because snapshots from
-	// several nodes may be out of order. If all transfers are watched, terminal ones are removed.
+	// seen holds the time of each transfer's last delivered view, because views from different nodes may arrive out of
+	// order. If all transfers are watched, terminal ones are removed.
 	seen map[string]record.Moment
 	// reread is signaled when changes may have been missed.
 	reread chan struct{}
 	timer  *time.Ticker
-	// began is when the watch was created, lastRead when it last began to read its transfers.
+	// began is when the watch was created, and lastRead is when it last started reading its transfers.
 	began, lastRead time.Time
-	// keepsRunning means that a watched transfer runs only while it is followed, so its node must
-	// be notified regularly.
+	// keepsRunning is true if a watched transfer runs only while it is watched, so its node must be notified regularly.
 	keepsRunning bool
 }
 
@@ -98,7 +96,7 @@ func (h *Hub) Watch(ids []string) *Watch {
 	if w.all || h.cfg.Alone {
 		w.timer.Stop()
 	}
-	if !h.cfg.Alone { // without other nodes all changes are published here
+	if !h.cfg.Alone { // on a single node, all changes are published locally
 		h.add(w)
 	}
 	return w
@@ -108,8 +106,8 @@ func (h *Hub) Watch(ids []string) *Watch {
 // must be called before Next.
 func (w *Watch) SkipQueued() { w.skipQueued = true }
 
-// Next waits for the next snapshot. It returns io.EOF when the last states of all named transfers
-// were delivered. A watch of all transfers delivers those in the namespace of ctx.
+// Next waits for the next update. It returns io.EOF once the final states of all named transfers have been delivered. A
+// watch on all transfers delivers only those in the namespace of ctx.
 func (w *Watch) Next(ctx context.Context) (*record.View, error) {
 	for {
 		view, again, err := w.wait(ctx)
@@ -124,7 +122,7 @@ func (w *Watch) Next(ctx context.Context) (*record.View, error) {
 	}
 }
 
-// Poll returns the next snapshot of a named transfer if that needs neither a wait nor a read, or else nil.
+// Poll returns the next update for a named transfer if one is available without blocking or reading, and nil otherwise.
 func (w *Watch) Poll() *record.View {
 	for len(w.unfinished) > 0 && len(w.read)+len(w.unread) == 0 {
 		view, ok := w.reader.poll()
@@ -135,7 +133,7 @@ func (w *Watch) Poll() *record.View {
 	return nil
 }
 
-// wait waits for a snapshot, or until transfers must be read again.
+// wait blocks until an update arrives or the transfers must be reread.
 func (w *Watch) wait(ctx context.Context) (view *record.View, again bool, err error) {
 	if view, err := w.nextUnread(ctx); view != nil || err != nil {
 		return view, false, err
@@ -170,7 +168,7 @@ func (w *Watch) wait(ctx context.Context) (view *record.View, again bool, err er
 	}
 }
 
-// collect waits for more changes, until batchDelay has passed, all transfers have ended or ctx ends.
+// collect waits for more changes until batchDelay passes, all transfers finish, or ctx is done.
 func (w *Watch) collect(ctx context.Context) {
 	for range batchDelay / batchStep {
 		if w.allEnded() || retry.Sleep(ctx, batchStep) != nil {
@@ -179,7 +177,7 @@ func (w *Watch) collect(ctx context.Context) {
 	}
 }
 
-// allEnded reports whether the end of every unfinished transfer is ready to be delivered.
+// allEnded reports whether a terminal state is pending for every unfinished transfer.
 func (w *Watch) allEnded() bool {
 	for id := range w.unfinished {
 		if view, ok := w.reader.peek(id); !ok || !view.State.Phase.Terminal() {
@@ -226,10 +224,9 @@ func (w *Watch) readAhead(ctx context.Context) {
 	panics.Raise(reads.Wait())
 }
 
-// isPublished reports whether a snapshot of a transfer is about to be delivered, so that its
-// current state need not be read. In a cluster such a snapshot may be stale, so it is trusted only
-// if it shows a completion after the watch started. A transfer that runs only while it is followed
-// is always read, so that its node learns of the follower.
+// isPublished reports whether an update for a transfer is already pending, so that its current state does not have to
+// be read. In a cluster the update may be stale, so it is trusted only if it shows a completion after the watch
+// started. A transfer that runs only while it is watched is always read, so that its node is notified of the watcher.
 func (w *Watch) isPublished(id string) bool {
 	view, ok := w.reader.peek(id)
 	if ok && !w.hub.cfg.Alone {
@@ -264,7 +261,7 @@ func (w *Watch) readStale() {
 	}
 }
 
-// nextListed returns the next transfer of the list; false at the end.
+// nextListed returns the next listed transfer, or false at the end of the list.
 func (w *Watch) nextListed(ctx context.Context) (*record.View, bool, error) {
 	if len(w.list) == 0 && w.next != nil {
 		page, err := w.next(ctx)
@@ -284,8 +281,7 @@ func (w *Watch) nextListed(ctx context.Context) (*record.View, bool, error) {
 	return view, true, nil
 }
 
-// accept records a snapshot, and reports whether it is at least as new as the last delivered
-// snapshot.
+// accept records a view and reports whether it is at least as recent as the last one delivered.
 func (w *Watch) accept(view *record.View) bool {
 	id := view.State.Spec.ID
 	now := view.Moment()

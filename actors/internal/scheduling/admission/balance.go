@@ -107,7 +107,7 @@ type balancer struct {
 	placedJobs         map[string]int
 	placedSince        time.Time
 	degraded           bool      // whether the node is marked as low on resources
-	changePendingSince time.Time // start of the delay before degraded is toggled, or zero
+	changePendingSince time.Time // when the delay before toggling degraded began, or zero
 }
 
 // residency records when a shard was moved to this node and when it last had jobs.

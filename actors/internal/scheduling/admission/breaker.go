@@ -126,7 +126,7 @@ func (bs *breakers) record(a *Attempt, listHasNoSuccess bool, now time.Time) {
 	}
 	key := a.breakerKey()
 	failed := a.Err != nil && !a.Err.MayConcernOneFile()
-	if failed && a.Err.Code == errcode.Offline { // the host is not to blame, and starts afresh once the network is back
+	if failed && a.Err.Code == errcode.Offline { // not the host's fault; reset its breaker
 		bs.lastOutage = now
 		failed = false
 	}
@@ -217,7 +217,7 @@ func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	}
 	lost := bs.lastOutage.After(bs.lastResponse)
 	switch {
-	case noRoute: // such attempts are too brief for another host to respond meanwhile
+	case noRoute: // these attempts fail too quickly for another host to respond meanwhile
 		return lost || bs.lastResponse.Sub(b.since) <= responseLag
 	case code == errcode.DNS: // the resolver responded, but names also disappear when a VPN drops
 		return lost

@@ -23,7 +23,7 @@ type hostState struct {
 
 // hostCounts counts the jobs of a host.
 type hostCounts struct {
-	jobs        int // all jobs
+	jobs        int // total number of jobs
 	queued      int // jobs waiting for a slot or a connection
 	running     int // running jobs that are not idle
 	connections int // connections that running jobs may have open

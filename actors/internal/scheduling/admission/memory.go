@@ -11,7 +11,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// tinyBuffer is the largest first buffer that a job gets without waiting. The limit on running jobs bounds their total.
+// tinyBuffer is the maximum size of a job's first buffer that is granted without waiting. The limit on running jobs
+// bounds the total size of such buffers.
 const tinyBuffer = 256 << 10
 
 // Memory limits the buffer memory of jobs that hold small files in memory. It is safe for concurrent use.

@@ -47,8 +47,8 @@ func newNamespaceState(name string) *namespaceState {
 // hostUse counts a namespace's jobs for one host.
 type hostUse struct {
 	jobs   int // running jobs
-	open   int // connections that they may have open
-	wanted int // connections that they could use
+	open   int // connections that the jobs may have open
+	wanted int // connections that the jobs could use
 	queued int
 }
 

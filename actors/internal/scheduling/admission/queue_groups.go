@@ -37,16 +37,16 @@ type usage struct {
 	slots map[usageKey]int
 	// grants is the total number of slots granted so far. It serves as a logical clock.
 	grants uint64
-	// spareBranches and spareQueues are empty and ready for reuse. Without them, each job that passes through an
-	// otherwise empty queue would allocate a whole tree.
+	// spareBranches and spareQueues are free lists. Without them, each job that passes through an otherwise empty queue
+	// would allocate a whole tree.
 	spareBranches spares[branch]
 	spareQueues   spares[groupQueue]
 }
 
-// spares holds a few unused values. The zero value is empty.
+// spares is a small free list. The zero value is empty.
 type spares[T any] []*T
 
-// get returns an unused value, or else a new one.
+// get returns a value from the free list, or allocates a new one.
 func (s *spares[T]) get() *T {
 	last := len(*s) - 1
 	if last < 0 {

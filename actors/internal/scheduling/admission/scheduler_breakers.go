@@ -96,7 +96,7 @@ func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	return &err
 }
 
-// capBackoff shortens a job's backoff, which can last minutes, so that the job fails as soon as its host is declared dead.
+// capBackoff shortens a job's backoff, which can last minutes, so that the job fails as soon as its host is abandoned.
 func (s *scheduler) capBackoff(e *waiter, now time.Time) {
 	r := &e.request
 	b := s.breakers.byKey[r.breakerKey()]
@@ -131,8 +131,8 @@ func (s *scheduler) applyWakeups(now time.Time) {
 	clear(s.breakers.wakeups)
 }
 
-// recordAttempt updates the circuit breakers with the result of an attempt. If the congestion window kept all requests
-// from the host, the time that the host has been unresponsive counts from the end of that wait.
+// recordAttempt updates the circuit breakers with the result of an attempt. If the congestion window held back all
+// requests to the host, the host counts as unresponsive only from the end of that wait.
 func (s *scheduler) recordAttempt(a *Attempt, now time.Time) {
 	if b := s.breakers.byKey[a.breakerKey()]; b != nil && !b.unresponsiveSince.IsZero() {
 		b.unresponsiveSince = latest(b.unresponsiveSince, s.limiterUsage(b.host).HeldBack)
@@ -140,7 +140,7 @@ func (s *scheduler) recordAttempt(a *Attempt, now time.Time) {
 	s.breakers.record(a, s.lists.hasNoSuccessYet(a.ID), now)
 }
 
-// abandonedJobs returns a cancellation message for each running job whose host is considered dead.
+// abandonedJobs returns a cancellation message for each running job whose host is abandoned.
 func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 	for _, g := range s.running {
 		if g.hasResponse() {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Running jobs share the connections to a host. When a job's share shrinks, its connections become available to other
-// jobs only after it has closed them.
+// runningJob is a job that has been started. Running jobs share the connections to a host. When a job's share shrinks,
+// its connections become available to other jobs only after it has closed them.
 
 type runningJob struct {
 	Request
@@ -19,7 +19,7 @@ type runningJob struct {
 	responded time.Time           // when the host first responded, or zero
 	progress  Progress            // latest progress report
 	announced *ConnectionsChanged // last connection limit sent to the job
-	open      int                 // may exceed that limit until the job has closed its excess connections
+	open      int                 // open connections; exceeds the limit until the job closes the excess
 	// wanted is how many connections the job could use.
 	wanted int
 	// preempted is when the job was last asked to release its slot.

@@ -126,7 +126,8 @@ type (
 		FailedHost string
 		// Abandonable is true if the job should fail, rather than keep retrying, if the host never responds.
 		Abandonable bool
-		// List names the jobs whose successes show that this job's URL is broken, or is empty if there are none.
+		// List identifies the job's URL list, in which other jobs' successes can show that this URL is broken. It is
+		// empty if the job is not in a list.
 		List string
 		// Delivered is true if the attempt transferred data.
 		Delivered bool

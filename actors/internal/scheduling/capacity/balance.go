@@ -18,38 +18,37 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Balancer places new and waiting work on the nodes with the most free capacity. It is safe for
-// concurrent use.
+// Balancer places new and waiting jobs on the nodes with the most free capacity. It is safe for concurrent use.
 type Balancer struct {
 	Router *router.Router
-	// Registry and Slots are the actors of this node.
+	// Registry and Slots are this node's registry and slots actors.
 	Registry, Slots message.Asker
 	Owners          *ownership.Directory
 	Lease           *ownership.Guard
 	Links           *admission.Links
 	// Transferred returns how many bytes the node has transferred so far.
 	Transferred func() int64
-	// Gossip is nil if the hash alone places work.
+	// Gossip is nil if jobs are placed by hashing alone.
 	Gossip admission.Gossip
-	// Constrained reports whether a shortage holds back transfers of this node, and Congested whether
-	// its requests wait for the state store. Both may be nil.
+	// Constrained reports whether a resource shortage is delaying this node's transfers, and Congested whether its
+	// requests are queuing for the state store. Both may be nil.
 	Constrained, Congested func() bool
-	// Short is told whether this node gives up its shards because of a shortage. It must not block.
+	// Short is called with true when this node gives up its shards because of a resource shortage, and with false when
+	// it recovers. It must not block.
 	Short  func(bool)
 	Logger *slog.Logger
 }
 
 const (
-	// giveTimeout limits the time from checking that a shard can move to giving it to another node.
-	// After that time, the check is outdated.
+	// giveTimeout limits the time between checking that a shard can move and handing it off. After that, the check is
+	// stale.
 	giveTimeout = time.Second
-	// maxStoreLag is the longest that reading the record of shard owners may take. A node whose
-	// reads are slower neither gives work to other nodes nor receives any.
+	// maxStoreLag is the maximum acceptable latency for reading the ownership table. A node with slower reads neither
+	// hands off nor receives shards.
 	maxStoreLag = 600 * time.Millisecond
 )
 
-// Balancing returns the settings with which admission moves work to other nodes, or nil without
-// gossip.
+// Balancing returns the load balancing configuration for package admission, or nil if there is no gossip.
 func (b *Balancer) Balancing() *admission.Balancing {
 	if b.Gossip == nil {
 		return nil
@@ -70,14 +69,13 @@ func (b *Balancer) Balancing() *admission.Balancing {
 
 func (b *Balancer) constrained() bool { return b.Constrained != nil && b.Constrained() }
 
-// storeLags reports whether the state store is out of reach or too slow for a move. A node without
-// the store looks idle, and would attract all work.
+// storeLags reports whether the state store is unreachable or too slow for a shard move. A node that cannot reach the
+// store looks idle and would otherwise attract all jobs.
 func (b *Balancer) storeLags() bool {
 	return b.Owners.Lags(maxStoreLag) || time.Since(b.Lease.LastLate()) < maxStoreLag || (b.Congested != nil && b.Congested())
 }
 
-// moveShards starts to hand shards over to other nodes. It returns the shards that cannot move
-// safely.
+// moveShards starts handing off shards to other nodes. It returns the shards that cannot be moved safely.
 func (b *Balancer) moveShards(ctx context.Context, moves []admission.ShardMove) (refused []int) {
 	deadline := time.Now().Add(giveTimeout)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
@@ -104,15 +102,15 @@ func (b *Balancer) moveShards(ctx context.Context, moves []admission.ShardMove) 
 	for node, n := range counts {
 		b.Logger.InfoContext(ctx, "moving shards to another node", slog.String("to", node), slog.Int("shards", n))
 		if to := b.Router.Topology().Member(node); to != nil && len(reroutes[node]) > 0 {
-			// If the call fails, a shard that comes back is diverted again.
+			// Best effort: if the call fails and the shard moves back, it is rerouted again.
 			_ = b.Router.Call(ctx, *to, router.KindKeep, &clusterpb.KeepCall{Diversions: reroutes[node]}, &clusterpb.KeepCall{})
 		}
 	}
 	return refused
 }
 
-// NewID returns a plain id for a new transfer in the namespace of ctx. In a cluster, the id's shard
-// belongs to the node with the most free capacity.
+// NewID returns an unqualified ID for a new transfer in the namespace of ctx. In a cluster, it picks an ID whose shard
+// is owned by the node with the most free capacity.
 func (b *Balancer) NewID(ctx context.Context) string {
 	id := ulid.Make().String()
 	if t := b.Router.Topology(); t == nil || len(t.Members) < 2 {

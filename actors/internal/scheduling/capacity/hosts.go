@@ -32,7 +32,7 @@ func (h *Hosts) Here(ctx context.Context) ([]hostlimit.Status, error) {
 	return list.Hosts, nil
 }
 
-// List returns the hosts of all nodes that respond.
+// List returns the hosts in use on all nodes that respond.
 func (h *Hosts) List(ctx context.Context) ([]hostlimit.Status, error) {
 	here, err := h.Here(ctx)
 	if err != nil {
@@ -52,7 +52,7 @@ func (h *Hosts) List(ctx context.Context) ([]hostlimit.Status, error) {
 	return hostlimit.Merge(append(here, slices.Concat(there...)...)), ctx.Err()
 }
 
-// Serve reports the hosts of this node to another node.
+// Serve handles another node's request for this node's hosts.
 func (h *Hosts) Serve(ctx context.Context, _ *clusterpb.HostsCall) (*clusterpb.HostsResult, error) {
 	here, err := h.Here(ctx)
 	return admission.EncodeHosts(here), err

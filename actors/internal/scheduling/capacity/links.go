@@ -20,21 +20,21 @@ import (
 // Links shares the budgets and rates of network links with the other nodes. Its methods are safe for
 // concurrent use after Start.
 type Links struct {
-	// Node is the name of this node. Alone means that it has no peers.
+	// Node is the name of this node. Alone is true if it has no peers.
 	Node  string
 	Alone bool
-	// Limits are the links as this node enforces them.
+	// Limits enforces the links' limits on this node.
 	Limits  *admission.Links
 	Router  *router.Router
 	Records *record.Store
 	Logger  *slog.Logger
 
-	// stop ends the goroutine of Start.
+	// stop stops the goroutine launched by Start.
 	stop func()
 }
 
-// Start enforces the limits of the links until Stop. It calls changed when transfers that wait for a
-// link may be able to run, and fail if the node cannot continue.
+// Start enforces the link limits until Stop is called. It calls changed when transfers waiting for a link may be able
+// to run, and fail if the node cannot continue.
 func (l *Links) Start(changed func(), fail func(error)) {
 	l.Limits.Notify(changed)
 	if !l.Alone {
@@ -46,7 +46,7 @@ func (l *Links) Start(changed func(), fail func(error)) {
 		cancel()
 		<-ended
 	}
-	// Budgets are not recorded without this goroutine, so its panic stops the node.
+	// Budgets are not recorded without this goroutine, so a panic in it stops the node.
 	ctx = panics.WithSupervisor(ctx, func(e *panics.Error) {
 		e.Log(l.Logger, "goroutine panicked")
 		fail(backend.AsError(e))
@@ -57,7 +57,7 @@ func (l *Links) Start(changed func(), fail func(error)) {
 	})
 }
 
-// Stop ends what Start began, and waits for it. It may be called more than once.
+// Stop stops the background goroutine and waits for it to exit. It may be called more than once.
 func (l *Links) Stop() { l.stop() }
 
 // requestBandwidth requests bytes from the node that grants a link's bandwidth, which may be this
@@ -73,12 +73,12 @@ func (l *Links) requestBandwidth(ctx context.Context, name string, d request.Dir
 	return l.Router.Call(ctx, *m, router.KindShare, &clusterpb.ShareCall{Link: name, Direction: string(d), Bytes: n}, &clusterpb.ShareResult{})
 }
 
-// ServeShare grants bytes of a link to another node.
+// ServeShare grants a network link's bandwidth to another node.
 func (l *Links) ServeShare(ctx context.Context, c *clusterpb.ShareCall) (*clusterpb.ShareResult, error) {
 	return &clusterpb.ShareResult{}, l.Limits.Grant(ctx, c.GetLink(), request.Direction(c.GetDirection()), c.GetBytes())
 }
 
-// Release stops and returns unused bytes to the budgets. If that fails, the budget is a little smaller.
+// Release calls Stop and returns unused reservations to the budgets. If that fails, the reserved bytes count as used.
 func (l *Links) Release(ctx context.Context) {
 	l.Stop()
 	if err := l.Limits.Release(ctx, l.Records); err != nil {
@@ -86,7 +86,8 @@ func (l *Links) Release(ctx context.Context) {
 	}
 }
 
-// Open opens a link on all nodes; a duration of 0 closes it.
+// Open manually allows transfers over a network link on all nodes for the duration d. A duration of 0 cancels the
+// override.
 func (l *Links) Open(ctx context.Context, name string, d time.Duration, by string) (admission.LinkStatus, error) {
 	named := func(s admission.LinkStatus) bool { return s.Name == name }
 	if !slices.ContainsFunc(l.Limits.List(), named) {

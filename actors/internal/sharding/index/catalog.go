@@ -10,7 +10,7 @@ import (
 // Order is the sort key of a list. Entries with equal keys are sorted by id.
 type Order int8
 
-// The orders.
+// Sort orders.
 const (
 	ByCreation Order = iota
 	ByEnd
@@ -27,8 +27,8 @@ type CatalogEntry interface {
 	Key(by Order) int64
 }
 
-// Cursor is a position in a list. Depending on the order, it holds a size or a time in nanoseconds
-// since 1970, followed by the id.
+// Cursor is a position in a list: a sort key followed by an ID. Depending on the order, the key is a size or a time in
+// Unix nanoseconds.
 type Cursor struct {
 	Key int64
 	ID  string
@@ -48,12 +48,12 @@ type catalog[K comparable, E CatalogEntry] struct {
 	kinds map[K]*kindEntries[E]
 	// named creates a placeholder entry for the position where a walk begins.
 	named func(id string) E
-	// free has unused nodes of all trees.
+	// free is the node free list shared by all trees.
 	free *btree.FreeListG[item[E]]
 }
 
-// kindEntries has the entries of one kind. Most are never listed in most orders, so the tree of an order is nil until
-// a walk needs it. Until there is a tree, the entries are in unsorted.
+// kindEntries holds the entries of one kind. Most sort orders are never requested, so the tree for an order is built
+// lazily by the first walk that needs it. Until any tree exists, the entries are kept in unsorted.
 type kindEntries[E CatalogEntry] struct {
 	unsorted []E
 	trees    [orders]*btree.BTreeG[item[E]]
@@ -78,8 +78,7 @@ func compare[E CatalogEntry](a, b item[E]) int {
 // degree is the degree of the B-trees; a node has up to twice as many items.
 const degree = 32
 
-// NewCatalog returns an empty catalog. named creates a placeholder entry of which only the name
-// matters.
+// NewCatalog returns an empty catalog. named creates a placeholder entry with only its name set.
 func NewCatalog[K comparable, E CatalogEntry](named func(id string) E) *catalog[K, E] {
 	return &catalog[K, E]{
 		kinds: map[K]*kindEntries[E]{},
@@ -109,7 +108,7 @@ func (c *catalog[K, E]) add(kind K, e E) {
 // anyTree returns one of the trees, or nil if there is none.
 func (k *kindEntries[E]) anyTree() *btree.BTreeG[item[E]] { return cmp.Or(k.trees[:]...) }
 
-// sorted returns the tree of a kind for an order, and builds it if necessary.
+// sorted returns a kind's tree for the given order, building it if necessary.
 func (c *catalog[K, E]) sorted(k *kindEntries[E], by Order) *btree.BTreeG[item[E]] {
 	if k.trees[by] != nil {
 		return k.trees[by]
@@ -125,7 +124,7 @@ func (c *catalog[K, E]) sorted(k *kindEntries[E], by Order) *btree.BTreeG[item[E
 			return true
 		})
 	}
-	slices.SortFunc(items, compare[E]) // a tree is built several times faster in order
+	slices.SortFunc(items, compare[E]) // inserting in order is several times faster
 	k.trees[by] = btree.NewWithFreeListG(degree, less[E], c.free)
 	for _, i := range items {
 		k.trees[by].ReplaceOrInsert(i)
@@ -133,8 +132,8 @@ func (c *catalog[K, E]) sorted(k *kindEntries[E], by Order) *btree.BTreeG[item[E
 	return k.trees[by]
 }
 
-// maxSearched is how many unsorted entries Remove examines, before it sorts them. Most removed entries were added
-// a moment ago, and a command should not sort its history because one transfer has ended.
+// maxSearched is how many unsorted entries Remove scans before it builds a tree instead. Most removed entries were
+// added recently, and a command should not have to sort its whole history because one transfer finished.
 const maxSearched = 256
 
 // Remove removes an entry, if it is present.
@@ -176,7 +175,7 @@ func (c *catalog[K, E]) Len() (n int) {
 	return n
 }
 
-// Kinds returns all kinds that the catalog has had.
+// Kinds returns every kind that was ever added to the catalog.
 func (c *catalog[K, E]) Kinds() []K {
 	out := make([]K, 0, len(c.kinds))
 	for kind := range c.kinds {

@@ -10,7 +10,7 @@ type walk struct {
 	After *Cursor
 }
 
-// each visits the entries of the kinds wanted, in order, until visit returns false.
+// each visits the entries of the wanted kinds in order, until visit returns false.
 func (c *catalog[K, E]) each(w walk, wanted func(K) bool, visit func(E) bool) {
 	var last *item[E]
 	if w.After != nil {

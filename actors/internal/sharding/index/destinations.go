@@ -14,11 +14,11 @@ import (
 	"godwit/transfer/request"
 )
 
-// DestinationKey returns the key of a destination, to which only one live transfer may write. It is "" for an
-// upload to a URL that takes many files, as with POST or tus.
+// DestinationKey returns the key that identifies a transfer's destination. Only one live transfer may write to each
+// key. It is "" for an upload to a URL that accepts many files, as with POST or tus.
 //
-// The key of an upload includes the login, because a URL may name another file for another user. It is a hash,
-// because the query may be secret.
+// An upload's key includes the login, because the same URL may refer to different files for different users. It is
+// hashed, because the query string may be secret.
 func DestinationKey(s *transfer.State) string {
 	to := &s.Spec.Destination
 	if s.Spec.Direction != request.Upload {
@@ -33,8 +33,8 @@ func DestinationKey(s *transfer.State) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// destinations has entries by the hash of their destination, which is smaller than a string. Nearly every hash has
-// only one entry, which needs no slice.
+// destinations indexes entries by a hash of their destination, which takes less memory than the string. Nearly every
+// hash has a single entry, which is stored without a slice.
 type destinations struct {
 	latest  map[uint64]*Entry
 	earlier map[uint64][]*Entry
@@ -67,7 +67,7 @@ func (d destinations) remove(e *Entry) {
 	}
 }
 
-// each visits the entries of a destination, the latest first, until visit returns false.
+// each visits the entries for a destination, latest first, until visit returns false.
 func (d destinations) each(destination string, visit func(*Entry) bool) {
 	key := xxhash.Sum64String(destination)
 	if e := d.latest[key]; e != nil && e.Destination == destination && !visit(e) {

@@ -13,43 +13,44 @@ import (
 	"godwit/transfer/request"
 )
 
-// Entry is a node's in-memory data about a transfer. A node may have millions of entries, and keeps nothing else
-// about most ended transfers; see [Entry.Summarize]. Fields that matter after the end of a transfer are also stored.
+// Entry is a node's in-memory data about a transfer. A node may have millions of entries, and keeps nothing else for
+// most finished transfers; see [Entry.Summarize]. Fields that still matter after a transfer finishes are also
+// persisted.
 type Entry struct {
 	ID string
-	// common has values that many transfers share, which are in memory only once.
+	// common holds interned values that many transfers share.
 	common unique.Handle[common]
-	// created and finished are times in nanoseconds since 1970, 0 for none.
+	// created and finished are in Unix nanoseconds, or 0 if unset.
 	created, finished int64
 	// size is the size of the content in bytes, negative if it is not known.
 	size int64
 	// version is the hash of the record's version if the entry is a summary, and otherwise 0.
 	version uint64
-	// Expires is when the transfer of a summary is deleted, as the time since the start of the node. It is not stored.
+	// Expires is when a summarized transfer is deleted, measured from the node's start. It is not persisted.
 	Expires time.Duration
-	// Destination is the key of the destination, to which only one live transfer may write, "" for
-	// none.
+	// Destination is the transfer's [DestinationKey], or "" if it has none. Only one live transfer may write to a
+	// destination.
 	Destination string
 	// urls is the text that searches match, in addition to Destination.
 	urls string
-	// delay is nil for most transfers. It is replaced instead of modified.
+	// delay is nil for most transfers. It is immutable, so changes replace it.
 	delay *delay
-	// Fault is why the record is invalid, or nil.
+	// Fault is the reason why the record is invalid, or nil.
 	Fault *errcode.Error
-	// Waits means that the transfer is paused until it may run. AwaitsClient means that it may run
-	// only while a client follows it.
+	// Waits is true if the transfer is paused until it is allowed to run. AwaitsClient is true if it may run only while
+	// a client is watching it.
 	Waits, AwaitsClient bool
-	// acknowledged means that a user has acknowledged the end of the transfer.
+	// acknowledged is true if a user acknowledged the transfer's outcome.
 	acknowledged bool
-	// WantsSlot means that the transfer is waiting to run, and Started that it has run before.
-	// NeedsCleanup means that it has ended, but something is left to remove.
+	// WantsSlot is true if the transfer is waiting to run, and Started if it has run before. NeedsCleanup is true if it
+	// is finished but still has data to remove.
 	WantsSlot, Started, NeedsCleanup bool
-	// HasPermit means that the transfer's group allows it to run. Joined means that the transfer is
-	// known to be a member of its completion group.
+	// HasPermit is true if the transfer's group allows it to run. Joined is true if the transfer is known to be a
+	// member of its completion group.
 	HasPermit, Joined bool
 }
 
-// delay has the times that a transfer waits for.
+// delay holds the times that a transfer is waiting for.
 type delay struct{ notBefore, wakeAt time.Time }
 
 func newDelay(notBefore, wakeAt time.Time) *delay {
@@ -59,12 +60,12 @@ func newDelay(notBefore, wakeAt time.Time) *delay {
 	return &delay{notBefore, wakeAt}
 }
 
-// common has values that many transfers share.
+// common holds the values that many transfers share.
 type common struct {
 	Kind
 	priority   request.Priority
 	listedKind request.Kind
-	// host is the key of the host and login the credentials for it, for limits.
+	// host and login identify the host and the credentials, for applying per-host limits.
 	host                   string
 	login                  request.Login
 	group, completionGroup string
@@ -74,10 +75,9 @@ type common struct {
 	attention errcode.Code
 	// labels has the labels in the format of [request.LabelText].
 	labels string
-	// untouched means that the transfer has made no request, and does not depend on a client
-	// following it.
+	// untouched is true if the transfer has not made any request and does not need a watching client to run.
 	untouched bool
-	// sharesProbes means that the transfer shares its attempts with others while its host is away.
+	// sharesProbes is true if the transfer shares probe attempts with other transfers while its host is unreachable.
 	sharesProbes bool
 }
 
@@ -114,7 +114,8 @@ func EntryOf(s *transfer.State) Entry {
 	}
 }
 
-// loginOf returns no login for a transfer that has ended, so that such entries share more.
+// loginOf returns a transfer's login, or the zero value for a finished transfer so that more entries share their common
+// values.
 func loginOf(s *transfer.State) request.Login {
 	if s.Phase.Terminal() {
 		return request.Login{}
@@ -122,7 +123,7 @@ func loginOf(s *transfer.State) request.Login {
 	return s.Spec.Login()
 }
 
-// nanoseconds returns a time in nanoseconds since 1970, 0 for none.
+// nanoseconds returns t in Unix nanoseconds, or 0 for the zero time.
 func nanoseconds(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
@@ -138,10 +139,10 @@ func timeOf(nanoseconds int64) time.Time {
 	return time.Unix(0, nanoseconds)
 }
 
-// Kind returns status, direction and namespace of the transfer.
+// Kind returns the transfer's status, direction and namespace.
 func (e *Entry) Kind() Kind { return e.common.Value().Kind }
 
-// Phase returns the phase of the transfer, as far as its status shows it.
+// Phase returns the transfer's phase, as derived from its status.
 func (e *Entry) Phase() transfer.Phase { return transfer.Phase(e.common.Value().Status) }
 
 // Priority returns the priority of the transfer.
@@ -150,30 +151,31 @@ func (e *Entry) Priority() request.Priority { return e.common.Value().priority }
 // Host returns the name of the transfer's server, to which per-host limits apply.
 func (e *Entry) Host() string { return e.common.Value().host }
 
-// SharesProbes is the result of [transfer.State.SharesProbes].
+// SharesProbes returns the result of [transfer.State.SharesProbes].
 func (e *Entry) SharesProbes() bool { return e.common.Value().sharesProbes }
 
-// Login returns the credentials of the transfer for its host.
+// Login returns the credentials that the transfer uses for its host.
 func (e *Entry) Login() request.Login { return e.common.Value().login }
 
-// Group is the transfer group, "" for none.
+// Group returns the transfer group, or "" if there is none.
 func (e *Entry) Group() string { return e.common.Value().group }
 
-// CompletionGroup is the completion group, "" for none.
+// CompletionGroup returns the completion group, or "" if there is none.
 func (e *Entry) CompletionGroup() string { return e.common.Value().completionGroup }
 
-// Created is when the transfer was created.
+// Created returns when the transfer was created.
 func (e *Entry) Created() time.Time { return timeOf(e.created) }
 
-// Finished is when the transfer ended, zero while it has not.
+// Finished returns when the transfer finished, or the zero time if it is unfinished.
 func (e *Entry) Finished() time.Time { return timeOf(e.finished) }
 
-// IsKept reports whether an ended transfer must outlast the retention period, because its program has not seen its end.
+// IsKept reports whether a finished transfer must be kept past the retention period because its client program has not
+// acknowledged it.
 func (e *Entry) IsKept() bool {
 	return !e.acknowledged && request.HasLabel(e.common.Value().labels, request.KeepLabel, "true") && time.Since(e.Finished()) < request.MaxKeep
 }
 
-// NotBefore is when a queued transfer may run, zero for immediately.
+// NotBefore returns the earliest time at which a queued transfer may run, or the zero time if it may run immediately.
 func (e *Entry) NotBefore() time.Time {
 	if e.delay == nil {
 		return time.Time{}
@@ -184,7 +186,7 @@ func (e *Entry) NotBefore() time.Time {
 // SetNotBefore changes [Entry.NotBefore].
 func (e *Entry) SetNotBefore(t time.Time) { e.delay = newDelay(t, e.WakeAt()) }
 
-// WakeAt is when a paused transfer has something to do, zero for never.
+// WakeAt returns when a paused transfer must next be woken, or the zero time for never.
 func (e *Entry) WakeAt() time.Time {
 	if e.delay == nil {
 		return time.Time{}
@@ -192,14 +194,13 @@ func (e *Entry) WakeAt() time.Time {
 	return e.delay.wakeAt
 }
 
-// Terminal reports whether a transfer has ended.
+// Terminal reports whether the transfer is finished.
 func (e *Entry) Terminal() bool { return e.Phase().Terminal() }
 
-// Runs reports whether a transfer has a slot and uses it.
+// Runs reports whether the transfer is running.
 func (e *Entry) Runs() bool { return e.Phase() == transfer.PhaseRunning }
 
-// JustQueued reports whether a transfer waits for its first slot, and can get it without a client
-// following the transfer.
+// JustQueued reports whether the transfer is waiting for its first slot and does not need a watching client to get it.
 func (e *Entry) JustQueued() bool {
 	return e.Phase() == transfer.PhaseQueued && e.common.Value().untouched
 }
@@ -271,7 +272,7 @@ func FaultyEntry(id string, fault *errcode.Error) Entry {
 	}
 }
 
-// Brief returns a snapshot with the fields of the entry. Its destination is the [DestinationKey].
+// Brief returns a view with only the entry's fields. Its destination is the [DestinationKey].
 func (e *Entry) Brief() *record.View {
 	return &record.View{State: transfer.State{
 		Spec: request.Spec{

@@ -11,31 +11,31 @@ import (
 // Meter receives the number of transfers in a state. Implementations must be safe for concurrent
 // use and must not block.
 type Meter interface {
-	// Transfers has the sum for all namespaces.
+	// Transfers receives the total across all namespaces.
 	Transfers(status, direction string, n int)
 	NamespaceTransfers(namespace, status, direction string, n int)
 }
 
-// Index has the entries of all transfers of one incarnation of a node. Shards write to it and the
-// registry reads it directly, without messages, which would account for a third of the work for a
-// small transfer.
+// Index holds the entries for all transfers of one node incarnation. Shards write to it and the registry reads it
+// directly, because messages would account for a third of the cost of a small transfer.
 type Index struct {
 	mu sync.Mutex
-	// meter is nil when the incarnation has ended.
+	// meter is nil after Close.
 	meter  Meter
 	shards [record.Shards]shardEntries
-	// packed has the shards whose entries are in none of the other fields yet.
+	// packed holds the shards whose summaries are still compressed and not yet in the other fields.
 	packed map[int]*Packed
-	// summarized is signaled when a summary is added that the store does not have.
+	// summarized is signaled when a summary is added that is not yet persisted.
 	summarized chan struct{}
-	// byDestination has all transfers by destination, including ended ones. Only one of them can be live.
+	// byDestination indexes all transfers by destination, including finished ones. At most one per destination can be
+	// live.
 	byDestination destinations
 	// claims holds the destinations reserved by new and retried transfers whose entries do not yet
 	// show them as the writer.
 	claims  map[string]string
 	running map[string]struct{}
-	// ordered has all entries. attention counts the entries that need a user's attention, and
-	// totals counts all entries by kind, ignoring the namespace.
+	// ordered holds all entries. attention counts the entries that need attention, and totals counts all entries by
+	// kind, ignoring the namespace.
 	ordered   *entryCatalog
 	byTerm    termIndex
 	attention map[attentionKey]int32
@@ -80,7 +80,7 @@ func (x *Index) put(s *shardEntries, e *Entry) (replaced uint64) {
 		s.entries = slices.Insert(s.entries, at, e)
 	}
 	if !e.Terminal() {
-		x.releaseClaim(e) // its entry says so from now on
+		x.releaseClaim(e) // the entry itself now reserves the destination
 	}
 	if e.Runs() {
 		x.running[e.ID] = struct{}{}
@@ -115,7 +115,7 @@ func (x *Index) forget(e *Entry) {
 	x.count(e, -1)
 }
 
-// releaseClaim removes the claim of an entry.
+// releaseClaim removes an entry's destination reservation.
 func (x *Index) releaseClaim(e *Entry) {
 	if x.claims[e.Destination] == e.ID {
 		delete(x.claims, e.Destination)
@@ -166,7 +166,7 @@ func (x *Index) Len() int {
 	return x.ordered.Len()
 }
 
-// Entry returns the entry of a transfer, nil if there is none.
+// Entry returns a transfer's entry, or nil if there is none.
 func (x *Index) Entry(id string) *Entry {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -181,7 +181,7 @@ func (x *Index) Shard(shard int) []*Entry {
 	return slices.Clone(x.unpacked(shard).entries)
 }
 
-// Writer returns the live transfer that writes to a destination, "" for none.
+// Writer returns the ID of the live transfer that writes to a destination, or "" if there is none.
 func (x *Index) Writer(destination string) string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -195,8 +195,8 @@ func (x *Index) Writer(destination string) string {
 	return id
 }
 
-// Claim reserves a destination for a transfer, unless it is reserved. The caller has checked that
-// there is no [Index.Writer].
+// Claim reserves a destination for a transfer unless it is already reserved. The caller must have checked that there is
+// no [Index.Writer].
 func (x *Index) Claim(destination, id string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -205,7 +205,7 @@ func (x *Index) Claim(destination, id string) {
 	}
 }
 
-// Release removes the reservation of a transfer for a destination.
+// Release removes a transfer's reservation of a destination.
 func (x *Index) Release(destination, id string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -15,20 +15,21 @@ import (
 	"godwit/transfer/request"
 )
 
-// A command should not decode its whole history in order to copy one file. In a folder, the summaries of a shard are
-// therefore stored with an outline, which suffices to validate and count them, and to tell whether a request concerns
-// them. Until one does, the index of a command keeps them packed.
+// A command should not have to decode its whole history to copy one file. In a data folder, a shard's summaries are
+// therefore stored with an outline, which is enough to validate and count them and to tell whether a request involves
+// them. A command's index keeps them packed (compressed) until a request does.
 
-// Packed has the compressed summaries of a shard, all of which are valid and belong to transfers.
+// Packed holds a shard's compressed summaries, all of which are valid transfer summaries.
 type Packed struct {
 	outline *recordpb.EndedOutline
 	data    []byte
 }
 
-// lengthSize is the size in bytes of the length that follows an outline.
+// lengthSize is the size in bytes of the length field that follows an outline.
 const lengthSize = 4
 
-// appendOutline appends the outline of summaries to their compressed form, unless some are not of transfers.
+// appendOutline appends an outline to the compressed summaries in data. It does nothing if any summary is not for a
+// transfer.
 func appendOutline(data []byte, summaries []Summary) ([]byte, error) {
 	outline := &recordpb.EndedOutline{Format: summaryFormat}
 	sets := map[common]*recordpb.EndedSet{}
@@ -96,13 +97,13 @@ func packedContentsOf(listed []storage.Listed, data []byte) (c Contents, ok bool
 	return c, len(wanted) == 0
 }
 
-// firstEnd returns when the first of the transfers ended.
+// firstEnd returns the earliest finish time among the transfers.
 func (p *Packed) firstEnd() time.Time {
 	first, _ := p.firstKey(&Query{Namespace: namespace.All, Order: ByEnd})
 	return timeOf(first)
 }
 
-// firstKey returns a sort key before which no match of a query comes, or false if nothing matches.
+// firstKey returns a bound on the sort key of the first match for q, or false if nothing matches.
 func (p *Packed) firstKey(q *Query) (key int64, ok bool) {
 	for _, set := range p.outline.GetSets() {
 		kind := Kind{set.GetStatus(), request.Direction(set.GetDirection()), set.GetNamespace(), set.GetNested()}
@@ -134,7 +135,7 @@ func (p *Packed) count(ns string, transfers, attention map[string]int32) {
 	}
 }
 
-// unpacked returns the part of the index for a shard, with all its entries.
+// unpacked returns a shard's part of the index, unpacking its summaries first if necessary.
 func (x *Index) unpacked(shard int) *shardEntries {
 	s := &x.shards[shard]
 	if p := x.packed[shard]; p != nil {
@@ -144,7 +145,7 @@ func (x *Index) unpacked(shard int) *shardEntries {
 	return s
 }
 
-// unpackDestinations unpacks the shards that may have a transfer to one of some destinations.
+// unpackDestinations unpacks the shards that may contain a transfer to any of the given destinations.
 func (x *Index) unpackDestinations(destinations []string) {
 	for _, d := range destinations {
 		hash := xxhash.Sum64String(d)
@@ -162,7 +163,7 @@ type packedShard struct {
 	first Cursor
 }
 
-// packedFor returns the packed shards that may have matches of a query, in the order in which a walk reaches them.
+// packedFor returns the packed shards that may contain matches for q, in the order in which a walk reaches them.
 func (x *Index) packedFor(q *Query) (ahead []packedShard) {
 	for shard, p := range x.packed {
 		if key, ok := p.firstKey(q); ok {

@@ -13,14 +13,13 @@ type Query struct {
 	// Namespace is the namespace whose transfers are selected, or [namespace.All]; "" means the
 	// default namespace.
 	Namespace string
-	// Statuses are API names; none means all.
+	// Statuses lists statuses by their API names. An empty list selects all.
 	Statuses  []string
 	Labels    map[string]string
 	Direction request.Direction
-	// Kinds are results of [request.Spec.ListedKind]; none means all.
+	// Kinds lists [request.Spec.ListedKind] values. An empty list selects all.
 	Kinds []string
-	// Group and CompletionGroup are names, "" for any. Unacknowledged omits transfers whose end was
-	// acknowledged.
+	// Group and CompletionGroup filter by group name; "" matches any. Unacknowledged omits acknowledged transfers.
 	Group, CompletionGroup string
 	Unacknowledged         bool
 	// TopLevel omits the members of completion groups and the files of syncs.
@@ -29,10 +28,9 @@ type Query struct {
 	TakenFrom string
 	// Node is the name of the owner, "" for any. Entries have no owner, so [Entry.Matches] ignores it.
 	Node string
-	// Destination is a [DestinationKey], "" for any. That of an upload needs Direction.
+	// Destination is a [DestinationKey], or "" for any. An upload's key also requires Direction to be set.
 	Destination string
-	// Destinations are canonical, and select transfers that have any of them. An empty list selects
-	// all.
+	// Destinations selects transfers with any of these canonical destinations. An empty list selects all.
 	Destinations []string
 	// Search is a case-insensitive substring of the id or of a URL, "" for any.
 	Search string
@@ -98,7 +96,7 @@ func (s ShardSet) Missing() []int {
 	return out
 }
 
-// Page is one page of a list. Next is nil on the last one.
+// Page is one page of a list. Next is nil on the last page.
 type Page struct {
 	Transfers []*record.View
 	Next      *Cursor

@@ -7,8 +7,8 @@ import (
 	"godwit/internal/invariants"
 )
 
-// recount compares the counters and the catalogs with what follows from the entries of the shards. Only tests run it;
-// see package invariants. It needs the lock.
+// recount recomputes the counters and catalogs from the shards' entries and reports any mismatch. It runs only in
+// tests; see package invariants. The caller holds mu.
 func (x *Index) recount() (items int, err error) {
 	running := map[string]struct{}{}
 	attention := map[attentionKey]int32{}

@@ -13,19 +13,19 @@ import (
 type shardEntries struct {
 	// entries are sorted by id, which takes a quarter of the memory of a map.
 	entries []*Entry
-	// entities has the summaries of completion groups and tasks.
+	// entities holds the summaries of completion groups and tasks.
 	entities map[record.Address]Summary
-	// expires is the argument of AddShard.
+	// expires is the function passed to AddShard.
 	expires func(finished time.Time) time.Duration
-	// unwritten counts the summaries that the store does not have. outdated means that the store
-	// still has summaries that were removed.
+	// unwritten counts the summaries that are not yet persisted. outdated is true if the store still has summaries that
+	// were removed.
 	unwritten int
 	outdated  bool
 }
 
 // find returns the position of an id in s.entries, and its entry or nil.
 func (s *shardEntries) find(id string) (int, *Entry) {
-	if n := len(s.entries); n == 0 || s.entries[n-1].ID < id { // a store lists its keys in order
+	if n := len(s.entries); n == 0 || s.entries[n-1].ID < id { // fast path: the store lists keys in order
 		return n, nil
 	}
 	at, ok := slices.BinarySearchFunc(s.entries, id, func(e *Entry, id string) int { return strings.Compare(e.ID, id) })
@@ -46,7 +46,7 @@ func (s *shardEntries) summaries() []Summary {
 	return all
 }
 
-// noteChange notes that the summary of a record is now that of another version. 0 means no summary.
+// noteChange records that a record's summary changed from version before to version now, where 0 means no summary.
 func (x *Index) noteChange(s *shardEntries, before, now uint64) {
 	if before == now {
 		return
@@ -62,8 +62,8 @@ func (x *Index) noteChange(s *shardEntries, before, now uint64) {
 	}
 }
 
-// AddShard adds the stored summaries of a shard that this node has acquired. expires returns [Entry.Expires] for
-// the end of a transfer.
+// AddShard adds the stored summaries of a newly acquired shard. expires computes [Entry.Expires] from a transfer's
+// finish time.
 func (x *Index) AddShard(shard int, c *Contents, expires func(finished time.Time) time.Duration) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -127,7 +127,8 @@ func (x *Index) RemoveEntity(at record.Address) {
 	delete(s.entities, at)
 }
 
-// EndedBefore returns the ids of the transfers of a shard that ended before a time, except those that are kept.
+// EndedBefore returns the IDs of a shard's transfers that finished before t, except those for which [Entry.IsKept] is
+// true.
 func (x *Index) EndedBefore(shard int, t time.Time) (ids []string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -142,7 +143,7 @@ func (x *Index) EndedBefore(shard int, t time.Time) (ids []string) {
 	return ids
 }
 
-// takeChanged returns the summaries of the changed shards of a page, or nil if the page is not due.
+// takeChanged returns the summaries of a page's changed shards, or nil if the page is not due to be written.
 func (x *Index) takeChanged(page int, due threshold) map[int][]Summary {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -26,8 +26,8 @@ type Kind struct {
 	Status    string
 	Direction request.Direction
 	Namespace string
-	// Nested means that the transfer is part of other work. A list without such transfers need not
-	// look at any of them.
+	// Nested is true if the transfer belongs to a sync or a completion group. A top-level list skips such entries
+	// without scanning them.
 	Nested bool
 }
 
@@ -45,7 +45,7 @@ func (k Kind) matches(q *Query) bool {
 	return q.Includes(k.Namespace) && (len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status)) && (q.Direction == "" || q.Direction == k.Direction)
 }
 
-// wantsAttention reports whether a query selects entries with a result of [attentionOf].
+// wantsAttention reports whether a query selects entries with the given [attentionOf] code.
 func (q *Query) wantsAttention(code string) bool {
 	return (!q.NeedsAttention || code != "") && (q.AttentionCode == "" || q.AttentionCode == code)
 }
@@ -75,9 +75,9 @@ func (e *Entry) Matches(q *Query) bool {
 	return e.Kind().Direction != request.Upload && containsFold(e.Destination, q.Search)
 }
 
-// containsFold is a case-insensitive strings.Contains without a copy.
+// containsFold is a case-insensitive strings.Contains that does not allocate.
 func containsFold(s, part string) bool {
-	const anyCase = 0x20 // the bit in which letters of ASCII differ
+	const anyCase = 0x20 // the ASCII case bit
 	for i := 0; i+len(part) <= len(s); i++ {
 		// Non-ASCII letters can be equal under case folding although their first bytes differ.
 		if (s[i]|anyCase == part[0]|anyCase || s[i] >= utf8.RuneSelf) && strings.EqualFold(s[i:i+len(part)], part) {
@@ -130,7 +130,7 @@ func searchable(s *request.Spec) string {
 	return s.Source.Redacted()
 }
 
-// attentionOf returns the code by which lists select a transfer that needs attention, "" for none.
+// attentionOf returns the error code of a transfer that needs attention, or "" if it does not.
 func attentionOf(s *transfer.State) errcode.Code {
 	if problem := s.Problem(); problem != nil {
 		return problem.Code

@@ -17,8 +17,8 @@ import (
 	"godwit/storage"
 )
 
-// threshold says when the summaries of a page are written: when at least least of them are new, and these are at
-// least 1/share of the node's records for that page. With prune, one outdated summary suffices too.
+// threshold determines when a page's summaries are written. The number of new summaries must reach both least and
+// 1/share of the node's records in that page. If prune is set, a single outdated summary also triggers a write.
 type threshold struct {
 	least, share int
 	prune        bool
@@ -27,9 +27,10 @@ type threshold struct {
 // Higher thresholds would slow down the next start, and lower ones would cost more writes.
 var (
 	overNetwork = threshold{least: 32, share: 64}
-	// In a folder, each changed shard costs a write, and reading a record is cheap.
+	// In a data folder, each changed shard costs a write, and reading a record is cheap.
 	inFolder = threshold{least: 256, share: 16}
-	// Each later command would read the records without summaries, and none runs until pruneInterval.
+	// Write eagerly at shutdown, since every later command would reread unsummarized records, and no command runs long
+	// enough to reach pruneInterval.
 	inFolderAtStop = threshold{least: 4, share: math.MaxInt, prune: true}
 )
 
@@ -39,37 +40,38 @@ const (
 	// pruneInterval is how often pages that have no other reason to be written are rewritten to
 	// remove the summaries of deleted records.
 	pruneInterval = 24 * time.Hour
-	// maxSharedBytes limits the summaries of a shard in a page, so that the page fits into a record. It is enough
-	// for about 1,000 summaries. A shard with more gets a record of its own.
+	// maxSharedBytes limits one shard's summaries in a page, so that the page fits in a record. It is enough for about
+	// 1,000 summaries. A shard with more gets its own record.
 	maxSharedBytes = storage.MaxRecordSize/record.PageShards - 1024
-	// maxOwnBytes limits that record. Records whose summaries do not fit are read individually.
+	// maxOwnBytes limits the size of a shard's own summary record. Records whose summaries do not fit are read
+	// individually.
 	maxOwnBytes = storage.MaxRecordSize - 1024
 	// parallelWrites is how many records with summaries are written in parallel.
 	parallelWrites = 64
 )
 
-// Summaries keeps the summaries of the ended records of this node's shards in the store, so that
-// the next owner of a shard reads only unfinished records. They are a cache: a summary that is
-// missing, outdated or damaged costs one read of its record.
+// Summaries persists the summaries of finished records in this node's shards, so that a shard's next owner has to read
+// only the unfinished records. The summaries are a cache: a missing, outdated or corrupt one costs one read of its
+// record.
 //
-// In a store that is reached over a network, shards share a record, a page, which saves requests. In a folder,
-// each shard has its own record, because all that is written makes the log longer.
+// In a remote store, several shards share one record, called a page, to save requests. In a data folder, each shard has
+// its own record, because every byte written grows the log.
 //
-// It is safe for concurrent use.
+// Summaries is safe for concurrent use.
 type Summaries struct {
-	// KeepPacked makes Read leave summaries packed where it can.
+	// KeepPacked makes Read leave summaries compressed where possible.
 	KeepPacked bool
 
 	store       *record.Store
 	index       *Index
 	overNetwork bool
-	// writing is a lock, so that Flush waits for a write that has begun.
+	// writing is a lock that makes Flush wait for a write in progress.
 	writing chan struct{}
 	// hasOwn is set for the shards that are known to have summaries in their own record.
 	hasOwn [record.Shards]atomic.Bool
 }
 
-// NewSummaries returns the stored summaries of an index. The index may be nil if they are only read.
+// NewSummaries returns the summary store for an index. index may be nil for read-only use.
 func NewSummaries(store *record.Store, index *Index, overNetwork bool) *Summaries {
 	return &Summaries{store: store, index: index, overNetwork: overNetwork, writing: make(chan struct{}, 1)}
 }
@@ -108,7 +110,7 @@ func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, list
 	}
 	return func(n int, listed []storage.Listed) Contents {
 		sealed := pages[n/record.PageShards]()[uint32(n)]
-		if sealed == nil && len(listed) >= overNetwork.least { // for fewer records, the request would seldom pay
+		if sealed == nil && len(listed) >= overNetwork.least { // not worth a request for fewer records
 			sealed = x.readOwn(ctx, n)
 		}
 		return contentsOf(listed, decompressSummaries(x.open(n, sealed)))
@@ -122,7 +124,7 @@ func (x *Summaries) readOwn(ctx context.Context, shard int) []byte {
 	return sealed
 }
 
-// open decrypts the summaries of a shard. After an error there are none.
+// open decrypts a shard's summaries. It returns nil on error.
 func (x *Summaries) open(shard int, sealed []byte) []byte {
 	if sealed == nil {
 		return nil
@@ -131,7 +133,7 @@ func (x *Summaries) open(shard int, sealed []byte) []byte {
 	return data
 }
 
-// Run writes summaries as they are added to the index, until ctx ends.
+// Run writes summaries as they are added to the index, until ctx is done.
 func (x *Summaries) Run(ctx context.Context) {
 	ctx = storage.WithPriority(ctx, storage.PriorityBackground)
 	prune := time.NewTicker(pruneInterval)
@@ -148,7 +150,7 @@ func (x *Summaries) Run(ctx context.Context) {
 			x.write(ctx, threshold{least: due.least, share: due.share, prune: true})
 		case <-x.index.summarized:
 			x.write(ctx, due)
-			_ = retry.Sleep(ctx, writeInterval) // the next select handles the end of ctx
+			_ = retry.Sleep(ctx, writeInterval) // the next select handles cancellation
 		}
 	}
 }
@@ -184,8 +186,8 @@ func (x *Summaries) write(ctx context.Context, due threshold) {
 	}
 }
 
-// writePage puts the summaries of some shards of a page into that page or into the shards' own records, and removes
-// them from the other place.
+// writePage writes each changed shard's summaries to either the shared page or the shard's own record, and removes them
+// from the other location.
 func (x *Summaries) writePage(page int, changed map[int][]Summary, update func(key string, sealed map[uint32][]byte)) error {
 	shared := map[uint32][]byte{}
 	for n, summaries := range changed {

@@ -10,14 +10,13 @@ import (
 	"godwit/transfer"
 )
 
-// Summary has the data that a node needs about one version of a record that has ended and has no
-// work left.
+// Summary holds what a node needs to know about one version of a record that is finished and has no pending actions.
 type Summary struct {
 	At record.Address
-	// Entry is the entry of a transfer, nil for a completion group or a task.
+	// Entry is the transfer's entry, or nil for a completion group or task.
 	Entry *Entry
-	// Unverified means that the store's listing has no versions, so the record may have changed
-	// since the summary was written.
+	// Unverified is true if the store's listing has no versions, so the record may have changed since the summary was
+	// written.
 	Unverified bool
 	// version is the hash of the record's version; finished is in nanoseconds since 1970.
 	version  uint64
@@ -32,11 +31,11 @@ func EntitySummary(at record.Address, finished time.Time, v storage.Version) Sum
 // hashOf returns the hash of a version.
 func hashOf(v storage.Version) uint64 { return xxhash.Sum64String(string(v)) }
 
-// Finished returns when the subject of the record ended.
+// Finished returns when the transfer, completion group or task finished.
 func (s *Summary) Finished() time.Time { return timeOf(s.finished) }
 
-// Summarize returns the entry as the summary of version v of its record. The transfer must have ended and have no
-// work left. The result is e if e is that summary already.
+// Summarize returns the entry as the summary of version v of its record, or e itself if it already is that summary. The
+// transfer must be finished and have no pending actions.
 func (e *Entry) Summarize(v storage.Version, expires time.Duration) *Entry {
 	if e.version == hashOf(v) && e.Expires == expires {
 		return e
@@ -48,8 +47,8 @@ func (e *Entry) Summarize(v storage.Version, expires time.Duration) *Entry {
 	return &summary
 }
 
-// joinText makes the id, the destination and the URLs parts of one string. That takes less memory than three strings,
-// which may also be parts of longer ones.
+// joinText stores the ID, destination and URLs in a single string. This takes less memory than three strings, which may
+// also keep longer strings alive.
 func (e *Entry) joinText() {
 	text := e.ID + e.Destination + e.urls
 	e.urls = text[len(e.ID)+len(e.Destination):]
@@ -57,28 +56,27 @@ func (e *Entry) joinText() {
 	e.ID = text[:len(e.ID)]
 }
 
-// IsSummary reports whether the entry describes a known version of a record that has ended and has no work left.
+// IsSummary reports whether the entry describes a known version of a record that is finished and has no pending
+// actions.
 func (e *Entry) IsSummary() bool { return e.version != 0 }
 
-// summary returns an entry for which [Entry.IsSummary] is true as a Summary.
+// summary converts the entry to a Summary. [Entry.IsSummary] must be true.
 func (e *Entry) summary() Summary {
 	return Summary{At: record.TransferAt(e.ID), Entry: e, version: e.version, finished: e.finished}
 }
 
 // Contents describes a shard's records in the store.
 type Contents struct {
-	// Keys has the keys of the records that must be read, and Ended has the summaries of all other
-	// records.
+	// Keys lists the records that must be read, and Ended holds the summaries of all other records.
 	Keys  []string
 	Ended []Summary
-	// Packed replaces Ended, or is nil.
+	// Packed, if not nil, is used instead of Ended.
 	Packed *Packed
-	// outdated means that the store also has summaries of records that have since changed or been
-	// deleted.
+	// outdated is true if the store also has summaries of records that were since changed or deleted.
 	outdated bool
 }
 
-// FirstEnd returns when the first of the summarized transfers ended, zero if there are none.
+// FirstEnd returns the earliest finish time among the summarized transfers, or the zero time if there are none.
 func (c *Contents) FirstEnd() (first time.Time) {
 	if c.Packed != nil {
 		return c.Packed.firstEnd()

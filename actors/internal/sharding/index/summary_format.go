@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// summaryFormat must be raised when the entry of an ended transfer gets another field for which
-// earlier records have a value. Records with older summaries are then read once more.
+// summaryFormat must be incremented when a finished transfer's entry gains a field that existing records have a value
+// for. Records with older summaries are then reread once.
 const summaryFormat = 3
 
 func (s *Summary) encode() *recordpb.EndedRecord {
@@ -74,14 +74,14 @@ func decodeSummary(m *recordpb.EndedRecord) Summary {
 	return e.summary()
 }
 
-// compressors has values of the type *flate.Writer, each of which takes a megabyte.
+// compressors pools *flate.Writer values, which take a megabyte each.
 var compressors = sync.Pool{New: func() any {
 	w, _ := flate.NewWriter(nil, flate.BestSpeed) // the level is valid
 	return w
 }}
 
-// compressSummaries encodes the summaries of a shard, as many as fit into limit bytes. If outlined is set, their
-// outline follows.
+// compressSummaries encodes and compresses as many of a shard's summaries as fit in limit bytes. If outlined is set, it
+// appends their outline.
 func compressSummaries(summaries []Summary, limit int, outlined bool) ([]byte, error) {
 	w, _ := compressors.Get().(*flate.Writer)
 	defer compressors.Put(w)
@@ -96,7 +96,7 @@ func compressSummaries(summaries []Summary, limit int, outlined bool) ([]byte, e
 		}
 		var out bytes.Buffer
 		w.Reset(&out)
-		_, _ = w.Write(plain) // a buffer does not fail
+		_, _ = w.Write(plain) // writing to a bytes.Buffer cannot fail
 		_ = w.Close()
 		data := out.Bytes()
 		if outlined {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// term is a value by which transfers are selected: a label, a group, a former node, or the need for attention.
+// term is an indexed value for filtering transfers: a label, a group, a former node, or the need for attention.
 type term struct{ field, value string }
 
 // The fields of terms.
@@ -18,7 +18,7 @@ const (
 	fieldAttention       = "attention"
 )
 
-// terms returns the terms under which an entry is found.
+// terms returns the terms under which an entry is indexed.
 func (e *Entry) terms() []term {
 	c := e.common.Value()
 	terms := fixedTerms(c.group, c.completionGroup, c.takenFrom, c.attention != "")
@@ -30,11 +30,11 @@ func (e *Entry) terms() []term {
 	return terms
 }
 
-// terms returns terms that every match of a query has.
+// terms returns the terms that every match for the query must have.
 func (q *Query) terms() []term {
 	terms := fixedTerms(q.Group, q.CompletionGroup, q.TakenFrom, q.NeedsAttention || q.AttentionCode != "")
 	for key, value := range q.Labels {
-		if value != "" { // else transfers without the label match, too
+		if value != "" { // an empty value also matches transfers without the label
 			terms = append(terms, term{fieldLabel, key + "=" + value})
 		}
 	}
@@ -66,7 +66,7 @@ var termSeed = maphash.MakeSeed()
 
 func (t term) bucket() uint64 { return maphash.Comparable(termSeed, t) % termBuckets }
 
-// buckets returns the buckets of the terms of an entry, some of which may share one.
+// buckets returns the distinct buckets of an entry's terms.
 func (e *Entry) buckets() (buckets []uint64) {
 	for _, t := range e.terms() {
 		if n := t.bucket(); !slices.Contains(buckets, n) {
@@ -82,8 +82,8 @@ func newCatalog() *entryCatalog {
 	return NewCatalog[Kind](func(id string) *Entry { return &Entry{ID: id} })
 }
 
-// termIndex has the entries by the buckets of their terms. Terms may share a bucket, so each result
-// must be checked against the query.
+// termIndex is an inverted index from term buckets to entries. Terms may share a bucket, so each result must be checked
+// against the query.
 type termIndex map[uint64]*entryCatalog
 
 func (x termIndex) add(e *Entry) {
@@ -101,7 +101,7 @@ func (x termIndex) remove(e *Entry) {
 	}
 }
 
-// narrow returns the smallest catalog that has all matches of a query.
+// narrow returns the smallest catalog that contains all matches for q.
 func (x termIndex) narrow(all *entryCatalog, q *Query) *entryCatalog {
 	smallest := all
 	for _, t := range q.terms() {

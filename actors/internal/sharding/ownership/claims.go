@@ -7,13 +7,12 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// Claims decides which records a node may write. Normally the owner of a shard may write all of the
-// shard's records, whoever wrote them last. The exception is a record whose last writer does not
-// use the table of owners: a command on a data folder, which may share the state store with a
-// server, or a node of the first release. Such a writer keeps its records until it releases them or
-// ends.
+// Claims decides which records a node may write. Normally a shard's owner may write all of its records, regardless of
+// who wrote them last. The exception is a record whose last writer does not use the ownership table: either a command
+// on a data folder, which may share the state store with a server, or a node running the first release. Such a writer
+// keeps its records until it releases them or exits.
 type Claims struct {
-	// Node is the name of this node. Alone means that the node has no cluster.
+	// Node is the name of this node. Alone is true if the node is not part of a cluster.
 	Node  string
 	Alone bool
 	Nodes *Nodes
@@ -30,15 +29,15 @@ func (c *Claims) Writer(written *recordpb.Envelope) Owner {
 	return Owner{Node: owner.GetNode(), Incarnation: owner.GetIncarnation()}
 }
 
-// MayTake reports whether the owner of the shard may overwrite records of a writer.
+// MayTake reports whether the shard's owner may overwrite records last written by writer.
 func (c *Claims) MayTake(ctx context.Context, writer Owner) bool {
 	if writer == Nobody || (!c.Alone && (c.Serves(writer) || c.Nodes.usesOwners(writer))) {
 		return true
 	}
-	// A command on a data folder shares the state store with a server, and runs a transfer whose shard the
-	// table assigns to the server. If the server took that record, both processes would run the transfer. The
-	// record therefore stays with its writer until the writer has ended. checkEnded reads the lease, which
-	// may also reveal that the writer does use the table. TestClaims shows this.
+	// A command on a data folder may share the state store with a server and run a transfer whose shard the table
+	// assigns to the server. If the server took that record, both processes would run the transfer, so the record stays
+	// with its writer until the writer exits. checkEnded reads the lease, which may also reveal that the writer does
+	// use the table. See TestClaims.
 	return c.Nodes.checkEnded(ctx, writer) || (!c.Alone && c.Nodes.usesOwners(writer))
 }
 
@@ -50,12 +49,12 @@ func (c *Claims) OtherOwner(ctx context.Context, written *recordpb.Envelope) Own
 	return Nobody
 }
 
-// WriterDied reports whether a record has come to this node because its last writer, another node, has died.
-// active means that the record shows work in progress. gained is when this node acquired the shard.
+// WriterDied reports whether this node took over a record because the node that last wrote it died. active is true if
+// the record shows a job in progress. gained is when this node acquired the shard.
 //
-// An unreleased record alone does not prove a death, because a node that hands over a shard releases only the
-// records of active work. Each queued transfer of a drained node would otherwise be reported as taken over
-// after a death.
+// An unreleased record alone does not prove that its writer died, because a node that hands off a shard releases only
+// the records of active jobs. Without this check, every queued transfer on a drained node would be reported as a
+// failover.
 func (c *Claims) WriterDied(ctx context.Context, written *recordpb.Envelope, active bool, gained time.Time) bool {
 	writer := c.Writer(written)
 	if writer == Nobody {

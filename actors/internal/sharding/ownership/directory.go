@@ -2,8 +2,7 @@ package ownership
 
 import "sync/atomic"
 
-// Directory has the owners of all shards, as last known to this node. It is empty until the first
-// Update, and safe for concurrent use.
+// Directory caches the owners of all shards. It is empty until the first Update, and is safe for concurrent use.
 type Directory struct {
 	// Updated, if not nil, is called after each Update. It must be set before the first one.
 	Updated func()
@@ -12,7 +11,7 @@ type Directory struct {
 	manager atomic.Pointer[Manager]
 }
 
-// Owner returns the owner of a shard, Nobody if it is not known.
+// Owner returns a shard's owner, or Nobody if it is unknown.
 func (d *Directory) Owner(shard int) Owner {
 	if table := d.table.Load(); table != nil {
 		return (*table)[shard].Owner

@@ -6,24 +6,24 @@ import (
 	"godwit/cluster/placement"
 )
 
-// handover is a request to give shards to other nodes, to balance the load.
+// handover is a request to move shards to other nodes for load balancing.
 type handover struct {
 	recipients map[int]Owner
 	deadline   time.Time
 }
 
-// give makes the Manager finish the work on the given shards and then write their new owners to the
-// table. A shard whose recipient is not the owner that the hash proposes is marked as lent. If the
-// Manager cannot begin before the deadline, it does nothing.
+// give makes the Manager wind down the jobs in the given shards and then write their new owners to the table. A shard
+// is marked as lent if its recipient is not the owner proposed by hashing. If the Manager cannot start before the
+// deadline, it does nothing.
 func (mgr *Manager) give(recipients map[int]Owner, deadline time.Time) {
 	mgr.update(func(n *updates) { n.handovers = append(n.handovers, handover{recipients, deadline}) })
 }
 
-// addHandovers adds the shards that this node gives away to a view, and reports whether there are any.
+// addHandovers adds the shards that this node is handing off to v, and reports whether there are any.
 //
-// A handover that has begun is never withdrawn. A write of the table that has timed out may still take
-// effect, and a node that had resumed its work would then run the shard together with the recipient. If the
-// recipient has left meanwhile, the shard becomes free.
+// Once started, a handoff is never canceled. A table write that timed out may still take effect, and a node that had
+// resumed its jobs would then run the shard at the same time as the recipient. If the recipient has left in the
+// meantime, the shard becomes free.
 func (mgr *Manager) addHandovers(v *view, t *placement.Topology) bool {
 	mgr.updates.mu.Lock()
 	handovers := mgr.updates.handovers
@@ -56,8 +56,8 @@ func (mgr *Manager) addHandovers(v *view, t *placement.Topology) bool {
 	return len(mgr.giving) > 0
 }
 
-// Give makes the current manager, if there is one, finish the work on the given shards and hand them to their
-// recipients. The manager does nothing if it cannot begin before the deadline.
+// Give makes the current manager, if any, wind down the jobs in the given shards and hand the shards off to their
+// recipients. The manager does nothing if it cannot start before the deadline.
 func (d *Directory) Give(recipients map[int]Owner, deadline time.Time) {
 	if manager := d.manager.Load(); manager != nil {
 		manager.give(recipients, deadline)
@@ -75,7 +75,7 @@ func (d *Directory) Lags(by time.Duration) bool {
 	return since != nil && time.Since(*since) >= by
 }
 
-// Table returns the last known table, which must not be changed; nil if there is none.
+// Table returns the last known table, or nil if there is none. The caller must not modify it.
 func (d *Directory) Table() Table {
 	if table := d.table.Load(); table != nil {
 		return *table

@@ -15,13 +15,12 @@ var (
 	errLate   = errors.New("this node cannot renew its lease in the state store")
 )
 
-// Guard blocks the actions of a node at times when other nodes might take over its work. Since a
-// process can be paused at any point, the guard is checked before each action.
+// Guard implements fencing: it blocks a node's actions whenever other nodes might take over its shards. Since a process
+// can be paused at any point, the guard is checked before each action.
 //
-// While the lease is late (its renewal is overdue) or idle (not renewed, for lack of work), an
-// action waits for a renewal, which proves that the lease was not revoked. Actions of an
-// incarnation that has ended are refused. If the lease is lost after the check, the store refuses
-// the conditional writes of the stale owner.
+// While the lease is late (its renewal is overdue) or idle (not renewed because of inactivity), an action waits for a
+// renewal, which proves that the lease was not revoked. Actions from a previous incarnation are rejected. If the lease
+// is lost after the check, the store rejects the stale owner's conditional writes.
 type Guard struct {
 	// Limit is how long a renewal is valid.
 	Limit time.Duration
@@ -29,27 +28,27 @@ type Guard struct {
 	mu sync.Mutex
 	// incarnation is the incarnation whose actions are permitted. It is empty while the node is fenced.
 	incarnation string
-	// renewed means that the last renewal permits actions for Limit after due, which is when that renewal
-	// started. idle means that the lease is not being renewed for lack of work. If neither is set, actions
-	// wait for a renewal, and due is when that renewal became necessary.
+	// renewed is true if the last renewal, which started at due, permits actions for Limit after that time. idle is
+	// true if the lease is not being renewed because of inactivity. If neither is set, actions wait for a renewal, and
+	// due is when that renewal became necessary.
 	renewed, idle bool
 	due           instant
-	// wasLate is when the last period of lateness ended.
+	// wasLate is when the lease last stopped being late.
 	wasLate time.Time
 	// used is the time of the last action; busy counts the actions that are waiting or in progress.
 	used instant
 	busy int
-	// wokenAt is when an action last ended an idle period of at least longRest. brief means that the work
-	// since then may be short, such as a scheduled sync that finds nothing to copy.
+	// wokenAt is when an action last ended an idle period of at least longRest. brief is true if the activity since
+	// then is expected to be short, such as a scheduled sync that finds nothing to copy.
 	wokenAt instant
 	brief   bool
-	// changed is closed when waiting actions must check again; nil if none waits.
+	// changed is closed to wake waiting actions. It is nil if none are waiting.
 	changed chan struct{}
-	// onWake asks the holder for a renewal. It does not block.
+	// onWake requests a renewal from the holder. It does not block.
 	onWake func()
 }
 
-// start makes actions of an incarnation wait for its first lease.
+// start makes an incarnation's actions wait for its first lease.
 func (g *Guard) start(incarnation string, onWake func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -73,7 +72,7 @@ func (g *Guard) allow(began instant, incarnation string) {
 	g.notify()
 }
 
-// fence refuses all actions until the next call of allow.
+// fence rejects all actions until the next call to allow.
 func (g *Guard) fence() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -84,10 +83,10 @@ func (g *Guard) fence() {
 	g.notify()
 }
 
-// A node that has been idle for longRest is often woken only by a scheduled sync that finds nothing to copy.
-// During the first briefWork after such a wake, the guard therefore becomes idle again after only briefPause
-// without an action. That sync then costs two writes of the lease instead of six, which matters in a store
-// that bills each request. TestLeaseRestsAfterBriefWork shows this.
+// A node that has been idle for longRest is often woken only by a scheduled sync that finds nothing to copy. For
+// briefWork after such a wakeup, the guard therefore goes idle again after only briefPause without an action. That sync
+// then costs two lease writes instead of six, which matters with a store that bills per request. See
+// TestLeaseRestsAfterBriefWork.
 const (
 	longRest   = 30 * time.Second
 	briefWork  = 10 * time.Second
@@ -125,7 +124,7 @@ func (g *Guard) Late() bool {
 	return g.isLate()
 }
 
-// LastLate returns when the lease was last late, the zero time if never.
+// LastLate returns when the lease was last late, or the zero time if it never was.
 func (g *Guard) LastLate() time.Time {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -135,7 +134,7 @@ func (g *Guard) LastLate() time.Time {
 	return g.wasLate
 }
 
-// Wake ends or postpones the idle state of the lease.
+// Wake takes the lease out of the idle state, or resets its inactivity timer.
 func (g *Guard) Wake() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -177,10 +176,9 @@ func (g *Guard) endBusy() {
 	g.use()
 }
 
-// Check waits until the node certainly holds its lease as the incarnation in ctx, and then returns
-// nil. It returns a temporary error if that incarnation or ctx has ended. A context without an
-// incarnation belongs to an external request; any incarnation may serve such a request, and it
-// waits no longer than Limit. op and name appear in the error.
+// Check blocks until the node is certain to hold its lease as the incarnation in ctx, and then returns nil. It returns
+// a temporary error if that incarnation was fenced or ctx is done. A context without an incarnation belongs to an
+// external request, which any incarnation may serve and which waits at most Limit. op and name appear in the error.
 func (g *Guard) Check(ctx context.Context, op, name string) error {
 	changed, err := g.try(ctx)
 	if changed != nil {
@@ -192,33 +190,33 @@ func (g *Guard) Check(ctx context.Context, op, name string) error {
 	return nil
 }
 
-// try returns why an action is not permitted now, and a channel if waiting may change that.
+// try returns an error if an action is not currently permitted, along with a channel to wait on if that may change.
 func (g *Guard) try(ctx context.Context) (changed <-chan struct{}, err error) {
 	began, bound := ctx.Value(incarnationKey{}).(string)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.incarnation == "" || (bound && began != g.incarnation) {
-		// A goroutine is delayed, the node loses its lease, and the node then gets a lease for a new
-		// incarnation. The lease is valid again, but another node may have taken the goroutine's transfer in
-		// between. If the goroutine continued, it could publish a file or deliver a webhook for work that it
-		// does not own. Its context therefore names its incarnation. TestGuardKnowsIncarnations shows this.
+		// A goroutine may be delayed while the node loses its lease and gets a new one as a new incarnation. The lease
+		// is then valid again, but another node may have taken over the goroutine's transfer in between. If the
+		// goroutine continued, it could publish a file or deliver a webhook for a job that it does not own. Its context
+		// therefore carries its incarnation. See TestGuardKnowsIncarnations.
 		return nil, errFenced
 	}
 	g.use()
 	if g.renewed && elapsed(g.used, g.due) < g.Limit {
 		return nil, nil
 	}
-	// The lease is late or was idle, for example after an outage of the store or a suspension of the machine.
-	// Another node may have revoked it, so acting could write to the same destination as the new owner.
-	// Failing would abort transfers at each short outage. The action therefore waits for the next renewal,
-	// which settles the question. TestLateLeaseSuspends shows this.
+	// The lease is late or was idle, for example after a store outage or a system suspend. Another node may have
+	// revoked it, so proceeding could write to the same destination as the new owner. Failing would abort transfers on
+	// every short outage. The action therefore waits for the next renewal, which shows whether the lease is still held.
+	// See TestLateLeaseSuspends.
 	if g.changed == nil {
 		g.changed = make(chan struct{})
 	}
 	return g.changed, errLate
 }
 
-// await waits until an action is permitted or refused.
+// await blocks until an action is permitted or rejected.
 func (g *Guard) await(ctx context.Context, changed <-chan struct{}) (err error) {
 	defer g.Busy()()
 	var timeout <-chan time.Time
@@ -241,12 +239,12 @@ func (g *Guard) await(ctx context.Context, changed <-chan struct{}) (err error) 
 // incarnationKey is the context key of the incarnation.
 type incarnationKey struct{}
 
-// NewScope returns the scope for an actor of one incarnation.
+// NewScope returns an actor scope that is bound to an incarnation.
 func NewScope(incarnation string) *owner.Scope {
 	return owner.NewScope(WithIncarnation(context.Background(), incarnation))
 }
 
-// WithIncarnation returns a context for the work of an incarnation.
+// WithIncarnation returns a context that binds actions to an incarnation.
 func WithIncarnation(ctx context.Context, incarnation string) context.Context {
 	return context.WithValue(ctx, incarnationKey{}, incarnation)
 }

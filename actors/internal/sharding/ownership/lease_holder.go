@@ -17,12 +17,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// holder renews the lease of this node, or polls the lease while it is idle. If another node has
-// revoked the lease, the holder stops the work and writes a lease for a new incarnation, which
-// restarts the work.
+// holder is the actor that renews this node's lease, or polls it while it is idle. If another node revokes the lease,
+// the holder stops all jobs and writes a lease for a new incarnation, which restarts them.
 type holder struct {
 	cfg LeaseConfig
-	// worker runs the work of this node.
+	// worker is the actor that runs this node's jobs.
 	worker *actor.PID
 	scope  *owner.Scope
 	// lease is the last written lease, next the one to write. While the node is fenced, next has a
@@ -34,36 +33,36 @@ type holder struct {
 	timer   *time.Timer
 	// renewal is the write in progress, or nil.
 	renewal *renewal
-	// fenced means that all work is stopped until the lease of a new incarnation is written.
+	// fenced is true while all jobs are stopped until a new incarnation's lease is written.
 	fenced bool
 	// leaseWaiters get a response when the lease is held, and releaseWaiters when it is released.
 	leaseWaiters, releaseWaiters []*actor.PID
 	// roleWaiters get a response when a lease with the current role has been written.
 	roleWaiters []*actor.PID
-	// releasing means that the next write releases the lease.
+	// releasing is true if the next write releases the lease.
 	releasing bool
-	// running is the last report of the worker.
+	// running is the worker's latest report.
 	running Running
-	// late means that the lateness of the lease has been logged.
+	// late is set once the overdue renewal has been logged.
 	late bool
-	// uncleanStart means that the previous incarnation did not release its lease.
+	// uncleanStart is true if the previous incarnation did not release its lease.
 	uncleanStart bool
-	// rolledBack means that the node is fenced because the store has gone back in time. No lease is
-	// written while restoring is set.
+	// rolledBack is true if the node is fenced because of a state store rollback. No lease is written while restoring
+	// is set.
 	rolledBack, restoring bool
-	// full means that the lack of space for the lease has been logged.
+	// full is set once the out-of-space error has been logged.
 	full bool
-	// impaired has the current impairments of this node, with their causes.
+	// impaired holds this node's current impairments and their causes.
 	impaired map[placement.Impairment]SetImpaired
 }
 
 // Requests to the holder. The response is leaseDone, except for SetImpaired and RestartWork.
 type (
-	// AwaitLease is answered when the lease is held.
+	// AwaitLease requests a response once the lease is held.
 	AwaitLease struct{}
 	// ReleaseLease releases the lease, so that other nodes need not wait until it expires.
 	ReleaseLease struct{}
-	// SetRole changes the role of this node. It is answered when a restart would keep the role.
+	// SetRole changes this node's role. The response is sent once the role is persisted.
 	SetRole struct{ Role Role }
 	// SetImpaired reports whether this node has an impairment.
 	SetImpaired struct {
@@ -71,22 +70,22 @@ type (
 		Impaired   bool
 		Cause      string
 	}
-	// RestartWork stops all work and starts it again with a new incarnation.
+	// RestartWork stops all jobs and restarts them under a new incarnation.
 	RestartWork struct{}
-	// leaseDone is the response to a request that was executed.
+	// leaseDone is the response to a completed request.
 	leaseDone struct{}
 )
 
 // Messages between the holder and the worker.
 type (
-	// LeaseLost stops all work immediately, because other nodes may take over.
+	// LeaseLost tells the worker to stop all jobs immediately, because other nodes may take over.
 	LeaseLost struct{}
-	// LeaseRegained starts the work again, with a new incarnation.
+	// LeaseRegained tells the worker to restart its jobs under a new incarnation.
 	LeaseRegained struct{ Incarnation string }
 	// ReportRunning requests the running jobs. The response is Running.
 	ReportRunning struct{}
-	// Running has the ids of some running jobs, for the next lease. Busy means that some job is
-	// running, verifying or publishing.
+	// Running holds a sample of running job IDs for the next lease. Busy is true if any job is running, verifying or
+	// publishing.
 	Running struct {
 		IDs  []string
 		Busy bool
@@ -96,7 +95,7 @@ type (
 type (
 	// tick checks whether the lease must be renewed or read.
 	tick struct{}
-	// woken asks for the renewal of an idle lease.
+	// woken requests renewal of an idle lease.
 	woken struct{}
 	// polled is the result of reading an idle lease. found is the version in the store, or "" if
 	// the lease is missing.
@@ -104,14 +103,14 @@ type (
 		expected, found storage.Version
 		failed          bool
 	}
-	// revokedElsewhere reports that another node has read a revoked lease of this incarnation.
+	// revokedElsewhere reports that a peer found this incarnation's lease revoked.
 	revokedElsewhere struct{ incarnation string }
 	// written is the result of one attempt to write the lease.
 	written struct {
 		renewal *renewal
 		lease   *recordpb.Lease
 		version storage.Version
-		// crashed means that an earlier incarnation did not release the lease.
+		// crashed is true if an earlier incarnation did not release the lease.
 		crashed bool
 		err     error
 	}
@@ -119,24 +118,23 @@ type (
 
 // LeaseConfig is the configuration of a holder.
 type LeaseConfig struct {
-	// Lease is the first lease: name, incarnation and addresses of this node, and its lowest epoch.
+	// Lease is the initial lease, with this node's name, incarnation, addresses and minimum epoch.
 	Lease *recordpb.Lease
 	// ClusterID identifies the state store.
 	ClusterID string
 	Recovery  Recovery
-	// Renewal is the interval between renewals. Work is suspended after Timeout without a renewal.
-	// An idle lease is read once per Timeout.
+	// Renewal is the interval between renewals. Jobs are suspended after Timeout without a renewal. An idle lease is
+	// read once per Timeout.
 	Renewal, Timeout time.Duration
-	// Records is the store of leases, and Write writes a record without retries. The guard applies
-	// to neither.
+	// Records is the store that holds the leases, and Write writes a record without retries. Both bypass the guard.
 	Records storage.RecordStore
 	Write   func(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error)
 	Guard   *Guard
 	Logger  *slog.Logger
 	// AskRevoked asks other nodes whether the lease of an incarnation is revoked.
 	AskRevoked func(context.Context, Owner) bool
-	// OnChanged is called when the identity, the role or the impairment of the node changes,
-	// OnRenewed after each write of the lease. Neither may block.
+	// OnChanged is called when the node's identity, role or impairment changes, and OnRenewed after each lease write.
+	// Neither may block.
 	OnChanged func(Self)
 	OnRenewed func(Position)
 	// SealingKey, if not nil, returns the id of the secrets key for the next lease.
@@ -146,7 +144,7 @@ type LeaseConfig struct {
 	OnFailed func(error)
 }
 
-// NewLeaseHolder returns the producer of the actor that holds the lease of this node for a worker.
+// NewLeaseHolder returns a producer for the actor that holds this node's lease on behalf of worker.
 func NewLeaseHolder(cfg LeaseConfig, worker *actor.PID) actor.Producer {
 	return func() actor.Actor {
 		return &holder{cfg: cfg, worker: worker, next: proto.CloneOf(cfg.Lease), impaired: map[placement.Impairment]SetImpaired{}}
@@ -174,7 +172,7 @@ func (h *holder) Receive(ctx actor.Context) {
 	case *Running:
 		h.running = *msg
 		if msg.Busy && h.next.GetIdle() {
-			// A job has started since the lease was marked as idle. An idle lease is not renewed.
+			// A job started after the lease was marked idle, so resume renewing it.
 			h.cfg.Guard.Wake()
 		}
 	case *woken:
@@ -256,8 +254,8 @@ func (h *holder) onTick(ctx actor.Context) {
 	h.schedule(ctx)
 }
 
-// poll reads the node's idle lease to detect changes. Another node that suspects this node of
-// having ended changes the lease, and then revokes it unless this node renews it.
+// poll reads the node's idle lease to detect changes. A peer that suspects this node of being dead modifies the lease,
+// and then revokes it unless this node renews it.
 func (h *holder) poll(ctx actor.Context) {
 	node := h.next.GetNode()
 	expected := h.version
@@ -269,8 +267,8 @@ func (h *holder) poll(ctx actor.Context) {
 	})
 }
 
-// onPolled ends the idle state if the lease has changed or cannot be read. The renewal that follows shows
-// whether the lease was revoked, and is retried until the store is available again.
+// onPolled wakes the lease if it changed or cannot be read. The following renewal shows whether the lease was revoked,
+// and is retried until the store is available again.
 func (h *holder) onPolled(msg *polled) {
 	if msg.expected != h.version || msg.found == h.version {
 		return
@@ -281,9 +279,8 @@ func (h *holder) onPolled(msg *polled) {
 	h.cfg.Guard.Wake()
 }
 
-// askRevoked asks other nodes whether they have revoked the lease, for a node that cannot reach the store
-// itself. Such a node would otherwise keep its state, and respond to requests with outdated transfers that
-// other nodes have taken over.
+// askRevoked asks other nodes whether the lease was revoked, for when this node cannot reach the store. The node would
+// otherwise keep its state and serve stale data for transfers that other nodes have taken over.
 func (h *holder) askRevoked(ctx actor.Context) {
 	self := Owner{h.next.GetNode(), h.next.GetIncarnation()}
 	h.scope.Go(ctx, func(c context.Context) any {
@@ -294,7 +291,7 @@ func (h *holder) askRevoked(ctx actor.Context) {
 	})
 }
 
-// setImpaired reports the impairments of this node if they have changed.
+// setImpaired updates one of this node's impairments and announces it if it changed.
 func (h *holder) setImpaired(now SetImpaired) {
 	if before := h.impaired[now.Impairment]; before.Impaired != now.Impaired || before.Cause != now.Cause {
 		h.impaired[now.Impairment] = now
@@ -316,11 +313,11 @@ func (h *holder) onWoken(ctx actor.Context) {
 	h.schedule(ctx)
 }
 
-// maxFenced is how many earlier incarnations of this process a lease names. [Died] uses them to tell an
-// incarnation that was fenced from one that crashed.
+// maxFenced is how many of this process's earlier incarnations a lease lists. [Died] uses them to distinguish a fenced
+// incarnation from a crashed one.
 const maxFenced = 8
 
-// fence stops all work until the lease is written for a new incarnation.
+// fence stops all jobs until the lease is written for a new incarnation.
 func (h *holder) fence(ctx actor.Context) {
 	h.fenced = true
 	h.cfg.Guard.fence()
@@ -334,8 +331,8 @@ func (h *holder) fence(ctx actor.Context) {
 	}
 }
 
-// retryRenewal is the time after which a second write of the lease starts in parallel, so that one
-// lost request does not cost the lease.
+// retryRenewal is the delay before a hedged lease write starts in parallel, so that one lost request does not cost the
+// lease.
 const retryRenewal = time.Second
 
 // renewal is one renewal of the lease. All attempts write the same lease over the same version, so
@@ -350,7 +347,7 @@ type renewal struct {
 	open         int
 }
 
-// renew writes the lease, or starts another attempt if the last one takes long.
+// renew writes the lease, or starts another attempt if the previous one is slow.
 func (h *holder) renew(ctx actor.Context) {
 	now := instantNow()
 	switch r := h.renewal; {
@@ -377,10 +374,9 @@ func (h *holder) renew(ctx actor.Context) {
 		// lease replaces whatever version it finds, so parallel attempts could overwrite each other.
 		return
 	}
-	// This may be a second attempt beside one that has got no response for retryRenewal. If the node waited
-	// for that request to time out, the lease would become late because of one lost request. All transfers
-	// would be suspended, and other nodes might take them over. TestLeaseWriteLost in package systemtest
-	// shows this.
+	// This may be a hedged attempt, alongside one that has had no response for retryRenewal. If the node waited for
+	// that request to time out, a single lost request would make the lease late. All transfers would be suspended, and
+	// other nodes might take them over. See TestLeaseWriteLost in package systemtest.
 	r := h.renewal
 	r.tried = now
 	r.open++
@@ -416,8 +412,8 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	switch {
 	case msg.err == nil:
 		h.full = false
-		// The validity counts from the start of the renewal, not from its response. Other nodes may have read
-		// the new lease right after the start, and they count its expiry from their read.
+		// Validity is measured from the start of the renewal, not from its response. Other nodes may have read the new
+		// lease right after the start, and they measure its expiry from their read.
 		h.version = msg.version
 		h.renewed = msg.renewal.began
 		h.onRenewed(ctx, msg)
@@ -446,14 +442,14 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	default:
 		h.cfg.Logger.Warn("failed to renew lease", slog.Any("error", msg.err))
 		if msg.lease.GetIdle() {
-			// The store failed just as the node became idle. An idle lease is never late, so the node would
-			// not report the outage. TestIdleNodesReportAnOutageOfTheStore in package node shows this.
+			// The store failed just as the node became idle. An idle lease is never late, so without waking it the node
+			// would not report the outage. See TestIdleNodesReportAnOutageOfTheStore in package node.
 			h.cfg.Guard.Wake()
 		}
 	}
 }
 
-// onRevoked ends the incarnation whose lease another node has revoked, and starts the next one.
+// onRevoked fences the incarnation whose lease was revoked and starts a new one.
 func (h *holder) onRevoked(ctx actor.Context, e *revokedError) {
 	h.cfg.Logger.Warn("lease revoked: node was unreachable or failed to renew it",
 		slog.String("revoked_by", e.lease.GetRevokedBy()), slog.Bool("port_refused", e.lease.GetPortRefused()))
@@ -493,8 +489,8 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 		h.renew(ctx)
 		return
 	}
-	// A lease that is marked as idle permits no action, because it is not renewed afterwards. Nor does the
-	// lease of an incarnation that has been fenced since the write began.
+	// An idle lease does not permit actions, because it will not be renewed. Neither does the lease of an incarnation
+	// that was fenced after the write began.
 	if !lease.GetIdle() && lease.GetIncarnation() == h.next.GetIncarnation() {
 		h.cfg.Guard.allow(h.renewed, lease.GetIncarnation())
 	}
@@ -504,7 +500,7 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	}
 	if h.fenced && lease.GetIncarnation() == h.next.GetIncarnation() {
 		h.fenced = false
-		h.uncleanStart = !h.rolledBack // a rollback of the store says nothing about the health of this node
+		h.uncleanStart = !h.rolledBack // a store rollback does not mean that this node is unhealthy
 		h.rolledBack = false
 		ctx.Send(h.worker, &LeaseRegained{Incarnation: lease.GetIncarnation()})
 		h.reportSelf()
@@ -531,8 +527,7 @@ func (h *holder) endRenewals(ctx actor.Context) {
 	h.scope.Stop()
 }
 
-// reportSelf reports the identity, the role and the most serious impairment of a node that has had a
-// lease.
+// reportSelf reports the node's identity, role and most serious impairment. It does nothing before the first lease.
 func (h *holder) reportSelf() {
 	if h.lease == nil {
 		return
@@ -561,13 +556,13 @@ func (h *holder) onSetRole(ctx actor.Context, msg *SetRole) {
 	h.reportSelf()
 	h.cfg.Guard.Wake() // an idle lease is not renewed, so a failed write would not be retried
 	h.renew(ctx)
-	// The response waits until a lease with the new role is stored. Otherwise an operator could cordon a
-	// node, get a confirmation, and find after a crash of the node that it has its old role and takes work
-	// again. TestClusterRoleOutlivesCrash in package systemtest shows this.
+	// Respond only once a lease with the new role is stored. Otherwise an operator could cordon a node and get a
+	// confirmation, but after a crash the node would have its old role and accept jobs again. See
+	// TestClusterRoleOutlivesCrash in package systemtest.
 	h.roleWaiters = append(h.roleWaiters, ctx.Sender())
 }
 
-// answerWaiting answers AwaitLease requests once the lease is held.
+// answerWaiting responds to AwaitLease requests once the lease is held.
 func (h *holder) answerWaiting(ctx actor.Context) {
 	if h.lease == nil {
 		return
@@ -578,7 +573,7 @@ func (h *holder) answerWaiting(ctx actor.Context) {
 	h.leaseWaiters = nil
 }
 
-// onRelease releases the lease, and retries until that is written.
+// onRelease releases the lease, retrying until the write succeeds.
 func (h *holder) onRelease(ctx actor.Context) {
 	if h.scope.Err() != nil {
 		// The lease was released, or another process has it.

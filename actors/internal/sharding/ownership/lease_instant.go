@@ -12,7 +12,7 @@ type instant struct {
 func instantNow() instant {
 	now := time.Now()
 	if now == now.Round(0) { //nolint:staticcheck // only == notices a monotonic reading
-		return instant{at: now} // a simulated clock has no such reading, and is never suspended
+		return instant{at: now} // a simulated clock has no monotonic reading and is never suspended
 	}
 	return instant{now, suspended(now)}
 }

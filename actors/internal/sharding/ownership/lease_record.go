@@ -12,7 +12,7 @@ import (
 	"godwit/storage"
 )
 
-// LeasePrefix is the prefix of the keys of leases, followed by the name of the node.
+// LeasePrefix is the key prefix for leases. It is followed by the node name.
 const LeasePrefix = "nodes/"
 
 func key(node string) string { return LeasePrefix + node }
@@ -45,7 +45,7 @@ func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, 
 	if !storage.IsLost(err) {
 		return next, crashed, err
 	}
-	// The stored lease does not have the expected version. Read it to find out who has changed it.
+	// The stored lease does not have the expected version. Read it to find out who changed it.
 	rec, readErr := cfg.Records.Get(ctx, key)
 	if storage.KindOf(readErr) == storage.ErrNotFound && last != nil {
 		return "", false, cfg.explainMissing(ctx, readErr)
@@ -60,36 +60,35 @@ func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, 
 	same := there.GetIncarnation() == lease.GetIncarnation()
 	switch {
 	case there.GetEpoch() > 0 && PositionOf(there).Before(PositionOf(last)):
-		// The stored lease is older than one that this node has written, so the store has gone back in time.
-		// Other records may be lost too; see lease_rollback.go.
+		// The stored lease is older than one that this node wrote, so the store was rolled back. Other records may be
+		// lost too; see lease_rollback.go.
 		return "", false, &outdatedError{rec.Version}
 	case same && there.GetRevokedBy() != "":
-		// The node was unreachable for a while, and another node has revoked the lease and may have taken the
-		// shards. Writing over the revocation would let this node resume transfers that the other node is
-		// running. The holder must drop all state and begin a new incarnation instead. TestLeaseRegainedOnce
-		// in package systemtest shows this.
+		// While this node was unreachable, another node revoked the lease and may have taken the shards. Overwriting
+		// the revocation would let this node resume transfers that the other node is running. The holder must drop all
+		// state and start a new incarnation instead. See TestLeaseRegainedOnce in package systemtest.
 		return "", false, &revokedError{there, rec.Version}
 	case !same && (last == nil || there.GetIncarnation() != last.GetIncarnation()):
-		// A second process was started with the same node name, and has replaced the lease. If this process
-		// wrote its own lease back, both would take the lease from each other in turn and run the same
-		// transfers. The error makes this process stop. TestLeaseTaken in package systemtest shows this.
+		// A second process with the same node name replaced the lease. If this process wrote its own lease back, the
+		// two would keep taking it from each other and run the same transfers. The error stops this process. See
+		// TestLeaseTaken in package systemtest.
 		return "", false, err
 	case there.GetRenewals() > lease.GetRenewals():
 		// A later renewal is already stored. Do not overwrite it: this attempt might mark the lease
 		// as idle while the node is working.
 		return "", false, &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict}
 	}
-	// The stored lease is still that of this process. Either an earlier write has succeeded but its response
-	// was lost, or another node has woken the idle lease. Taking that for a lost lease would stop a healthy
-	// node, so write again over the stored version. Either cause may recur, so a second mismatch is only a
-	// temporary error. TestLeaseReplyLost in package systemtest shows this.
+	// The stored lease still belongs to this process. Either an earlier write succeeded but its response was lost, or
+	// another node woke the idle lease. Treating that as a lost lease would stop a healthy node, so write again over
+	// the stored version. Either cause may recur, so a second mismatch is only a temporary error. See
+	// TestLeaseReplyLost in package systemtest.
 	if next, err = cfg.Write(ctx, key, rec.Version, body); storage.KindOf(err) == storage.ErrMismatch {
 		err = &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict, Err: err}
 	}
 	return next, crashed, err
 }
 
-// releasedByOwner reports whether the node of a lease has released it itself.
+// releasedByOwner reports whether a lease was released by its own node rather than revoked.
 func releasedByOwner(lease *recordpb.Lease) bool {
 	return lease.GetReleased() && lease.GetRevokedBy() == ""
 }
@@ -113,7 +112,7 @@ func (cfg *LeaseConfig) inherit(ctx context.Context, lease *recordpb.Lease) (v s
 	return rec.Version, !releasedByOwner(&before), nil
 }
 
-// ReadLeaseRecord returns the lease of a node, nil if there is none or it is damaged.
+// ReadLeaseRecord returns a node's lease, or nil if it is missing or corrupt.
 func ReadLeaseRecord(ctx context.Context, store storage.RecordStore, node string) (*recordpb.Lease, storage.Version, error) {
 	rec, err := store.Get(ctx, key(node))
 	switch {
@@ -129,9 +128,8 @@ func ReadLeaseRecord(ctx context.Context, store storage.RecordStore, node string
 	return lease, rec.Version, nil
 }
 
-// Died reports whether an incarnation that has ended may have crashed. It assumes so unless the
-// lease shows that it was released, or that the process outlived the incarnation. Died returns
-// false if the lease cannot be read.
+// Died reports whether a terminated incarnation may have crashed. It assumes so unless the lease shows that it was
+// released, or that the process outlived the incarnation. Died returns false if the lease cannot be read.
 func Died(ctx context.Context, store storage.RecordStore, node, incarnation string) bool {
 	lease, _, err := ReadLeaseRecord(ctx, store, node)
 	released := lease.GetIncarnation() == incarnation && releasedByOwner(lease)
@@ -147,10 +145,10 @@ func IsRevoked(ctx context.Context, store storage.RecordStore, o Owner) (bool, e
 // newIncarnation returns an id that sorts after earlier ones, if the clocks agree.
 func newIncarnation() string { return ulid.Make().String() }
 
-// Role is the role that an operator gave to a node.
+// Role is a node's operator-assigned role.
 type Role struct {
-	// A Draining node gives away its shards and refuses requests. A Cordoned node gives away its
-	// shards but still serves requests.
+	// A Draining node hands off its shards and rejects requests. A Cordoned node hands off its shards but still serves
+	// requests.
 	Draining, Cordoned bool
 }
 
@@ -159,10 +157,9 @@ type Self struct {
 	Incarnation string
 	Epoch       uint64
 	Role        Role
-	// Impairment is why the node cannot work. Cause has the details, if there are any.
+	// Impairment is the reason why the node is degraded. Cause has the details, if any.
 	Impairment placement.Impairment
 	Cause      string
-	// UncleanStart means that the previous incarnation did not release its lease, because it
-	// crashed or was fenced.
+	// UncleanStart is true if the previous incarnation did not release its lease, because it crashed or was fenced.
 	UncleanStart bool
 }

@@ -13,20 +13,20 @@ import (
 	"godwit/storage"
 )
 
-// After a failover or a restore from a backup, the state store can have older records than a node has
-// written. That is called a rollback. The state in the node's memory may then depend on writes that are lost.
-// The node therefore stops its work, restores what must not be lost, and loads its shards as a new incarnation.
+// After a failover or a restore from backup, the state store may hold older records than a node wrote. This is called a
+// rollback. The node's in-memory state may then depend on lost writes, so the node stops its jobs, restores the
+// critical data, and reloads its shards as a new incarnation.
 
-// Recovery is what the rest of the node does about a state store that goes back in time.
+// Recovery detects and recovers from state store rollbacks on behalf of the rest of the node.
 type Recovery interface {
 	// Verify is called after each renewal. It may send [RolledBack] to the holder.
 	Verify(context.Context)
-	// Restore is called once for each rollback, while the node is fenced. key is that of the record which has
-	// revealed the rollback. It must limit its duration, because the new incarnation waits for it.
+	// Restore is called once per rollback, while the node is fenced. key identifies the record that revealed the
+	// rollback. Restore must finish in bounded time, because the new incarnation waits for it.
 	Restore(ctx context.Context, key string) error
 }
 
-// Position orders the leases of one node, across its processes.
+// Position orders one node's leases, even across restarts.
 type Position struct{ Epoch, Renewals uint64 }
 
 // PositionOf returns the position of a lease, or the zero value for nil.
@@ -40,7 +40,7 @@ func (p Position) Before(other Position) bool {
 }
 
 type (
-	// RolledBack tells the holder that the record with a key is older than this node has written it.
+	// RolledBack notifies the holder that the record at Key is older than the version that this node wrote.
 	RolledBack struct{ Key string }
 	// restored is the result of [Recovery.Restore].
 	restored struct{ err error }
@@ -52,10 +52,9 @@ type outdatedError struct{ version storage.Version }
 
 func (e *outdatedError) Error() string { return "state store contains an outdated lease" }
 
-// explainMissing finds out why the lease of a running node is missing. If the store still belongs to this
-// cluster, it has gone back to a time before the first start of the node, and the result is an outdatedError.
-// If the store was emptied or a backup is being imported, the result is another error, and the node writes no
-// new lease into that store.
+// explainMissing determines why a running node's lease is missing. If the store still belongs to this cluster, it was
+// rolled back to before the node's first start, and the result is an outdatedError. If the store was emptied or a
+// backup is being imported, the result is a different error, and the node does not write a new lease to that store.
 func (cfg *LeaseConfig) explainMissing(ctx context.Context, missing error) error {
 	rec, err := cfg.Records.Get(ctx, record.ClusterKey)
 	if err != nil {
@@ -68,7 +67,7 @@ func (cfg *LeaseConfig) explainMissing(ctx context.Context, missing error) error
 	return &outdatedError{}
 }
 
-// onOutdated makes the next write replace an older lease.
+// onOutdated handles a rolled-back lease by making the next write replace it.
 func (h *holder) onOutdated(ctx actor.Context, e *outdatedError) {
 	h.endRenewal()
 	h.version = e.version
@@ -78,7 +77,7 @@ func (h *holder) onOutdated(ctx actor.Context, e *outdatedError) {
 	h.renew(ctx)
 }
 
-// onRolledBack stops all work and begins the recovery.
+// onRolledBack stops all jobs and starts recovery.
 func (h *holder) onRolledBack(ctx actor.Context, evidence string) {
 	if h.restoring || h.scope.Err() != nil {
 		return
@@ -104,7 +103,7 @@ func (h *holder) onRestored(ctx actor.Context, msg *restored) {
 	h.schedule(ctx)
 }
 
-// verify looks for a rollback that has lost other records but not the last renewal of the lease.
+// verify checks for a rollback that lost other records but not the latest lease renewal.
 func (h *holder) verify(ctx actor.Context) {
 	h.scope.Go(ctx, func(c context.Context) any {
 		h.cfg.Recovery.Verify(c)

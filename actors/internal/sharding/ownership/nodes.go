@@ -16,51 +16,50 @@ import (
 	"godwit/storage"
 )
 
-// recentRead is how long after a read a lease need not be read again.
+// recentRead is how long a lease is cached after it is read.
 const recentRead = time.Second
 
 // Nodes reads and revokes the leases of other nodes. It is safe for concurrent use.
 type Nodes struct {
 	// Self is the name of this node.
 	Self string
-	// Records is the store of leases, Prefix the prefix of their keys.
+	// Records is the store that holds the leases, and Prefix is their key prefix.
 	Records storage.RecordStore
 	Prefix  string
-	// Own is the lease of this node; nil if it has none.
+	// Own is this node's lease, or nil if it has none.
 	Own OwnLease
 	// Logger may be nil.
 	Logger *slog.Logger
 
-	// checks lets the records of a takeover, which are loaded in parallel, share one read of a lease.
+	// checks deduplicates concurrent lease reads, since a takeover loads its records in parallel.
 	checks singleflight.Group
 
 	mu     sync.Mutex
 	leases leases
-	// ended are incarnations that have certainly ended.
+	// ended is the set of incarnations that are known to be dead.
 	ended map[Owner]bool
 }
 
 // OwnLease is the lease of the observing node.
 type OwnLease interface {
-	// Wake ends or postpones the idle state of the lease.
+	// Wake takes the lease out of the idle state, or resets its inactivity timer.
 	Wake()
-	// LastLate returns when the lease was last late, the zero time if never.
+	// LastLate returns when the lease was last late, or the zero time if it never was.
 	LastLate() time.Time
 }
 
 // maxEnded limits the size of Nodes.ended.
 const maxEnded = 1000
 
-// Resolve reports whether an incarnation has certainly ended. It reads the incarnation's lease, and
-// wakes or revokes the lease when that is due. After an error of the store the incarnation counts
-// as alive.
+// Resolve reports whether an incarnation is definitely dead. It reads the incarnation's lease, and wakes or revokes it
+// when necessary. On a store error, the incarnation is assumed to be alive.
 func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
 	if decision, seen := n.judge(o, e); decision == Ended && time.Since(seen.readEnd) < recentRead {
 		return true
 	}
 	if n.Own != nil {
-		// An idle node writes nothing, so it would not notice that the store refuses all writes, and would
-		// blame the owner for the missing renewals; see evidence.Late.
+		// An idle node writes nothing, so it would not notice that the store rejects all writes, and would attribute
+		// the missing renewals to the owner; see evidence.Late.
 		n.Own.Wake()
 	}
 	ctx = storage.WithPriority(ctx, storage.PriorityLease)
@@ -77,7 +76,7 @@ func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
 	return decision == Ended
 }
 
-// judge returns the verdict on an incarnation, and the lease on which the verdict is based.
+// judge returns the decision about an incarnation and the lease that it is based on.
 func (n *Nodes) judge(o Owner, e evidence) (decision, *observedLease) {
 	if n.Own != nil {
 		e.Late = n.Own.LastLate()
@@ -87,8 +86,8 @@ func (n *Nodes) judge(o Owner, e evidence) (decision, *observedLease) {
 	return n.leases.judge(o, e), n.leases[o.Node]
 }
 
-// read reads and observes the lease of a node. After an error it forgets the earlier reads, so that the time
-// in which the store is unavailable does not count toward the expiry of the lease.
+// read reads a node's lease and records the observation. On error it discards earlier observations, so that a store
+// outage does not count toward the lease's expiry.
 func (n *Nodes) read(ctx context.Context, node string) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -139,7 +138,7 @@ func write(ctx context.Context, store storage.RecordStore, key string, body []by
 	return store.CompareAndSwap(ctx, key, body, old)
 }
 
-// readLease reads the lease with a key.
+// readLease reads the lease stored at key.
 func readLease(ctx context.Context, store storage.RecordStore, key string) (observedLease, error) {
 	rec, err := store.Get(ctx, key)
 	switch {
@@ -155,8 +154,8 @@ func readLease(ctx context.Context, store storage.RecordStore, key string) (obse
 	return observedLease{Lease: lease, Version: rec.Version}, nil
 }
 
-// usesOwners reports whether an incarnation follows the table of owners, that is, works only on the
-// shards that the table assigns to it. The result is based on the incarnation's lease as last read.
+// usesOwners reports whether an incarnation follows the ownership table, running only the shards assigned to it. The
+// result is based on the incarnation's lease as last read.
 func (n *Nodes) usesOwners(o Owner) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -164,8 +163,8 @@ func (n *Nodes) usesOwners(o Owner) bool {
 	return seen != nil && seen.Lease.GetUsesOwners() && seen.Lease.GetIncarnation() == o.Incarnation
 }
 
-// Member builds a member from the lease of an owner that gossip does not know. It returns nil if
-// the lease was not read or belongs to a different incarnation.
+// Member builds a member from the lease of an owner that is unknown to gossip. It returns nil if the lease was not
+// read, is released, or belongs to a different incarnation.
 func (n *Nodes) Member(o Owner) *placement.Member {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -207,8 +206,8 @@ func (n *Nodes) checkEnded(ctx context.Context, o Owner) bool {
 	return true
 }
 
-// wasRevoked reports whether the lease of an incarnation is revoked. It reads the lease unless it has
-// done so since the given time, or knows that the incarnation has ended.
+// wasRevoked reports whether an incarnation's lease is revoked. It rereads the lease unless it was read after since or
+// the incarnation is known to be dead.
 func (n *Nodes) wasRevoked(ctx context.Context, o Owner, since time.Time) bool {
 	e := evidence{Known: since}
 	decision, seen := n.judge(o, e)
@@ -222,8 +221,8 @@ func (n *Nodes) wasRevoked(ctx context.Context, o Owner, since time.Time) bool {
 	return seen != nil && seen.Lease.GetIncarnation() == o.Incarnation && seen.Lease.GetRevokedBy() != ""
 }
 
-// IsHeld reports whether a running process holds a lease that was just read. It watches the lease until
-// its owner renews it, or until it has expired and is revoked. It fails only if ctx ends.
+// IsHeld reports whether a running process holds a lease that was just read. It polls the lease until the owner renews
+// it, or until it expires and is revoked. It fails only if ctx is done.
 func IsHeld(ctx context.Context, store storage.RecordStore, lease *recordpb.Lease) (bool, error) {
 	o := Owner{lease.GetNode(), lease.GetIncarnation()}
 	n := &Nodes{Self: o.Node, Records: store, Prefix: LeasePrefix}

@@ -11,37 +11,37 @@ import (
 	"godwit/internal/panics"
 )
 
-// In a network partition, an owner may reach the state store while other nodes cannot reach the owner. It
-// keeps renewing its lease, so no node can revoke it, but requests for its shards fail. The larger side of the
-// partition therefore requests the shards of the smaller side through the table, and ignores the requests of
-// that side. If both sides have the same size, no shard moves.
+// In a network partition, an owner may be able to reach the state store while other nodes cannot reach the owner. It
+// keeps renewing its lease, so no node can revoke it, but requests for its shards fail. The majority side therefore
+// requests the minority's shards through the table, and ignores the minority's own requests. If both sides are the same
+// size, no shards move.
 
 const (
-	// probeInterval is how often this node calls an owner to which it has no connection. The call may be
-	// relayed by other members.
+	// probeInterval is how often this node probes an owner that it has no connection to. Other members may relay the
+	// probe.
 	probeInterval = 2 * time.Second
-	// cutOffTime is how long an owner must be silent to count as cut off. It is longer than the
-	// expiry of a lease, so that an owner that has died never counts.
+	// cutOffTime is how long an owner must be unresponsive to count as partitioned. It is longer than the lease expiry,
+	// so that a dead owner never counts.
 	cutOffTime = 10 * time.Second
 )
 
-// contact has the times of the calls to an owner to which this node has no connection.
+// contact tracks the probes to an owner that this node has no connection to.
 type contact struct {
 	began, called time.Time
-	// answered is nil before the first response.
+	// answered is the time of the last response, or nil before the first.
 	answered atomic.Pointer[time.Time]
-	// logged means that the log says that the owner is cut off.
+	// logged is true if the owner's current partition has been logged.
 	logged bool
 }
 
-// smallerSide has the owners on the other side of a partition, if that side is the smaller one.
+// smallerSide holds the owners on the other side of a partition, if that side is the minority.
 type smallerSide struct {
-	// silent are the owners that do not respond. cutOff are those that have been silent for cutOffTime.
+	// silent is the set of unresponsive owners. cutOff is the subset that has been unresponsive for cutOffTime.
 	silent, cutOff map[Owner]bool
 }
 
-// probe calls the owners to which this node has no connection, without waiting for them, and
-// compares the sides by the earlier responses.
+// probe asynchronously probes the owners that this node has no connection to, and uses earlier responses to compare the
+// sizes of the partition's two sides.
 func (mgr *Manager) probe(ctx context.Context, t *placement.Topology, unconnected []Owner) smallerSide {
 	reached := 0
 	for _, m := range t.Members {
@@ -72,9 +72,9 @@ func (mgr *Manager) probe(ctx context.Context, t *placement.Topology, unconnecte
 		}
 	}
 	mgr.contacts = contacts
-	// If three nodes are all cut off from each other, each sees a larger other side. If each then gave up its
-	// shards, no node would work. A node therefore counts as cut off only once others have requested all its
-	// shards. TestNodesThatAreAllCutOffStayReady in package node covers this.
+	// If three nodes are all partitioned from each other, each sees itself in the minority. If each then gave up its
+	// shards, no node would run any jobs. A node therefore counts as cut off only once other nodes have requested all
+	// its shards. See TestNodesThatAreAllCutOffStayReady in package node.
 	keeps := slices.ContainsFunc(mgr.table, func(row Row) bool { return row.Owner == mgr.cfg.Self && row.Next == Nobody })
 	mgr.setCutOff(reached < len(others.cutOff) && !keeps)
 	if reached <= len(others.silent) {
@@ -96,7 +96,7 @@ func (mgr *Manager) setCutOff(cutOff bool) {
 	}
 }
 
-// call starts the next call to an owner if that is due.
+// call sends the next probe to an owner if one is due.
 func (mgr *Manager) call(ctx context.Context, t *placement.Topology, o Owner, c *contact) {
 	to := member(t, o)
 	if to == nil {
@@ -115,7 +115,7 @@ func (mgr *Manager) call(ctx context.Context, t *placement.Topology, o Owner, c 
 	})
 }
 
-// withCutOff returns a topology in which the given owners are impaired.
+// withCutOff returns a copy of t in which the given owners are marked as cut off.
 func withCutOff(t *placement.Topology, cutOff map[Owner]bool) *placement.Topology {
 	marked := &placement.Topology{Version: t.Version, Members: slices.Clone(t.Members)}
 	for o := range cutOff {

@@ -9,11 +9,11 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// Key is the key of the table.
+// Key is the store key of the ownership table.
 const Key = "owners"
 
-// encode returns the record of a table. A random id makes the content of each write unique. Unknown fields of
-// the last record, written by a later version, are kept.
+// encode encodes a table as a record. A random ID makes the content of each write unique. Unknown fields in last,
+// written by a newer version, are preserved.
 func encode(t Table, last *recordpb.Owners) ([]byte, *recordpb.Owners, error) {
 	rec := &recordpb.Owners{WriteId: make([]byte, 16)}
 	_, _ = rand.Read(rec.WriteId) // never fails, see crypto/rand
@@ -42,7 +42,7 @@ func encode(t Table, last *recordpb.Owners) ([]byte, *recordpb.Owners, error) {
 	return body, rec, nil
 }
 
-// decode parses the record of a table with the given number of shards.
+// decode parses a table record with the given number of shards.
 func decode(body []byte, shards int) (Table, *recordpb.Owners, error) {
 	rec := &recordpb.Owners{}
 	if err := proto.Unmarshal(body, rec); err != nil {

@@ -9,50 +9,49 @@ import (
 // Owner is an incarnation of a node. The zero value is Nobody.
 type Owner struct{ Node, Incarnation string }
 
-// Record returns the owner in the form for records.
+// Record converts the owner to its stored form.
 func (o Owner) Record() *recordpb.Owner {
 	return &recordpb.Owner{Node: o.Node, Incarnation: o.Incarnation}
 }
 
-// Nobody is the owner of a shard that is free.
+// Nobody is the owner of a free shard.
 var Nobody Owner
 
-// Row has the current owner and the next owner of a shard.
+// Row holds a shard's current and next owner.
 type Row struct {
 	Owner, Next Owner
-	// Lent means that the owner received the shard because it had capacity for the shard's work.
-	// The node that the hash proposes as the owner does not ask to get a lent shard back.
+	// Lent is true if the owner received the shard through load balancing. The node proposed by hashing does not
+	// request a lent shard back.
 	Lent bool
 }
 
 // Table has one row per shard.
 type Table []Row
 
-// view is the input for planning changes of the table.
+// view is the input for planning changes to the table.
 type view struct {
-	// Proposed has the node that should own each shard, "" for none.
+	// Proposed holds the node that should own each shard, or "" if there is none.
 	Proposed []string
-	// Ended reports whether an incarnation has certainly ended.
+	// Ended reports whether an incarnation is definitely dead.
 	Ended func(Owner) bool
-	// Successors has the live owners by name. The first node that finds that an owner has ended assigns all
-	// shards of that owner to these nodes, so that the survivors need not write the table one after another.
+	// Successors holds the live owners by name. The first node to detect a dead owner assigns all its shards to these
+	// nodes, so that the survivors do not each have to write the table.
 	Successors map[string]Owner
 	// Releases reports whether an owner may be asked to release a shard.
 	Releases func(Owner) bool
-	// Barred reports whether an incarnation must not get shards, because it is impaired, cut off, held or
-	// cordoned. That node may think otherwise, and keep requesting shards. Its requests for active shards are
-	// ignored but stay in the table, because it would only write them again.
+	// Barred reports whether an incarnation must not get shards, because it is degraded, partitioned, on hold or
+	// cordoned. That node may be unaware of this and keep requesting shards. Its requests for active shards are ignored
+	// but left in the table, because it would only write them again.
 	Barred func(Owner) bool
 	// Yields reports whether this node must release a shard although no node has requested it, as in a drain,
 	// and must not acquire it again.
 	Yields func(shard int) bool
-	// Recipients are the nodes that get the shards which this node gives away; see [Directory.Give].
+	// Recipients maps the shards that this node is handing off to their new owners; see [Directory.Give].
 	Recipients map[int]Owner
 }
 
-// successors returns the owners in a table that are alive. Members that are not in the table are
-// omitted, because they may not have written their lease yet, and would then be mistaken for ended
-// nodes.
+// successors returns the live owners in a table. Members that are not in the table are omitted, because they may not
+// have written their lease yet and would then be mistaken for dead nodes.
 func successors(t Table, alive func(Owner) bool) map[string]Owner {
 	found := map[string]Owner{}
 	for _, row := range t {
@@ -69,40 +68,39 @@ type shardState int8
 const (
 	// idle means that nothing runs, and nothing may start.
 	idle shardState = iota
-	// active means that this node owns the shard and works on it.
+	// active means that this node owns the shard and runs its jobs.
 	active
-	// finishing means that running work is coming to an end, so that the shard can be released.
+	// finishing means that running jobs are winding down so that the shard can be released.
 	finishing
 )
 
-// heldShards are the shards that an incarnation of a node works on. They are updated only from a
-// table that was read from the store or successfully written to it, never from a planned table.
+// heldShards tracks the shards that a node incarnation runs. It is updated only from a table that was read from or
+// successfully written to the store, never from a planned table.
 type heldShards struct {
 	self   Owner
 	states []shardState
-	// ordered has the number of the last Orders for each shard, and orders is the last number used.
+	// ordered holds the sequence number of each shard's latest Orders, and orders is the last number issued.
 	ordered []uint64
 	orders  uint64
 }
 
-// newHeldShards returns the shards of a new incarnation: none.
+// newHeldShards returns the initial state for a new incarnation, which holds no shards.
 func newHeldShards(self Owner, shards int) *heldShards {
 	return &heldShards{self: self, states: make([]shardState, shards), ordered: make([]uint64, shards)}
 }
 
-// Orders are instructions for shards.
+// Orders instructs the registry to start or stop shards.
 type Orders struct {
-	// Number grows with each order.
+	// Number is an increasing sequence number.
 	Number uint64
-	// Begin has the shards to start or keep working on. Finish has the shards whose work must be allowed to
-	// end, followed by a call of Finished. Stop has the shards to stop immediately, because another
-	// node has them.
+	// Begin lists the shards to start or keep running. Finish lists the shards to stop gracefully, after which Finished
+	// must be called. Stop lists the shards to stop immediately because another node owns them.
 	Begin, Finish, Stop []int
-	// Complete means that the node has all its shards, or has waited long enough for them.
+	// Complete is true once the node has all its shards, or has waited long enough for them.
 	Complete bool
 }
 
-// apply updates the states of shards from a table that the store has returned or accepted.
+// apply updates the shard states from a table that was read from or accepted by the store.
 func (h *heldShards) apply(t Table, v *view) Orders {
 	h.orders++
 	out := Orders{Number: h.orders}
@@ -120,12 +118,11 @@ func (h *heldShards) apply(t Table, v *view) Orders {
 			*w = finishing
 			out.Finish = append(out.Finish, n)
 		case *w != active && !v.Yields(n) && !requested:
-			// A shard that is still finishing has been granted to nobody, so its move can be called off.
-			// No work begins while any node requests the shard, even a barred one. This node may have granted
-			// the request earlier, with a write that has timed out but still takes effect. Both nodes would
-			// then work on the shard. planOwn first removes the request of a barred node with a write of its
-			// own, after which the earlier write can only fail. TestIdleShardIsNotGivenToABarredNode shows
-			// this.
+			// A shard that is still finishing has not been granted to anyone, so its move can be canceled. No jobs
+			// start while any node is requesting the shard, even a barred one: this node may have granted the request
+			// earlier with a write that timed out but still takes effect, and both nodes would then run the shard.
+			// planOwn first removes a barred node's request with a new write, after which the earlier write can only
+			// fail. See TestIdleShardIsNotGivenToABarredNode.
 			*w = active
 			out.Begin = append(out.Begin, n)
 		}
@@ -136,16 +133,16 @@ func (h *heldShards) apply(t Table, v *view) Orders {
 	return out
 }
 
-// finished marks a shard as idle when all its work has ended, as requested by the Orders with this number. A
-// report for earlier Orders is ignored, because work on the shard may have begun again since.
+// finished marks a shard as idle once its jobs have stopped in response to the Orders with the given number. A report
+// for earlier Orders is ignored, because the shard may have been restarted since.
 func (h *heldShards) finished(shard int, number uint64) {
 	if h.states[shard] == finishing && h.ordered[shard] == number {
 		h.states[shard] = idle
 	}
 }
 
-// plan returns the table with the changes that this node wants. They take effect only if the store
-// accepts a write that is conditional on the version of t.
+// plan returns a copy of the table with this node's desired changes. They take effect only if the store accepts a write
+// that is conditional on the version of t.
 func (h *heldShards) plan(t Table, v *view) (plan Table, changed bool) {
 	plan = slices.Clone(t)
 	for n := range plan {
@@ -154,7 +151,7 @@ func (h *heldShards) plan(t Table, v *view) (plan Table, changed bool) {
 	return plan, !slices.Equal(plan, t)
 }
 
-// planRow makes the changes that this node wants in the row of shard n.
+// planRow applies this node's desired changes to the row for shard n.
 func (h *heldShards) planRow(row *Row, n int, v *view) {
 	yields := v.Yields(n)
 	wanted := !yields && v.Proposed[n] == h.self.Node
@@ -185,17 +182,16 @@ func (v *view) mayRequest(row Row) bool {
 	return unclaimed && v.Releases(row.Owner)
 }
 
-// planOwn is planRow for a shard of this node. It releases a shard that is requested or given away, once the
-// work on the shard has ended.
+// planOwn implements planRow for a shard that this node owns. It releases a shard that is requested or being handed
+// off, once its jobs have stopped.
 func (h *heldShards) planOwn(row *Row, n int, v *view) {
 	if row.Next != Nobody && v.Ended(row.Next) {
 		row.Next = Nobody
 	}
 	if row.Next != Nobody && h.states[n] == idle && v.Barred(row.Next) {
-		// A node that cannot work has requested a shard on which nothing runs. Granting the request would
-		// leave the transfers of the shard with that node. Ignoring the request would block them too, because
-		// apply begins no work on a requested shard. The request is therefore removed.
-		// TestIdleShardIsNotGivenToABarredNode shows this.
+		// A barred node requested an idle shard. Granting the request would leave the shard's transfers on a node that
+		// cannot run them. Ignoring it would block them too, because apply does not start a requested shard. The
+		// request is therefore removed. See TestIdleShardIsNotGivenToABarredNode.
 		row.Next = Nobody
 	}
 	if h.states[n] == idle && (v.Yields(n) || row.Next != Nobody) {

@@ -46,18 +46,18 @@ func (mgr *Manager) view(ctx context.Context, t *placement.Topology) (v *view, r
 	eligible := placement.Eligible(t.Members)
 	for _, m := range t.Members {
 		sidelined[m.Name] = t.Sidelined(&m)
-		// A node whose hold or cordon has ended requests shards before gossip has told their owners. An owner that
-		// granted them would request them back at once, and the shards would move to and fro until it has the news.
-		// TestShardsWaitUntilTheirOwnerKnowsThatANodeIsBack shows this.
+		// A node whose hold or cordon was lifted may request shards before gossip has informed their owners. An owner
+		// that granted them would immediately request them back, and the shards would flap until the gossip arrived.
+		// See TestShardsWaitUntilTheirOwnerKnowsThatANodeIsBack.
 		ineligible[Owner{m.Name, m.Incarnation}] = m.Serves() && !slices.Contains(eligible, m)
 	}
 	return &view{
 		Proposed:   mgr.proposal(t),
 		Ended:      func(o Owner) bool { return ended[o] },
 		Successors: successors(mgr.table, func(o Owner) bool { return isAlive(t, o) }),
-		// A cordoned node keeps working if no other node can work. It then acquires free shards, but requests
-		// none. An owner that has lost the state store is not asked for its shards. Otherwise, after an
-		// outage for all nodes, the first node to recover would request all shards of the others.
+		// A cordoned node keeps running jobs if no other node is available. It then acquires free shards but does not
+		// request any. Shards are not requested from an owner that has lost access to the state store. Otherwise, after
+		// a cluster-wide outage, the first node to recover would request all the other nodes' shards.
 		Releases: func(o Owner) bool {
 			return !retains && (others.cutOff[o] || (serves(t, o) && member(t, o).Impairment != placement.NoStore))
 		},
@@ -66,7 +66,7 @@ func (mgr *Manager) view(ctx context.Context, t *placement.Topology) (v *view, r
 	}, len(suspects) > 0
 }
 
-// member returns the member of the topology that has the name and the incarnation of o, or nil.
+// member returns the topology member with o's name and incarnation, or nil.
 func member(t *placement.Topology, o Owner) *placement.Member {
 	if m := t.Member(o.Node); m != nil && m.Incarnation == o.Incarnation {
 		return m
@@ -80,14 +80,14 @@ func serves(t *placement.Topology, o Owner) bool {
 	return m != nil && m.Serves()
 }
 
-// isAlive reports whether gossip shows an incarnation as reachable and as having the state store. The lease
-// of such an owner is not examined.
+// isAlive reports whether gossip shows an incarnation as reachable and connected to the state store. Such an owner's
+// lease is not checked.
 func isAlive(t *placement.Topology, o Owner) bool {
 	m := member(t, o)
 	return m != nil && m.Reachable() && m.Impairment != placement.NoStore
 }
 
-// resolve reports for each suspected owner whether it has ended.
+// resolve reports for each suspected owner whether it is dead.
 func (mgr *Manager) resolve(ctx context.Context, t *placement.Topology, suspects []Owner) []bool {
 	ended := make([]bool, len(suspects))
 	var all sync.WaitGroup
@@ -100,8 +100,8 @@ func (mgr *Manager) resolve(ctx context.Context, t *placement.Topology, suspects
 	return ended
 }
 
-// hint notifies the members that a change of the table affects: the owners of shards that this node
-// requests, and the new owners of shards that it has released or assigned.
+// hint notifies the members affected by a table change: the owners of shards that this node requested, and the new
+// owners of shards that it released or assigned.
 func (mgr *Manager) hint(ctx context.Context, t *placement.Topology, before Table, v *view) {
 	concerned := map[string]bool{}
 	for n, row := range mgr.table {
@@ -120,8 +120,8 @@ func (mgr *Manager) hint(ctx context.Context, t *placement.Topology, before Tabl
 	}
 }
 
-// hintAttempts is how many times a hint is sent. An idle member that gets no hint reads the table
-// only after idleReadInterval.
+// hintAttempts is the maximum number of attempts to send a hint. An idle member that gets no hint reads the table only
+// after idleReadInterval.
 const hintAttempts = 4
 
 func (mgr *Manager) sendHint(ctx context.Context, to placement.Member) {
@@ -135,8 +135,8 @@ func (mgr *Manager) sendHint(ctx context.Context, to placement.Member) {
 	}
 }
 
-// proposal returns the owners that the hash proposes. They are computed once for a topology, because that
-// takes a hash for each pair of a shard and a member, and each conflicting write needs a new view.
+// proposal returns the owners proposed by rendezvous hashing. The result is cached per topology, because it takes one
+// hash per shard and member, and every write conflict needs a new view.
 func (mgr *Manager) proposal(t *placement.Topology) []string {
 	if mgr.proposedFor != t {
 		mgr.proposed = placement.Table(t.Members, mgr.cfg.Shards)

@@ -13,13 +13,14 @@ import (
 	"godwit/syncs/pages"
 )
 
-// Files keeps a file for each sync outside the state store, for the next process of a node. It gets one call at a time.
+// Files stores one checkpoint file per sync outside the state store, so that checkpoints survive a node restart. Its
+// methods are never called concurrently.
 type Files interface {
 	// Write replaces a file atomically and durably.
 	Write(sync string, content []byte) error
-	// Remove accepts a missing file.
+	// Remove deletes a file. A missing file is not an error.
 	Remove(sync string) error
-	// ReadAll returns the content of all files, by sync. With an error, it returns those that are readable.
+	// ReadAll returns the content of all files, keyed by sync. On error, it also returns the files that it could read.
 	ReadAll() (map[string][]byte, error)
 }
 
@@ -47,8 +48,8 @@ func decodeCheckpoint(content []byte) (*Checkpoint, error) {
 	return c, proto.Unmarshal(file.Sync, c.Sync)
 }
 
-// Load takes over the checkpoints of the previous process, and restores them whatever their age, because the
-// restore of a database may take hours. It must precede all other calls.
+// Load reads the previous process's checkpoints and restores them regardless of their age, because restoring a database
+// may take hours. It must be called before any other method.
 func (s *Checkpoints) Load(ctx context.Context) error {
 	if s.Files == nil {
 		return nil
@@ -77,7 +78,7 @@ func (s *Checkpoints) load(ctx context.Context, at record.Address, content []byt
 	return s.Files.Remove(at.ID)
 }
 
-// save writes the checkpoint of a sync, and removes the files of those that were dropped. The caller holds mu.
+// save writes a sync's checkpoint file and removes the files of dropped checkpoints. The caller holds mu.
 func (s *Checkpoints) save(at record.Address, before map[record.Address]*Checkpoint) error {
 	if s.Files == nil {
 		return nil

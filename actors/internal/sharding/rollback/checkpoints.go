@@ -20,21 +20,21 @@ import (
 )
 
 const (
-	// MaxCheckpointBytes bounds the pages in all checkpoints of a node.
+	// MaxCheckpointBytes limits the total size of the pages in a node's checkpoints.
 	MaxCheckpointBytes = 32 << 20
 	// checkpointLifetime is how long a checkpoint is valid.
 	checkpointLifetime = time.Hour
-	// restoreRetries is how often the restore of a checkpoint is repeated after an error.
+	// restoreRetries is how many times restoring a checkpoint is retried after an error.
 	restoreRetries = 5
 )
 
-// Checkpoint is the state of a move that has copied or removed sources, or is about to. Without that state no event
-// would name their copies, and a recipient who clears the destination would destroy them.
+// Checkpoint is the state of a sync that moves files and has copied or removed source files, or is about to. Without
+// it, no event would report the copies, and a recipient who clears the destination would destroy them.
 type Checkpoint struct {
-	// Sync is the body of the record, which had the sequence number Sequence.
+	// Sync is the body of the sync's record, and Sequence is that record's sequence number.
 	Sync     *recordpb.Sync
 	Sequence uint64
-	// Pages has the pages that Sync refers to.
+	// Pages holds the pages that Sync refers to.
 	Pages pages.Backup
 }
 
@@ -42,7 +42,7 @@ func (c *Checkpoint) expired() bool {
 	return time.Since(c.Sync.GetUpdated().AsTime()) > checkpointLifetime
 }
 
-// supersedes reports whether a stored sync is an earlier state of the one in the checkpoint.
+// supersedes reports whether the stored record is an earlier state of the checkpointed sync.
 func (c *Checkpoint) supersedes(rec *record.Entity) bool {
 	stored := &recordpb.Sync{}
 	if rec.Envelope.GetSequence() >= c.Sequence || proto.Unmarshal(rec.Body, stored) != nil {
@@ -53,20 +53,20 @@ func (c *Checkpoint) supersedes(rec *record.Entity) bool {
 	return same && !later
 }
 
-// Checkpoints has the last checkpoint of each move of a node. It is safe for concurrent use.
+// Checkpoints holds the latest checkpoint for each sync that moves files on a node. It is safe for concurrent use.
 type Checkpoints struct {
 	// Records and Pages must accept writes while the node has no lease.
 	Records *record.Store
 	Pages   pages.Objects
-	// Files is nil if the checkpoints end with the process.
+	// Files is nil if checkpoints are kept only in memory.
 	Files Files
 
 	mu   sync.Mutex
 	kept map[record.Address]*Checkpoint
 }
 
-// Keep replaces the checkpoint of a sync. It returns [pages.ErrTooLarge] if there is no room. After any other
-// error, the checkpoint ends with the process.
+// Keep replaces a sync's checkpoint. It returns [pages.ErrTooLarge] if the size limit would be exceeded. After any
+// other error, the checkpoint is kept only in memory.
 func (s *Checkpoints) Keep(at record.Address, c *Checkpoint) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -86,7 +86,7 @@ func (s *Checkpoints) Keep(at record.Address, c *Checkpoint) error {
 	return s.save(at, before)
 }
 
-// Restore writes each checkpoint that is newer than the record of its sync.
+// Restore writes back each checkpoint that is newer than its sync's stored record.
 func (s *Checkpoints) Restore(ctx context.Context) error {
 	s.mu.Lock()
 	kept := maps.Clone(s.kept)
@@ -137,7 +137,7 @@ func (s *Checkpoints) restore(ctx context.Context, at record.Address, c *Checkpo
 	if err := c.Pages.Restore(ctx, s.Pages); err != nil {
 		return err
 	}
-	rec.Envelope.Sequence = c.Sequence - 1 // Encode counts the write
+	rec.Envelope.Sequence = c.Sequence - 1 // Encode increments it
 	body, _, err := rec.Encode(c.Sync, rec.Envelope.GetOwner())
 	if err != nil {
 		return err
@@ -145,5 +145,5 @@ func (s *Checkpoints) restore(ctx context.Context, at record.Address, c *Checkpo
 	if _, err := s.Records.Write(ctx, rec.Key, rec.Version, body); err != nil {
 		return err
 	}
-	return c.Pages.Restore(ctx, s.Pages) // another rollback may have come before that write
+	return c.Pages.Restore(ctx, s.Pages) // another rollback may have happened before the write
 }

@@ -13,24 +13,24 @@ import (
 	"godwit/storage"
 )
 
-// generationSize is how many writes a Detector remembers at least. It remembers twice as many at most.
+// generationSize is the minimum number of writes that a Detector remembers. It remembers at most twice as many.
 const generationSize = 4096
 
 var errOutdated = errors.New("state store was rolled back")
 
-// Detector is a store that notices when a record of a shard has a version that this node has replaced.
-// It finds the rollbacks that are too short to undo a renewal of the lease. It is safe for concurrent use.
+// Detector wraps a store and detects reads that return a version of a shard record that this node already replaced. It
+// catches rollbacks that are too short to undo a lease renewal. It is safe for concurrent use.
 type Detector struct {
 	storage.RecordStore
-	// Found is called with the key of such a record. It must not block.
+	// Found is called with the key of a rolled-back record. It must not block.
 	Found func(key string)
 
 	mu sync.Mutex
-	// clock orders the starts and ends of requests. resetAt is its value at the last reset.
+	// clock is a logical clock that orders the starts and ends of requests. resetAt is its value at the last reset.
 	clock, resetAt uint64
-	// recent and older say when each version was replaced. The version "" stands for a deletion.
+	// recent and older record when each version was replaced. The version "" stands for a deletion.
 	recent, older map[storage.Listed]uint64
-	// last is the key of the last write. suspect is that of the last write before an outage, or "".
+	// last is the most recently written key. suspect is the last key written before an outage, or "".
 	last, suspect string
 }
 
@@ -76,7 +76,7 @@ func (d *Detector) Verify(ctx context.Context) {
 	}
 }
 
-// Reset forgets all writes, including those in progress, and so accepts the store as it is.
+// Reset forgets all writes, including those in progress, and so accepts the store's current state.
 func (d *Detector) Reset() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -120,8 +120,8 @@ func (d *Detector) noteOutage() {
 	}
 }
 
-// wasReplaced reports whether a version had been replaced when a read began. After a deletion that proves
-// nothing, because a delayed request may create the first version again.
+// wasReplaced reports whether a version had already been replaced when a read began. It returns false if the record was
+// deleted afterward, because a delayed request may recreate the first version.
 func (d *Detector) wasReplaced(key string, version storage.Version, began uint64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	// A Journal has the pages of the journalAge before its last write, up to journalBytes.
+	// A Journal keeps the pages written within journalAge of its latest write, up to journalBytes.
 	journalAge   = time.Minute
 	journalBytes = 8 << 20
-	// A missing page is read again every pagePoll for pageWait, while its writer restarts its work. After a wait
-	// in vain, no read waits for waitPause: an import or a damaged store may have lost many pages.
+	// A missing page is polled every pagePoll for up to pageWait, while the node that wrote it recovers. After such a
+	// wait times out, reads skip waiting for waitPause, since an import or a corrupt store may have lost many pages.
 	pagePoll  = 500 * time.Millisecond
 	pageWait  = 6 * time.Second
 	waitPause = time.Minute
 )
 
-// Journal is a store of pages that can write its last pages again. Until its node notices a rollback, a sync
-// may record references to lost pages, and would then forget which files are its own. Pages never change, so
-// writing one again is always safe. A Journal is safe for concurrent use.
+// Journal wraps a page store and keeps its most recent pages, so that they can be rewritten after a rollback. Until its
+// node detects the rollback, a sync may record references to lost pages, and would then lose track of which files it
+// owns. Pages are immutable, so rewriting one is always safe. A Journal is safe for concurrent use.
 type Journal struct {
 	pages.Objects
 	// Lost makes the other nodes call [Journal.RestoreIfWritten].
@@ -34,7 +34,7 @@ type Journal struct {
 	// recent is ordered by time, and size counts its bytes.
 	recent []writtenPage
 	size   int
-	// gaveUp is when the last wait for a missing page ended in vain.
+	// gaveUp is when a wait for a missing page last timed out.
 	gaveUp time.Time
 }
 
@@ -42,7 +42,7 @@ type writtenPage struct {
 	key  string
 	body []byte
 	at   time.Time
-	// deleted means that the last write was the deletion of the page.
+	// deleted is true if the last operation on the page was a deletion.
 	deleted bool
 }
 
@@ -52,8 +52,8 @@ func (j *Journal) Create(ctx context.Context, key string, body []byte) (storage.
 	return j.Objects.Create(ctx, key, body)
 }
 
-// Delete implements [pages.Objects]. It adds the page to the journal, because the deletion may reach a store
-// that has just gone back to a record that refers to the page. Written pages take precedence if the journal is full.
+// Delete implements [pages.Objects]. It adds the page to the journal, because the store may just have been rolled back
+// to a record that refers to the page. Written pages take precedence if the journal is full.
 func (j *Journal) Delete(ctx context.Context, key string, old storage.Version) error {
 	if body := j.bodyOf(ctx, key); body != nil {
 		j.add(writtenPage{key: key, body: body, at: time.Now(), deleted: true})
@@ -92,10 +92,11 @@ func (j *Journal) Get(ctx context.Context, key string) (storage.Record, error) {
 	}
 }
 
-// Restore writes the pages that are missing. A later run sweeps those that nothing refers to.
+// Restore rewrites the journal's pages that are missing from the store. A later run garbage-collects any that are
+// unreferenced.
 func (j *Journal) Restore(ctx context.Context) error { return j.backup().Restore(ctx, j.Objects) }
 
-// RestoreIfWritten calls Restore if the journal has a page that is missing.
+// RestoreIfWritten calls Restore if the journal contains the missing page key.
 func (j *Journal) RestoreIfWritten(ctx context.Context, key string) {
 	if j.find(key) != nil {
 		_ = j.Restore(ctx) // the next read shows the outcome
@@ -140,8 +141,8 @@ func (j *Journal) add(page writtenPage) {
 	}
 }
 
-// leastNeeded returns the key of the oldest deleted page, or else of the oldest page, so that a sweep does not
-// displace the pages that are in use. The caller holds mu.
+// leastNeeded returns the key of the page to evict: the oldest deleted page, or else the oldest page. This keeps
+// garbage collection from evicting pages that are in use. The caller holds mu.
 func (j *Journal) leastNeeded() string {
 	i := slices.IndexFunc(j.recent, func(page writtenPage) bool { return page.deleted })
 	return j.recent[max(i, 0)].key
@@ -155,7 +156,7 @@ func (j *Journal) remove(key string) {
 	}
 }
 
-// mayWait reports whether a read that began at some time may continue to wait for its page.
+// mayWait reports whether a read that started at began may keep waiting for its page.
 func (j *Journal) mayWait(began time.Time) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()

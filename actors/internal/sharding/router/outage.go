@@ -8,9 +8,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// ExplainOutage names the cause of server.stopping while all nodes are drained or lack the state store. A node
-// that waits for the store does not respond, just like a node that has stopped, but no other node can help. The code stays,
-// because released clients repeat a call after server.stopping and not after store.unavailable.
+// ExplainOutage adds the cause to a server.stopping error if all nodes are drained or cannot reach the state store. A
+// node that is waiting for the store is unresponsive, just like a stopped node, but no other node can take over. The
+// error code is unchanged, because released clients retry after server.stopping but not after store.unavailable.
 func (rt *Router) ExplainOutage(err *errcode.Error) *errcode.Error {
 	if err.Code != errcode.ShuttingDown || rt.stopping.Load() {
 		return err
@@ -36,7 +36,7 @@ func (rt *Router) ExplainOutage(err *errcode.Error) *errcode.Error {
 	return e
 }
 
-// storeIsDown reports whether this node has lost the state store, and no other node can work in its place.
+// storeIsDown reports whether this node cannot reach the state store and no other node can take over.
 func (rt *Router) storeIsDown() bool {
 	r := rt.routes.Load()
 	if r == nil {

@@ -11,8 +11,8 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Peers sends requests to other nodes. Implementations must be safe for concurrent use and must
-// return when ctx ends.
+// Peers sends requests to other nodes. Implementations must be safe for concurrent use and must return when ctx is
+// done.
 type Peers interface {
 	// Call sends a request to a member and returns the response. An error that wraps
 	// ErrNotCarriedOut means that the member did nothing; after any other error the outcome is
@@ -20,8 +20,8 @@ type Peers interface {
 	Call(ctx context.Context, to placement.Member, kind string, body []byte) ([]byte, error)
 }
 
-// ErrNotCarriedOut is wrapped by errors of Peers when a request did not reach
-// the member, or was refused before anything was done.
+// ErrNotCarriedOut is wrapped by errors from Peers when a request did not reach the member or was rejected before it
+// had any effect.
 var ErrNotCarriedOut = errors.New("request was not executed")
 
 // Kinds of requests between nodes. They must never change, because nodes of two versions may run
@@ -54,15 +54,15 @@ const (
 	KindReceiving = "receiving"
 )
 
-// Call sends a request to a member and decodes the response into res. It gives up after CallTimeout,
-// so that there is time to ask another node afterwards.
+// Call sends a request to a member and decodes the response into res. It times out after CallTimeout, leaving time to
+// try another node.
 func (rt *Router) Call(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, rt.cfg.CallTimeout)
 	defer cancel()
 	return rt.call(ctx, to, kind, req, res)
 }
 
-// HintOwners tells a member that the table of owners has changed.
+// HintOwners notifies a member that the ownership table changed.
 func (rt *Router) HintOwners(ctx context.Context, to placement.Member) error {
 	return rt.call(ctx, to, KindOwners, &clusterpb.OwnersCall{}, &clusterpb.OwnersResult{})
 }

@@ -13,11 +13,10 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// maxRelays is how many other members are tried for one request.
+// maxRelays is the maximum number of relay members tried for one request.
 const maxRelays = 2
 
-// send sends a request to a member. If the request cannot reach the member directly, it goes through
-// another one.
+// send sends a request to a member, relaying it through another member if it cannot be delivered directly.
 func (rt *Router) send(ctx context.Context, to placement.Member, kind string, body []byte) (answer []byte, err error) {
 	if to.Reachable() {
 		answer, err = rt.cfg.Peers.Call(ctx, to, kind, body)
@@ -37,8 +36,8 @@ func (rt *Router) send(ctx context.Context, to placement.Member, kind string, bo
 	return rt.cfg.Peers.Call(ctx, to, kind, body)
 }
 
-// relays returns some members that can act for this node, other than the given one. The choice is
-// random, so that a repeated request tries others.
+// relays returns up to maxRelays reachable members to relay through, excluding except. The choice is random, so that a
+// retry uses different ones.
 func (rt *Router) relays(except string) []placement.Member {
 	t := rt.Topology()
 	if t == nil {
@@ -70,11 +69,10 @@ func (rt *Router) relay(ctx context.Context, via, to placement.Member, kind stri
 	return res.GetBody(), nil
 }
 
-// A Handler executes a request of another node.
+// A Handler executes a request from another node.
 type Handler func(ctx context.Context, from, kind string, body []byte) ([]byte, error)
 
-// ServeRelay passes a request on to its receiver, or executes it with here if this node is the
-// receiver.
+// ServeRelay forwards a request to its target node, or executes it with here if this node is the target.
 func (rt *Router) ServeRelay(ctx context.Context, c *clusterpb.RelayCall, here Handler) (*clusterpb.RelayResult, error) {
 	if c.GetTo() == rt.cfg.Node {
 		answer, err := here(ctx, c.GetFrom(), c.GetKind(), c.GetBody())
@@ -99,7 +97,7 @@ func (rt *Router) ServeRelay(ctx context.Context, c *clusterpb.RelayCall, here H
 	return res, proto.Unmarshal(answer, res)
 }
 
-// AskRevoked reports whether another member finds the lease of an incarnation revoked.
+// AskRevoked asks other members whether an incarnation's lease is revoked.
 func (rt *Router) AskRevoked(ctx context.Context, o ownership.Owner) bool {
 	for _, m := range rt.relays("") {
 		if m.Impairment == placement.NoStore {
@@ -113,7 +111,7 @@ func (rt *Router) AskRevoked(ctx context.Context, o ownership.Owner) bool {
 	return false
 }
 
-// ServeRevoked reads a lease for another node.
+// ServeRevoked checks on behalf of another node whether a lease is revoked.
 func (rt *Router) ServeRevoked(ctx context.Context, c *clusterpb.RevokedCall) (*clusterpb.RevokedResult, error) {
 	revoked, err := ownership.IsRevoked(ctx, rt.cfg.Records.Records, ownership.Owner{Node: c.GetNode(), Incarnation: c.GetIncarnation()})
 	return &clusterpb.RevokedResult{Revoked: revoked}, err

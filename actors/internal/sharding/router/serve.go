@@ -9,9 +9,9 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Requests that other nodes have routed here. They are never forwarded again.
+// This file serves requests that other nodes routed here. They are never forwarded again.
 
-// ServeCreate creates a transfer for another node.
+// ServeCreate handles another node's request to create a transfer.
 func (rt *Router) ServeCreate(ctx context.Context, c *clusterpb.CreateCall) (*clusterpb.Result, error) {
 	state, err := record.DecodeNew(c.GetTransfer(), rt.cfg.Records.Sealer)
 	if err != nil {
@@ -20,7 +20,7 @@ func (rt *Router) ServeCreate(ctx context.Context, c *clusterpb.CreateCall) (*cl
 	return rt.serve(ctx, &message.Create{ID: state.Spec.ID, View: record.View{State: state}, Replace: c.GetReplace()}), nil
 }
 
-// ServeCommand applies a command for another node.
+// ServeCommand handles another node's request to apply a command.
 func (rt *Router) ServeCommand(ctx context.Context, c *clusterpb.CommandCall) (*clusterpb.Result, error) {
 	ev, err := record.DecodeCommand(c, rt.cfg.Records.Sealer)
 	if err != nil {
@@ -29,22 +29,22 @@ func (rt *Router) ServeCommand(ctx context.Context, c *clusterpb.CommandCall) (*
 	return rt.serve(ctx, &message.Command{ID: c.GetId(), ETag: c.GetEtag(), Event: ev}), nil
 }
 
-// ServeGet returns a transfer for another node.
+// ServeGet handles another node's request to read a transfer.
 func (rt *Router) ServeGet(ctx context.Context, c *clusterpb.GetCall) (*clusterpb.Result, error) {
 	return rt.serve(ctx, &message.Get{ID: c.GetId(), Attached: c.GetAttached()}), nil
 }
 
-// ServeExplain explains a transfer for another node.
+// ServeExplain handles another node's request to explain a transfer.
 func (rt *Router) ServeExplain(ctx context.Context, c *clusterpb.ExplainCall, here Explainer) (*clusterpb.Result, error) {
 	return wireResult(here(ctx, c.GetId()), rt.cfg.Records.Sealer), nil
 }
 
-// ServePermit gives or takes the turn of a transfer in its group for another node.
+// ServePermit handles another node's request to grant or revoke a transfer's group permit.
 func (rt *Router) ServePermit(ctx context.Context, c *clusterpb.TurnCall) (*clusterpb.Result, error) {
 	return rt.serve(ctx, &message.PermitRequest{ID: c.GetId(), Group: c.GetGroup(), Granted: c.GetGranted()}), nil
 }
 
-// ServeEntity passes a request to an entity for another node.
+// ServeEntity delivers another node's request to a local entity.
 func (rt *Router) ServeEntity(ctx context.Context, c *clusterpb.EntityCall) (*clusterpb.EntityResult, error) {
 	at := record.Address{Kind: record.Kind(c.GetKind()), ID: c.GetId()}
 	switch at.Kind {

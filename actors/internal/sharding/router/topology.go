@@ -13,17 +13,17 @@ import (
 type routes struct {
 	topology placement.Topology
 	proposed []string
-	// alone is set if the node has no cluster. cordoned is set if the node starts no new work
-	// although there is no other node.
+	// alone is set if the node is not part of a cluster. cordoned is set if the node starts no new jobs even though no
+	// other node is available.
 	alone, cordoned bool
-	// storeLost has the members that have lost the store while others have it.
+	// storeLost is the set of members that cannot reach the store while others can.
 	storeLost map[string]bool
-	// since has the time at which each member entered its state.
+	// since holds the time at which each member entered its current state.
 	since map[string]time.Time
 }
 
-// SetTopology sets the members of the cluster; alone means that there is no cluster. It reports
-// whether the node was [Router.Cordoned] and no longer is.
+// SetTopology sets the cluster membership. alone is true if there is no cluster. It reports whether this change
+// uncordoned the node; see [Router.Cordoned].
 func (rt *Router) SetTopology(t placement.Topology, alone bool) (uncordoned bool) {
 	self := t.Member(rt.cfg.Node)
 	next := &routes{
@@ -44,9 +44,9 @@ func (rt *Router) SetTopology(t placement.Topology, alone bool) (uncordoned bool
 	return before != nil && before.cordoned && !next.cordoned
 }
 
-// enteredAt returns when a member of the next topology entered its state, including its cordon and its
-// impairment. A suspect member that is declared dead keeps its time, because that is when it stopped responding.
-// r may be nil.
+// enteredAt returns when a member of the new topology entered its current state, counting cordon and impairment
+// changes. A suspect member that is declared dead keeps its time, because that is when it stopped responding. r may be
+// nil.
 func (r *routes) enteredAt(m *placement.Member) time.Time {
 	if r == nil {
 		return time.Now()
@@ -78,7 +78,7 @@ func (rt *Router) DownSince(name string) time.Time {
 	return rt.StateSince(name)
 }
 
-// Topology returns the current topology, which must not be changed, or nil if none is known yet.
+// Topology returns the current topology, or nil if none is known yet. The caller must not modify it.
 func (rt *Router) Topology() *placement.Topology {
 	if r := rt.routes.Load(); r != nil {
 		return &r.topology
@@ -86,19 +86,19 @@ func (rt *Router) Topology() *placement.Topology {
 	return nil
 }
 
-// Alone reports whether the node is known to have no cluster.
+// Alone reports whether the node is known to be standalone.
 func (rt *Router) Alone() bool {
 	r := rt.routes.Load()
 	return r != nil && r.alone
 }
 
-// Cordoned reports whether this node starts nothing new.
+// Cordoned reports whether this node is cordoned and starts no new jobs.
 func (rt *Router) Cordoned() bool {
 	r := rt.routes.Load()
 	return r != nil && r.cordoned
 }
 
-// Member returns the member with a name.
+// Member returns the member with the given name.
 func (rt *Router) Member(name string) (placement.Member, error) {
 	if t := rt.Topology(); t != nil {
 		if m := t.Member(name); m != nil {
@@ -114,7 +114,7 @@ func (rt *Router) Member(name string) (placement.Member, error) {
 	}
 }
 
-// MemberFor returns the member that coordinates all nodes in the matter that key names, or nil.
+// MemberFor returns the coordinator for key, or nil if there is none.
 func (rt *Router) MemberFor(key string) *placement.Member {
 	t := rt.Topology()
 	if t == nil {
@@ -152,8 +152,7 @@ func (rt *Router) OwnerName(id string) string {
 	return m.Name
 }
 
-// owner returns the member that has the shard of a transfer, or an error that wraps
-// record.ErrNotHere.
+// owner returns the member that owns a transfer's shard, or an error that wraps record.ErrNotHere.
 func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 	r := rt.routes.Load()
 	shard := record.ShardOf(id)
@@ -164,7 +163,8 @@ func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 		return r.topology.Members[0], nil
 	}
 	owner := rt.cfg.Owners.Owner(shard)
-	// Without the store, the table of this node is outdated. The proposed member knows the owner.
+	// If this node cannot reach the store, its table is stale. Route to the proposed member, which knows the current
+	// owner.
 	if owner == ownership.Nobody || r.storeLost[rt.cfg.Node] {
 		return freeFor(r, id)
 	}
@@ -177,7 +177,7 @@ func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 		return placement.Member{}, record.NotHere(id)
 	}
 	if m.Impairment == placement.Outdated && r.topology.Sidelined(m) {
-		// It would deny that records exist which it does not know.
+		// An outdated node would report records that it cannot decode as not found.
 		e := record.NotHere(id)
 		e.Message = "owner node " + m.Name + " runs an outdated version and is handing off its jobs; try again in a moment"
 		return placement.Member{}, e
@@ -185,8 +185,8 @@ func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 	return *m, nil
 }
 
-// RequireFormat returns an error if a new record would take the shards away from a member, and make
-// the way back to that member's version impossible. It calls format only if versions differ.
+// RequireFormat returns an error if a new record's format is too new for some member. Writing the record would cost
+// that member its shards and prevent a downgrade to its version. format is called only if versions differ.
 func (rt *Router) RequireFormat(format func() uint32) *errcode.Error {
 	t := rt.Topology()
 	if t == nil {
@@ -202,8 +202,7 @@ func (rt *Router) RequireFormat(format func() uint32) *errcode.Error {
 	return nil
 }
 
-// freeFor returns the member that is about to acquire the shard of id, which has no owner at the
-// moment.
+// freeFor returns the member that is about to acquire id's currently unowned shard.
 func freeFor(r *routes, id string) (placement.Member, *errcode.Error) {
 	if m := r.topology.Member(r.proposed[record.ShardOf(id)]); m != nil {
 		return *m, nil

@@ -54,7 +54,7 @@ func (rt *Router) remote(ctx context.Context, to placement.Member, msg message.F
 	return resultFrom(&res, rt.cfg.Records.Sealer)
 }
 
-// peerError converts the error of a call.
+// peerError converts an error from a remote call to an *errcode.Error.
 func peerError(id, node string, err error) *errcode.Error {
 	e := &errcode.Error{
 		Code:    errcode.ShuttingDown,
