@@ -10,17 +10,17 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Errors for errors.Is.
+// Sentinel errors for use with errors.Is.
 var (
 	ErrCanceled = errors.New("transfer was canceled")               // matches the error of a canceled transfer
 	ErrUnknown  = errors.New("transfer or group not found")         // never matches fs.ErrNotExist
-	ErrOutdated = errors.New("godwit binary or service is too old") // an upgrade helps
-	ErrConflict = errors.New("ID or destination is in use")         // a renewed token or signature is no conflict
+	ErrOutdated = errors.New("godwit binary or service is too old") // upgrade godwit to fix this
+	ErrConflict = errors.New("ID or destination is in use")         // not returned for a renewed token or signature
 	ErrChecksum = errors.New("checksum mismatch")                   // see Request.SHA256
 	ErrClosed   = errors.New("manager is closed")                   // the transfers continue
 )
 
-// failure is an error of package client that also matches a sentinel.
+// failure wraps a client.Error so that it also matches a sentinel error.
 type failure struct {
 	cause *client.Error
 	kind  error
@@ -30,19 +30,20 @@ func (f *failure) Error() string        { return f.cause.Error() }
 func (f *failure) Unwrap() error        { return f.cause }
 func (f *failure) Is(target error) bool { return target == f.kind }
 
-// translate makes an error of package client match the sentinels that this package documents.
+// translate wraps a client.Error so that it matches this package's documented sentinel errors.
 func translate(err error) error {
 	e, ok := errors.AsType[*client.Error](err)
 	if !ok {
 		return err
 	}
 	cause := *e
-	// Otherwise a socket that is missing or forbidden would look like a source that is (TestErrors).
+	// Drop the cause, or a missing or inaccessible socket would look like a missing or inaccessible source
+	// (TestErrors).
 	if errors.Is(e.Err, fs.ErrNotExist) || errors.Is(e.Err, fs.ErrPermission) {
 		cause.Err = nil
 	}
 	if errors.Is(e.Err, http.ErrServerClosed) {
-		cause.Message = ErrClosed.Error() // in place of "context canceled"
+		cause.Message = ErrClosed.Error() // instead of "context canceled"
 		return &failure{cause: &cause, kind: ErrClosed}
 	}
 	return &failure{cause: &cause, kind: kindOf(e)}
@@ -75,7 +76,7 @@ func kindOf(e *client.Error) error {
 	return nil
 }
 
-// errorOf returns the error that a message describes, or nil if there is no message.
+// errorOf converts a protobuf error to a Go error. It returns nil if m is nil.
 func errorOf(op, id string, m *pb.Error) error {
 	if m == nil {
 		return nil
@@ -92,7 +93,7 @@ func errorOf(op, id string, m *pb.Error) error {
 	})
 }
 
-// unlessUnknown returns nil for an error that matches ErrUnknown.
+// unlessUnknown returns err, or nil if err matches ErrUnknown.
 func unlessUnknown(err error) error {
 	if errors.Is(translate(err), ErrUnknown) {
 		return nil

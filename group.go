@@ -15,26 +15,26 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxAdded is how many members a node adds to a group in one call.
+// maxAdded is the maximum number of members that a node adds to a group in one call.
 const maxAdded = 10000
 
-// startTimeout is how long after the creation of a member its StartGroup may still be running, perhaps in another program.
+// startTimeout is how long StartGroup may still be running, possibly in another program, after it creates a member.
 const startTimeout = time.Minute
 
 var errAbandoned = errors.New("transfer was never started; call StartGroup again, or cancel the transfer")
 
-// Group says what happens once when all its transfers have ended, with any outcome, even if your program has exited.
-// The program of Run may be your own, which then opens the same folder and finds the members in Manager.Transfers.
-// It is started again only if a reboot cuts it off. If it fails, the members have an Attention. On a service, the
-// operator defines the commands and the notification channel "desktop", and a command that fails is repeated.
+// Group specifies actions that run once when all its transfers finish, with any outcome, even if your program has
+// exited. Run may name your own program, which then opens the same folder and finds the members in Manager.Transfers.
+// The program is restarted only if a reboot interrupts it. If it fails, the members' Attention is set. On a service,
+// the operator defines the commands and the notification channel "desktop", and a failed command is retried.
 type Group struct {
-	ID               string // optional: letters, digits and "_-"; an equal StartGroup then runs nothing twice
-	Run              string // optional: a name in Options.Commands; the program finds ID in $GODWIT_GROUP
+	ID               string // optional: letters, digits and "_-"; makes StartGroup idempotent
+	Run              string // optional: a name in Options.Commands; the program receives ID in $GODWIT_GROUP
 	Success, Failure string // optional desktop notifications of up to 256 bytes, with {total}, {completed} and {failed}
 }
 
-// StartGroup starts all requests, or none if one is refused. It returns their transfers in the same order.
-// Without requests it succeeds, but only a service then starts Run and notifies.
+// StartGroup starts all requests, or none if any is rejected. It returns their transfers in the same order. An empty
+// group is allowed, but only a service runs its command and sends its notification.
 func (m *Manager) StartGroup(ctx context.Context, g Group, rs ...Request) (members []*Transfer, err error) {
 	if g.ID != "" {
 		return m.startGroup(ctx, g, rs)
@@ -47,7 +47,7 @@ func (m *Manager) StartGroup(ctx context.Context, g Group, rs ...Request) (membe
 	return members, err
 }
 
-// startGroup is StartGroup for a group with an ID. Each of its steps can be repeated.
+// startGroup implements StartGroup for a group with an ID. Each step is idempotent.
 func (m *Manager) startGroup(ctx context.Context, g Group, rs []Request) ([]*Transfer, error) {
 	rounds, err := m.rounds(ctx, g.ID)
 	if err == nil {
@@ -56,7 +56,8 @@ func (m *Manager) startGroup(ctx context.Context, g Group, rs []Request) ([]*Tra
 	if err != nil {
 		return nil, translate(err)
 	}
-	// The members join afterwards, because a node deletes no member of an open group.
+	// Create the members before adding them to the group, because a node does not allow deleting a member of an open
+	// group.
 	members, err := m.createMembers(ctx, rounds, rs)
 	var fresh []string
 	for _, t := range members {
@@ -68,7 +69,7 @@ func (m *Manager) startGroup(ctx context.Context, g Group, rs []Request) ([]*Tra
 	if err == nil {
 		err = m.enable(ctx, g, members, fresh)
 		if isInterruption(err) {
-			return nil, translate(err) // the node may still be adding a member, which would join as a canceled one
+			return nil, translate(err) // skip cleanup: the node may still be adding a member, which would join canceled
 		}
 	}
 	if err != nil {
@@ -76,7 +77,7 @@ func (m *Manager) startGroup(ctx context.Context, g Group, rs []Request) ([]*Tra
 		return nil, translate(err)
 	}
 	for _, t := range members {
-		if t.Status == Idle { // the group starts its members after its response
+		if t.Status == Idle { // the group starts its members asynchronously
 			t.Status = Queued
 			t.Attention = nil
 		}
@@ -84,7 +85,8 @@ func (m *Manager) startGroup(ctx context.Context, g Group, rs []Request) ([]*Tra
 	return members, nil
 }
 
-// rounds returns the ID of a group and those of its retries. The last is the first that has not ended, or does not exist.
+// rounds returns a group's ID followed by the IDs of its retry groups. The list ends with the first group that is
+// unfinished or does not exist.
 func (m *Manager) rounds(ctx context.Context, id string) (ids []string, _ error) {
 	for {
 		ids = append(ids, id)
@@ -94,17 +96,17 @@ func (m *Manager) rounds(ctx context.Context, id string) (ids []string, _ error)
 		}
 		number := 0
 		if at := strings.LastIndex(id, "-r"); at > 0 && g.GetParent() != "" {
-			number, _ = strconv.Atoi(id[at+len("-r"):]) // the node has chosen the ID
+			number, _ = strconv.Atoi(id[at+len("-r"):]) // the node generated the ID, so it is well formed
 			id = id[:at]
 		}
 		id = fmt.Sprintf("%s-r%d", id, number+1)
 	}
 }
 
-// freeGroup deletes the rounds of a group and their members, if all members are acknowledged.
+// freeGroup deletes a group, its retry groups and their members, if all members are acknowledged.
 func (m *Manager) freeGroup(ctx context.Context, rounds []string) error {
 	if slices.Contains(rounds, os.Getenv("GODWIT_GROUP")) {
-		return nil // this program would start itself for ever (TestStartedProgramFindsItsAcknowledgedGroup)
+		return nil // avoid relaunching this program forever (TestStartedProgramFindsItsAcknowledgedGroup)
 	}
 	members := map[string][]string{}
 	for _, id := range rounds {
@@ -116,7 +118,7 @@ func (m *Manager) freeGroup(ctx context.Context, rounds []string) error {
 		}
 	}
 	var err error
-	for i, id := range slices.Backward(rounds) { // after a crash, the first round still leads to the rest
+	for i, id := range slices.Backward(rounds) { // newest first, so that the rest can still be found after a crash
 		if err == nil && i < len(rounds)-1 {
 			err = unlessUnknown(m.client.DeleteCompletionGroup(ctx, id))
 		}
@@ -129,7 +131,7 @@ func (m *Manager) freeGroup(ctx context.Context, rounds []string) error {
 	return err
 }
 
-// createMembers returns a transfer for each request that was accepted. The new ones are idle, and have no group.
+// createMembers returns a transfer for each accepted request. Newly created transfers are idle and have no group.
 func (m *Manager) createMembers(ctx context.Context, rounds []string, rs []Request) (members []*Transfer, _ error) {
 	var wanted []*pb.Transfer
 	atOnce := max(len(rs), 1)
@@ -138,7 +140,7 @@ func (m *Manager) createMembers(ctx context.Context, rounds []string, rs []Reque
 		r.ID = cmp.Or(r.ID, fmt.Sprintf("%s.%d", rounds[0], i+1)) // a repeated call must find the same members
 		t, err := m.message(r)
 		if err == nil && r.Queue != "" {
-			atOnce = 1 // a node creates the transfers of one call in any order, which would be that of the queue
+			atOnce = 1 // a batch is created in arbitrary order, which would shuffle the queue
 			err = m.createQueue(ctx, r.Queue)
 		}
 		if err != nil {
@@ -166,8 +168,8 @@ func (m *Manager) createMembers(ctx context.Context, rounds []string, rs []Reque
 	return members, nil
 }
 
-// findMember repeats a request whose transfer has joined the group since, or a retry of that group.
-// An acknowledged transfer outside the group gives up its ID.
+// findMember retries a request whose ID already exists, for example because the transfer joined the group or one of its
+// retry groups. An acknowledged transfer outside the group is deleted to free its ID.
 func (m *Manager) findMember(ctx context.Context, rounds []string, want *pb.Transfer) (*pb.Transfer, error) {
 	found, err := m.client.Get(ctx, want.GetId())
 	if err != nil {
@@ -181,10 +183,11 @@ func (m *Manager) findMember(ctx context.Context, rounds []string, want *pb.Tran
 	return m.client.Create(ctx, want, false) // the node decides whether the requests are equal
 }
 
-// enable creates a group, adds the members whose IDs are fresh, and enables it.
+// enable creates a group, adds the members listed in fresh, and enables it.
 func (m *Manager) enable(ctx context.Context, g Group, members []*Transfer, fresh []string) error {
 	if len(members) > 0 && len(fresh) == 0 {
-		// Members outlast the record of their group until they are acknowledged. That group has run its command.
+		// Unacknowledged members outlive their group's record. If the record is gone, the group already ran its
+		// command.
 		if _, err := m.client.CompletionGroup(ctx, g.ID); client.CodeOf(err) == "completion.not_found" {
 			return nil
 		}
@@ -193,7 +196,8 @@ func (m *Manager) enable(ctx context.Context, g Group, members []*Transfer, fres
 	if err != nil {
 		return err
 	}
-	// After an interrupted call, a transfer may name a group that does not know it, and would never start it.
+	// After an interrupted call, a transfer may refer to a group that does not list it and would never start it. Add
+	// all members again.
 	if !group.GetEnabled() && int(group.GetMembers().GetTotal()) < len(members) {
 		fresh = nil
 		for _, t := range members {
@@ -205,11 +209,12 @@ func (m *Manager) enable(ctx context.Context, g Group, members []*Transfer, fres
 			return err
 		}
 	}
-	// The group starts its members in any order, and the first to start would take the turn of its queue.
+	// Start the first member of each queue explicitly. The group starts its members in arbitrary order, and whichever
+	// starts first would run first.
 	begun := map[string]bool{"": true}
 	for _, t := range members {
 		if !begun[t.queue] && t.Status == Idle {
-			// An interrupted call may have started it since, and it may have ended.
+			// An interrupted call may already have started the transfer, and it may have finished.
 			if _, err := m.client.Start(ctx, t.ID); err != nil && client.CodeOf(err) != "state.conflict" {
 				return err
 			}
@@ -219,8 +224,8 @@ func (m *Manager) enable(ctx context.Context, g Group, members []*Transfer, fres
 	return errorOnly(m.client.EnableCompletionGroup(ctx, g.ID))
 }
 
-// discard removes the transfers that have joined no group. Transfers would otherwise yield them, and they would never
-// end. It ignores errors, because the caller has one to report.
+// discard removes the given transfers unless they joined a group. Otherwise they would be listed by Transfers but never
+// finish. It ignores errors, because the caller is already reporting one.
 func (m *Manager) discard(ctx context.Context, ids []string) {
 	for _, id := range ids {
 		t, err := m.client.Get(ctx, id)
@@ -234,8 +239,8 @@ func (m *Manager) discard(ctx context.Context, ids []string) {
 	}
 }
 
-// endIfAbandoned ends the watch of a transfer that no group will start. Otherwise a program that has crashed in
-// StartGroup would wait for ever at each later start (TestWaitEndsForAnAbandonedMember).
+// endIfAbandoned cancels the watch of an idle transfer that no group will start. Otherwise a program that crashed in
+// StartGroup would block forever on every later run (TestWaitEndsForAnAbandonedMember).
 func (m *Manager) endIfAbandoned(ctx context.Context, id string, end context.CancelCauseFunc) {
 	t, err := m.client.Get(ctx, id)
 	var group *pb.CompletionGroup
@@ -247,17 +252,17 @@ func (m *Manager) endIfAbandoned(ctx context.Context, id string, end context.Can
 	}
 }
 
-// withGroup is like snapshot, but an ended member that is not acknowledged also has the attention of its group, such
-// as the failure of its command. The map known has that attention for the groups that were read before.
+// withGroup is like snapshot, but a finished, unacknowledged member also inherits its group's Attention, such as a
+// failed command. known caches that value by group ID.
 func (m *Manager) withGroup(ctx context.Context, state *pb.Transfer, known map[string]error) *Transfer {
 	t := m.snapshot(state)
 	if t.Group == "" || t.Attention != nil || !client.Terminal(state.GetStatus()) || state.GetAcknowledgeTime() != nil {
 		return t
 	}
 	if _, read := known[t.Group]; !read {
-		g, _ := m.client.CompletionGroup(ctx, t.Group) // its record may have expired
+		g, _ := m.client.CompletionGroup(ctx, t.Group) // the group's record may have expired
 		known[t.Group] = nil
-		if cause := g.GetAttention(); cause.GetField() != "members" { // a member's warning concerns only that member
+		if cause := g.GetAttention(); cause.GetField() != "members" { // a member's warning does not apply to the other members
 			known[t.Group] = errorOf("completion group", t.Group, cause)
 		}
 	}
@@ -273,14 +278,15 @@ func (g Group) message() *pb.CompletionGroup {
 	return group
 }
 
-// RetryGroup repeats the failed transfers of an ended group, and then its Run and its notification. They keep their
-// IDs, and move to a new group: id+"-r1", at the next call id+"-r2". So do those that you have retried
-// yourself. It fails if no transfer has failed.
+// RetryGroup retries a finished group's failed transfers, and then repeats its Run command and its notification. The
+// transfers keep their IDs and move to a new group, named id+"-r1" on the first call, id+"-r2" on the second, and so
+// on. Transfers that you retried yourself also move. It fails if no transfer failed.
 func (m *Manager) RetryGroup(ctx context.Context, id string) error {
 	rounds, err := m.rounds(ctx, id)
 	if err == nil {
 		lastEnded := func() string { return rounds[max(len(rounds)-2, 0)] }
-		// The retry of an interrupted call may have ended since, and must not be retried in its turn.
+		// The retry started by an interrupted call may have finished since. The journal prevents it from being retried
+		// too.
 		err = m.journal.Run(id, lastEnded, func(round string) error {
 			return errorOnly(m.client.RetryCompletionGroup(ctx, round))
 		})
@@ -288,8 +294,8 @@ func (m *Manager) RetryGroup(ctx context.Context, id string) error {
 	return translate(err)
 }
 
-// CancelGroup ends a group without its Run and its notification. Its transfers continue. It fails if they have all
-// ended. To cancel a retry, pass the ID in Transfer.Group.
+// CancelGroup cancels a group's Run command and notification. Its transfers continue. It fails if they are all
+// finished. To cancel a retry, pass the ID in Transfer.Group.
 func (m *Manager) CancelGroup(ctx context.Context, id string) error {
 	return translate(errorOnly(m.client.CancelCompletionGroup(ctx, id)))
 }

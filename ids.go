@@ -13,15 +13,15 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// An ID that this package chooses has idLength characters, and begins with a hash of the paths of its call. The hash
-// covers nothing else, because others can read an ID, and could test guesses of a password.
+// A generated ID has idLength characters, and begins with a hash of the request paths. Nothing else is hashed, because
+// other users can read IDs and could use the hash to guess passwords.
 const (
 	idLength     = 26
 	idHashLength = 8
 )
 
-// chooseID chooses the ID for a call without one, and passes it to start. The group is nil for a single transfer.
-// An earlier ID is only a guess: the node decides whether the requests are equal.
+// chooseID generates an ID for a call that has none, and passes it to start. group is nil for a single transfer.
+// Reusing an earlier call's ID is only a guess: the node decides whether the requests are equal.
 func (m *Manager) chooseID(ctx context.Context, group any, rs []Request, start func(id string) error) error {
 	arguments := []any{group}
 	paths := []any{group == nil}
@@ -35,11 +35,12 @@ func (m *Manager) chooseID(ctx context.Context, group any, rs []Request, start f
 	hash := journal.Digest(paths)[:idHashLength]
 	newID := func() string { return (hash + rand.Text())[:idLength] }
 	err := m.journal.Run(arguments, newID, start)
-	if client.CodeOf(err) == "id.conflict" { // for example, the file of an interrupted upload has changed since
+	if client.CodeOf(err) == "id.conflict" { // for example, an interrupted upload's file was modified
 		err = m.journal.Run(arguments, newID, start)
 	}
-	// If an equal call has returned, or has used a service, the journal lacks its ID, and its unfinished downloads make the
-	// node refuse this call. Only those are looked for: a second upload is other work, and a finished download may be old.
+	// If an identical call already returned, or used a service, its ID is not in the journal, and its unfinished
+	// downloads make the node reject this call. Search only for unfinished downloads: a repeated upload is a new
+	// transfer, and a finished download may be stale.
 	if uploads || len(rs) == 0 || !slices.Contains([]string{"dest.busy", "dest.exists", "id.conflict"}, client.CodeOf(err)) {
 		return err
 	}
@@ -51,7 +52,7 @@ func (m *Manager) chooseID(ctx context.Context, group any, rs []Request, start f
 	return err
 }
 
-// unfinishedID returns the latest ID that begins with a hash and has an unfinished transfer, or "".
+// unfinishedID returns the newest ID that begins with hash and has an unfinished transfer, or "".
 func (m *Manager) unfinishedID(ctx context.Context, hash string, membersHaveIDs bool) string {
 	statuses := []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
 	filter := &pb.ListTransfersRequest{Statuses: statuses, NewestFirst: true}
@@ -60,7 +61,7 @@ func (m *Manager) unfinishedID(ctx context.Context, hash string, membersHaveIDs 
 	}
 	for t, err := range m.client.List(ctx, filter) {
 		if err != nil {
-			break // the caller reports its refusal
+			break // the caller reports the original error
 		}
 		if id := cmp.Or(t.GetCompletionGroup(), t.GetId()); strings.HasPrefix(id, hash) && len(id) >= idLength {
 			return id[:idLength]
@@ -69,7 +70,7 @@ func (m *Manager) unfinishedID(ctx context.Context, hash string, membersHaveIDs 
 	return ""
 }
 
-// isInterruption reports whether a call failed without learning its result.
+// isInterruption reports whether a call failed in a way that leaves its outcome unknown.
 func isInterruption(err error) bool {
 	e, ok := errors.AsType[*client.Error](err)
 	return ok && (e.Retryable || e.Code == client.CodeInterrupted || e.Code == client.CodeUnreachable)

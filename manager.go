@@ -10,26 +10,26 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Manager starts transfers, and finds them again.
+// Manager starts transfers and looks up existing ones.
 type Manager struct {
 	client *client.Client
-	// relay is nil unless the manager comes from Open.
+	// relay is nil unless the manager was created by Open.
 	relay   *relay
 	journal journal.Journal
-	// open ends with Close.
+	// open is canceled by Close.
 	open     context.Context
 	endWaits context.CancelFunc
 }
 
-// New uses a service or an embedded engine. Paths are on the machine of the service, and must be absolute.
-// With a service older than version 0.7.0, Start and StartGroup fail with ErrOutdated.
+// New returns a Manager that uses a service or an embedded engine. Paths refer to the service's machine, and must be
+// absolute. With a service older than version 0.7.0, Start and StartGroup fail with ErrOutdated.
 func New(c *client.Client) *Manager {
 	m := &Manager{client: c, journal: journal.Journal{IsInterrupted: isInterruption}}
 	m.open, m.endWaits = context.WithCancel(context.Background())
 	return m
 }
 
-// Start returns when the transfer no longer depends on this program.
+// Start submits a transfer. Once it returns, the transfer runs independently of this program.
 func (m *Manager) Start(ctx context.Context, r Request) (*Transfer, error) {
 	t, err := m.message(r)
 	if err != nil {
@@ -57,7 +57,7 @@ func (m *Manager) Start(ctx context.Context, r Request) (*Transfer, error) {
 	return m.snapshot(state), nil
 }
 
-// freeID deletes the transfer with an ID if it is acknowledged.
+// freeID deletes the transfer with the given ID if it is acknowledged, so that the ID can be reused.
 func (m *Manager) freeID(ctx context.Context, id string) error {
 	t, err := m.client.Get(ctx, id)
 	if t.GetAcknowledgeTime() != nil {
@@ -66,7 +66,7 @@ func (m *Manager) freeID(ctx context.Context, id string) error {
 	return unlessUnknown(err)
 }
 
-// createQueue does nothing if the name is empty. A queue that exists keeps the settings that somebody has given it.
+// createQueue creates the named queue, unless the name is empty. An existing queue keeps its settings.
 func (m *Manager) createQueue(ctx context.Context, name string) error {
 	if name == "" {
 		return nil
@@ -78,8 +78,8 @@ func (m *Manager) createQueue(ctx context.Context, name string) error {
 	return translate(err)
 }
 
-// Transfers yields every transfer that is not acknowledged, oldest first, including those that have ended
-// within the last year. The transfers of one StartGroup come in any order.
+// Transfers yields every unacknowledged transfer, oldest first, including transfers that finished within the last year.
+// Transfers from the same StartGroup call are in no particular order.
 func (m *Manager) Transfers(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
 		attention := map[string]error{}
@@ -95,7 +95,7 @@ func (m *Manager) Transfers(ctx context.Context) iter.Seq2[*Transfer, error] {
 	}
 }
 
-// Get returns the present state of a transfer.
+// Get returns the current state of a transfer.
 func (m *Manager) Get(ctx context.Context, id string) (*Transfer, error) {
 	state, err := m.client.Get(ctx, id)
 	if err != nil {
@@ -104,10 +104,10 @@ func (m *Manager) Get(ctx context.Context, id string) (*Transfer, error) {
 	return m.withGroup(ctx, state, map[string]error{}), nil
 }
 
-// Client returns the whole API.
+// Client returns the underlying client, which provides the full API.
 func (m *Manager) Client() *client.Client { return m.client }
 
-// Close ends each Wait and Watch with ErrClosed. Transfers continue.
+// Close makes pending Wait and Watch calls fail with ErrClosed. Transfers continue.
 func (m *Manager) Close() error {
 	m.endWaits()
 	if m.relay != nil {
@@ -116,7 +116,7 @@ func (m *Manager) Close() error {
 	return nil
 }
 
-// untilClosed returns a context that also ends with Close.
+// untilClosed returns a copy of ctx that is also canceled by Close.
 func (m *Manager) untilClosed(ctx context.Context) (context.Context, context.CancelCauseFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(m.open, func() { cancel(http.ErrServerClosed) })

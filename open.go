@@ -15,15 +15,20 @@ import (
 
 // Options are the optional settings of Open.
 type Options struct {
-	Program  string              // the godwit program; by default "godwit" beside this executable, or else in $PATH
-	Commands map[string][]string // programs with their arguments, by the name in Group.Run; they run in the present working folder
+	Program  string              // the godwit binary; defaults to "godwit" next to this executable, or else in $PATH
+	Commands map[string][]string // programs and arguments, keyed by Group.Run; they run in the current working folder
 }
 
-// Open uses a background process with its state in dir, which it creates. It resumes the work that a crash or a
-// reboot has interrupted. Without a godwit program it fails with exec.ErrNotFound. It does not work on Windows.
-// Requests may have relative paths. Several programs may open one dir at a time. The context limits only the
-// start, and opts may be nil. A started group keeps its command, unless a path in it is gone, as after an upgrade.
-// Open then gives the group the command with that name in Options.Commands, and lets it run if it was not found.
+// Open returns a Manager that uses a background process with its state in dir, creating dir if necessary. It resumes
+// jobs that were interrupted by a crash or a reboot. It fails with exec.ErrNotFound if there is no godwit binary. It
+// does not work on Windows.
+//
+// Requests may use relative paths. Several programs may open the same dir at once. The context applies only to startup,
+// and opts may be nil.
+//
+// A started group keeps its command, unless a path in that command is missing, for example after an upgrade. Open then
+// substitutes the command of the same name in Options.Commands, and runs it if the old command already failed because
+// it was not found.
 func Open(ctx context.Context, dir string, opts *Options) (*Manager, error) {
 	if opts == nil {
 		opts = &Options{}
@@ -46,12 +51,13 @@ func Open(ctx context.Context, dir string, opts *Options) (*Manager, error) {
 	return m, nil
 }
 
-// findProgram returns the absolute path of the godwit program.
+// findProgram returns the absolute path of the godwit binary.
 func findProgram(given string) (string, error) {
 	candidates := []string{given}
 	if given == "" {
 		candidates = []string{"godwit"}
-		// An application that is named godwit itself would start itself without end.
+		// Skip the executable's folder if the application itself is named godwit, or it would launch itself
+		// recursively.
 		if self, err := os.Executable(); err == nil && filepath.Base(self) != "godwit" {
 			candidates = []string{filepath.Join(filepath.Dir(self), "godwit"), "godwit"}
 		}
@@ -63,7 +69,7 @@ func findProgram(given string) (string, error) {
 			return abspath.Of(path)
 		}
 	}
-	if errors.Is(err, os.ErrNotExist) { // LookPath reports a path and a name differently
+	if errors.Is(err, os.ErrNotExist) { // LookPath returns different errors for paths and bare names
 		err = &exec.Error{Name: given, Err: exec.ErrNotFound}
 	}
 	return "", fmt.Errorf("install the godwit binary or set Options.Program: %w", err)

@@ -14,26 +14,26 @@ import (
 	"godwit/internal/abspath"
 )
 
-// relayProtocol is the version of the exchange with a relay. The options and the greeting change only by additions.
+// relayProtocol is the version of the relay handshake. relayOptions and greeting may only gain new fields.
 const relayProtocol = 1
 
-// exitUsage is the exit code of a godwit program that does not know a flag.
+// exitUsage is godwit's exit code for an unknown flag.
 const exitUsage = 2
 
-// relayOptions is the line that a relay reads from its standard input.
+// relayOptions is the JSON line that a relay reads from standard input.
 type relayOptions struct {
 	Protocol int                 `json:"protocol"`
 	Commands map[string][]string `json:"commands"`
 }
 
-// greeting is the line that a relay prints when it serves, or has failed.
+// greeting is the JSON line that a relay prints when it is ready or fails to start.
 type greeting struct {
 	Socket string `json:"socket"`
 	Error  string `json:"error"`
 }
 
-// relay is a process of the godwit program that serves the API on a private socket, and hands the work over to the
-// background. It exits when its standard input ends. If it is killed, the next connection starts another.
+// relay is a godwit subprocess that serves the API on a private socket and hands jobs over to the background worker. It
+// exits when its standard input is closed. If it is killed, the next connection starts a new one.
 type relay struct {
 	program, dataDir string
 	options          []byte
@@ -41,7 +41,7 @@ type relay struct {
 
 	mu     sync.Mutex // guards the fields below; held while a process starts or stops
 	socket string
-	// stop ends the process and waits for it. It may be called more than once.
+	// stop tells the process to exit and waits for it. It may be called more than once.
 	stop   func()
 	closed bool
 }
@@ -62,7 +62,7 @@ func newRelay(dir string, opts *Options) (_ *relay, err error) {
 	return r, err
 }
 
-// start starts a process, and waits for its greeting.
+// start launches the relay process and waits for its greeting.
 func (r *relay) start(ctx context.Context) error {
 	cmd := exec.Command(r.program, "background", "--relay", "--data-dir", r.dataDir)
 	var complaint bytes.Buffer
@@ -80,10 +80,10 @@ func (r *relay) start(ctx context.Context) error {
 	}
 	r.stop = sync.OnceFunc(func() {
 		_ = input.Close()
-		_ = cmd.Wait() // the work does not depend on how the relay ends
+		_ = cmd.Wait() // the relay's exit status does not affect the jobs
 	})
 	spare := context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() })
-	_, _ = fmt.Fprintf(input, "%s\n", r.options) // a process that has not read this prints no greeting
+	_, _ = fmt.Fprintf(input, "%s\n", r.options) // a failed write shows up as a missing greeting
 	var hello greeting
 	err = json.NewDecoder(output).Decode(&hello)
 	spared := spare()
@@ -105,7 +105,7 @@ func (r *relay) start(ctx context.Context) error {
 	}
 }
 
-// dial connects to the process, and replaces one that is gone.
+// dial connects to the relay process, restarting it if it exited.
 func (r *relay) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -114,7 +114,7 @@ func (r *relay) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	}
 	var dialer net.Dialer
 	conn, err := dialer.DialContext(ctx, "unix", r.socket)
-	// A process that is only busy has a full backlog, which is a temporary error.
+	// A temporary error, such as a full listen backlog, means that the process is busy but alive.
 	if failed, ok := errors.AsType[*net.OpError](err); !ok || failed.Temporary() || ctx.Err() != nil {
 		return conn, err
 	}
@@ -125,7 +125,7 @@ func (r *relay) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	return dialer.DialContext(ctx, "unix", r.socket)
 }
 
-// close waits until the process has handed over the work of all calls, and has exited.
+// close waits for the relay process to hand over all submitted jobs and exit.
 func (r *relay) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -17,35 +17,36 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// defaultRetryFor is how long a transfer is retried without progress, like the background work of the command.
+// defaultRetryFor is how long a transfer is retried without progress. It matches the godwit command's default for
+// background transfers.
 const defaultRetryFor = 14 * 24 * time.Hour
 
-// keepLabel marks the work of an application. A node keeps such a transfer until it is acknowledged.
+// keepLabel marks transfers started by an application. A node keeps such a transfer until it is acknowledged.
 const keepLabel = "godwit/keep"
 
-// Request describes a download of URL to Path, or an upload. ID and Queue begin with a letter or a digit.
-// A URL with the scheme "file" copies a local file, so check the URLs that others give you.
+// Request describes a download of URL to Path, or an upload. ID and Queue must begin with a letter or a digit. A URL
+// with the scheme "file" copies a local file, so validate untrusted URLs.
 type Request struct {
-	ID           string             // optional: letters, digits and "_.-"; an equal request then finds its transfer
-	URL, Path    string             // Path is a plain path; a download to "folder/" is named after its source
-	Upload       bool               // sends Path or Form to URL; the files must stay unchanged until the end
-	Method       string             // by default GET; PUT for an upload; POST, which is not repeated, for a form
-	Header       http.Header        // for the server of URL
-	Form         []Part             // a multipart body, in place of Path
-	SHA256       string             // expected, in hexadecimal; other content fails the transfer
-	Overwrite    bool               // permits an existing file, and replaces it; a download keeps one that matches SHA256
+	ID           string             // optional: letters, digits and "_.-"; makes Start idempotent
+	URL, Path    string             // Path is a file path; a download to "folder/" is named after its source
+	Upload       bool               // sends Path or Form to URL; the files must not change during the upload
+	Method       string             // defaults to GET, PUT for an upload, or POST (not retried) for a form
+	Header       http.Header        // extra headers for requests to URL
+	Form         []Part             // a multipart body to send instead of Path
+	SHA256       string             // expected checksum in hex; a mismatch fails the transfer
+	Overwrite    bool               // replaces an existing file; a download keeps a file that matches SHA256
 	HighPriority bool               // runs before other queued transfers
-	RandomAccess bool               // fetches first what is read through Transfer.Open
-	PauseOn      []int              // HTTP statuses that pause the transfer for Transfer.Renew; it fails after 7 days
-	Queue        string             // the transfers of one queue run one at a time, in the order of their start
+	RandomAccess bool               // prioritizes the ranges read through Transfer.Open
+	PauseOn      []int              // HTTP statuses that pause the transfer until Transfer.Renew; it fails after 7 days
+	Queue        string             // transfers in the same queue run one at a time, in the order they were started
 	Labels       map[string]string  // your own data, up to 256 bytes each
-	Edit         func(*pb.Transfer) `json:"-"` // sets any other option of the API
+	Edit         func(*pb.Transfer) `json:"-"` // optional hook to set any other API option
 }
 
-// Part is a field of a form. It has a Text, or else the content of the file at Path.
+// Part is a form field. Its value is either Text or the content of the file at Path.
 type Part struct{ Name, Text, Path string }
 
-// message translates a request.
+// message converts a Request to its protobuf form.
 func (m *Manager) message(r Request) (*pb.Transfer, error) {
 	t := r.options()
 	var file *pb.Endpoint
@@ -78,14 +79,15 @@ func (m *Manager) message(r Request) (*pb.Transfer, error) {
 	return t, nil
 }
 
-// isEmptyPut reports whether a request has probably forgotten Upload. With Overwrite, the response would replace the
-// local file too. A node cannot tell, because the command and the API name the source and the destination.
+// isEmptyPut reports whether t is a download with PUT and no body, which suggests that the caller forgot to set Upload.
+// With Overwrite, the response would also replace the local file. The check is not in the node, because the command and
+// the API specify source and destination explicitly.
 func isEmptyPut(t *pb.Transfer) bool {
 	hasBody := t.GetBody() != nil || t.GetBodySource() != nil
 	return strings.EqualFold(t.GetMethod(), http.MethodPut) && pathOf(t.GetDestination()) != "" && !hasBody
 }
 
-// options translates all of a request but its places.
+// options converts everything in a Request except its source and destination.
 func (r Request) options() *pb.Transfer {
 	t := &pb.Transfer{
 		Id:           r.ID,
@@ -95,7 +97,7 @@ func (r Request) options() *pb.Transfer {
 		Labels:       map[string]string{keepLabel: "true"},
 	}
 	maps.Copy(t.Labels, r.Labels)
-	for _, name := range slices.Sorted(maps.Keys(r.Header)) { // a repeated request must be equal
+	for _, name := range slices.Sorted(maps.Keys(r.Header)) { // sorted, so that a repeated request is identical
 		for _, value := range r.Header[name] {
 			t.Headers = append(t.Headers, &pb.Header{Name: name, Value: value})
 		}
@@ -130,7 +132,8 @@ func (m *Manager) form(parts []Part) (_ *pb.Upload, err error) {
 	return &pb.Upload{Form: form}, nil
 }
 
-// endpoint translates a path. A service has its own folders, so only a manager from Open takes a relative one.
+// endpoint converts a path to a file endpoint. Relative paths are allowed only for a manager created by Open, because a
+// service has its own working folder.
 func (m *Manager) endpoint(path string) (*pb.Endpoint, error) {
 	if path != "" && m.relay != nil {
 		_, name := filepath.Split(path)

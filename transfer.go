@@ -23,35 +23,35 @@ type Status string
 
 // The phases of a transfer.
 const (
-	Idle      Status = "IDLE"      // not started yet; if StartGroup was interrupted, Wait fails: repeat StartGroup, or Cancel
-	Queued    Status = "QUEUED"    // waits for its turn, or for its next attempt
-	Running   Status = "RUNNING"   // moves bytes
-	Paused    Status = "PAUSED"    // by Pause, or by a status in Request.PauseOn
-	Completed Status = "COMPLETED" // look at Transfer.Attention too
-	Failed    Status = "FAILED"    // keeps its bytes for Retry, until Acknowledge
-	Canceled  Status = "CANCELED"  // by Cancel
+	Idle      Status = "IDLE"      // not started; after an interrupted StartGroup, Wait fails: repeat StartGroup, or Cancel
+	Queued    Status = "QUEUED"    // waiting to run, or for the next retry
+	Running   Status = "RUNNING"   // transferring data
+	Paused    Status = "PAUSED"    // paused by Pause, or by a status in Request.PauseOn
+	Completed Status = "COMPLETED" // succeeded; also check Transfer.Attention
+	Failed    Status = "FAILED"    // partial data is kept for Retry until Acknowledge
+	Canceled  Status = "CANCELED"  // stopped by Cancel
 )
 
 // Ended reports whether the status is Completed, Failed or Canceled.
 func (s Status) Ended() bool { return s == Completed || s == Failed || s == Canceled }
 
-// Transfer is a handle, and the state at one moment. It never changes: Wait, Watch and Manager.Get return newer ones.
-// Its methods work only if a Manager has returned it, and act on the transfer that now has its ID.
+// Transfer is both a handle and an immutable snapshot of a transfer's state. Wait, Watch and Manager.Get return newer
+// snapshots. Its methods work only on values returned by a Manager, and act on whichever transfer currently has the ID.
 type Transfer struct {
 	ID, Path, Group string            // Path is absolute, or "" for a form; Group is a Group.ID, or ""
-	Labels          map[string]string // those of the request
+	Labels          map[string]string // copied from Request.Labels
 	Status          Status
-	Done, Total     int64      // bytes; at a pause, Done falls back to Ranges; Total is -1 if unknown
-	Ranges          [][2]int64 // the stored bytes, each from its start to before its end
-	Restarts        int        // how often it has started over
-	HTTPStatus      int        // of the last response, or 0; a download may end with 206
-	Err             error      // why it waits, has failed or was canceled
-	Attention       error      // why a person should look: a failure, a standstill, a doubt, or the failure of its Group.Run
-	SourceNotAsked  bool       // only from Start: the result is that of an earlier request, and the source may have changed
+	Done, Total     int64      // in bytes; on pause, Done drops to the size of Ranges; Total is -1 if unknown
+	Ranges          [][2]int64 // stored byte ranges, each as [start, end)
+	Restarts        int        // number of restarts from the beginning
+	HTTPStatus      int        // status of the last response, or 0; may be 206 for a completed download
+	Err             error      // why the transfer is waiting, failed or was canceled
+	Attention       error      // set if it needs attention: a failure, a stall, a warning, or a failed Group.Run
+	SourceNotAsked  bool       // set only by Start: an earlier result was reused, and the source may have changed
 
 	m     *Manager
 	queue string
-	// attempts tells a second refusal from the first, if the states between them were skipped.
+	// attempts distinguishes two identical failures if the states between them were skipped.
 	attempts int32
 }
 
@@ -89,14 +89,15 @@ func (m *Manager) snapshot(state *pb.Transfer) *Transfer {
 	return t
 }
 
-// isHeldBack reports whether a user or a crash has paused a transfer. Its last error is then no reason for the pause, and
-// an application that saw an earlier refusal would renew a link that it has already replaced.
+// isHeldBack reports whether a transfer was paused by a user or a crash. Its last error is then unrelated to the pause,
+// and reporting it would make an application renew a URL that it already replaced.
 func isHeldBack(state *pb.Transfer) bool {
 	code := state.GetAttention().GetCode()
 	return code == "work.paused" || code == "work.interrupted"
 }
 
-// httpStatus prefers the status of a refusal, which only the attempts have. After Renew, that refusal no longer counts.
+// httpStatus returns the HTTP status to report. For a stopped transfer it prefers the last attempt's status, because
+// error statuses are recorded only in the attempt history. After Renew, that status is ignored.
 func httpStatus(state *pb.Transfer) int {
 	status := state.GetResponse().GetStatusCode()
 	stopped := state.GetStatus() == pb.Transfer_PAUSED || state.GetStatus() == pb.Transfer_FAILED || state.GetRetryTime() != nil
@@ -106,37 +107,39 @@ func httpStatus(state *pb.Transfer) int {
 	return int(status)
 }
 
-// pathOf returns the path of a local file, or "". Package url would not do: in the URLs of a node, "?", "#" and a
-// percent sign that starts no escape belong to the name.
+// pathOf returns the path of a local file endpoint, or "". It cannot use net/url, because in a node's file URLs "?",
+// "#" and a percent sign that does not start an escape are part of the name.
 func pathOf(end *pb.Endpoint) string {
 	path, isFile := strings.CutPrefix(end.GetUrl(), "file://")
 	if !isFile {
 		return ""
 	}
 	return escape().ReplaceAllStringFunc(path, func(escaped string) string {
-		decoded, _ := hex.DecodeString(escaped[1:]) // the pattern has checked the digits
+		decoded, _ := hex.DecodeString(escaped[1:]) // the regexp matches only hex digits
 		return string(decoded)
 	})
 }
 
 var escape = lazyregexp.New(`%[[:xdigit:]]{2}`)
 
-// Wait waits for the end, also during a pause, and returns the last state, which is never nil. The error is nil only
-// if the transfer has completed. Unless the status is then Failed or Canceled, only the wait has ended.
+// Wait blocks until the transfer finishes, even if it is paused, and returns the last state, which is never nil. The
+// error is nil only if the transfer completed. An error with a status other than Failed or Canceled means that the wait
+// failed, not the transfer.
 func (t *Transfer) Wait(ctx context.Context) (last *Transfer, err error) {
 	for last, err = range t.Watch(ctx) {
 	}
 	return last, err
 }
 
-// Watch yields the present state and then new ones, until the end. The last pair is the result of Wait.
+// Watch yields the current state and each later state until the transfer finishes. The last pair is what Wait would
+// return.
 func (t *Transfer) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
 		ctx, cancel := t.m.untilClosed(ctx)
 		defer cancel(nil)
 		var last *Transfer
 		for state, err := range t.m.client.Watch(ctx, t.ID) {
-			if errors.Is(err, errAbandoned) { // its message would be "context canceled"
+			if errors.Is(err, errAbandoned) { // replace the unhelpful message "context canceled"
 				err = &client.Error{Op: "watch transfer", ID: t.ID, Code: "state.conflict", Message: errAbandoned.Error()}
 			}
 			if err != nil {
@@ -152,7 +155,8 @@ func (t *Transfer) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 				due := state.GetCreateTime().AsTime().Add(startTimeout)
 				defer time.AfterFunc(time.Until(due), func() { t.m.endIfAbandoned(ctx, t.ID, cancel) }).Stop()
 			}
-			// The new URL of Renew changes the record. A caller that saw the same pause again would renew twice.
+			// Skip unchanged states. Renew updates the record's URL, and a caller that saw the same pause again would
+			// renew twice.
 			if !reflect.DeepEqual(next, last) && !yield(next, nil) {
 				return
 			}
@@ -161,13 +165,14 @@ func (t *Transfer) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 	}
 }
 
-// Open reads a download, even while it runs, as an io.ReaderAt and io.ReadSeekCloser. Reads wait for their bytes.
+// Open returns a download's content as an io.ReaderAt and io.ReadSeekCloser, even while the download runs. Reads block
+// until the requested bytes arrive.
 func (t *Transfer) Open(ctx context.Context) (*client.Content, error) {
 	content, err := t.m.client.Content(ctx, t.ID)
 	return content, translate(err)
 }
 
-// Response reads the body of the server's response to an upload. Call it after Wait, and close the reader.
+// Response returns the body of the server's response to an upload. Call it after Wait, and close the reader.
 func (t *Transfer) Response(ctx context.Context) (io.ReadCloser, error) {
 	body := t.m.client.Read(ctx, t.ID, 0)
 	buffered := bufio.NewReader(body)
@@ -180,7 +185,7 @@ func (t *Transfer) Response(ctx context.Context) (io.ReadCloser, error) {
 	}{buffered, body}, nil
 }
 
-// Renew continues a paused or failed transfer with a new URL. It keeps the bytes if the content is the same.
+// Renew resumes a paused or failed transfer with a new URL. Partial data is kept if the content is the same.
 func (t *Transfer) Renew(ctx context.Context, url string) error {
 	state, err := t.m.client.Update(ctx, &pb.UpdateTransferRequest{Id: t.ID, Url: &url})
 	switch {
@@ -192,19 +197,20 @@ func (t *Transfer) Renew(ctx context.Context, url string) error {
 	return t.Resume(ctx)
 }
 
-// MakeCurrent continues the transfer's queue from here. Those before it give up their turns, and run last. After its end, the error is ErrUnknown.
+// MakeCurrent moves the transfer to the front of its queue. The transfers that were ahead of it yield and move to the
+// back. It fails with ErrUnknown if the transfer is finished.
 func (t *Transfer) MakeCurrent(ctx context.Context) error {
 	move := &pb.MoveTransferRequest{Name: t.queue, Id: t.ID, Where: pb.MoveTransferRequest_PLAY_FROM_HERE}
 	return errorOnly(t.m.client.MoveTransfer(ctx, move))
 }
 
-// Acknowledge removes an ended transfer from Manager.Transfers, and frees its ID. Its file stays,
-// but the partial data of a failed transfer is removed.
+// Acknowledge removes a finished transfer from Manager.Transfers, and frees its ID. Its file is kept, but a failed
+// transfer's partial data is removed.
 func (t *Transfer) Acknowledge(ctx context.Context) error {
 	return errorOnly(t.m.client.Acknowledge(ctx, t.ID))
 }
 
-// Pause stops the transfer until Resume, also across restarts. It keeps its bytes.
+// Pause stops the transfer until Resume, even across restarts. Its partial data is kept.
 func (t *Transfer) Pause(ctx context.Context) error {
 	err := errorOnly(t.m.client.Pause(ctx, t.ID))
 	if client.CodeOf(err) != "state.conflict" || t.Group == "" || t.Status != Queued {
@@ -225,7 +231,7 @@ func (t *Transfer) Resume(ctx context.Context) error { return errorOnly(t.m.clie
 // Retry continues a failed transfer.
 func (t *Transfer) Retry(ctx context.Context) error { return errorOnly(t.m.client.Retry(ctx, t.ID)) }
 
-// Cancel ends the transfer for good, and removes its partial data.
+// Cancel stops the transfer permanently, and removes its partial data.
 func (t *Transfer) Cancel(ctx context.Context) error {
 	return errorOnly(t.m.client.Cancel(ctx, t.ID, ""))
 }

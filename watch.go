@@ -6,14 +6,15 @@ import (
 	"reflect"
 )
 
-// Watch yields the present state of each transfer in Transfers, and then each new state, also of later transfers, over one
-// connection. The error of a transfer is in Transfer.Err; a later failure of Group.Run is no new state. Only the context,
-// Close or a lost service ends the sequence, with a nil transfer and an error.
+// Watch yields the current state of each transfer in Transfers, and then every state change, including those of new
+// transfers, over a single connection. A transfer's error is in Transfer.Err; a later failure of Group.Run is not
+// yielded. The sequence ends, with a nil transfer and an error, only if the context is done, Close is called or the
+// service becomes unreachable.
 func (m *Manager) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 	return func(yield func(*Transfer, error) bool) {
 		ctx, cancel := m.untilClosed(ctx)
 		defer cancel(nil)
-		unfinished := map[string]*Transfer{} // package client repeats no final state
+		unfinished := map[string]*Transfer{} // the client already deduplicates final states
 		attention := map[string]error{}
 		for state, err := range m.client.Watch(ctx) {
 			if err != nil {
@@ -21,7 +22,8 @@ func (m *Manager) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 				return
 			}
 			last := unfinished[state.GetId()]
-			// Another caller may acknowledge a transfer before this watch has seen its end, which must still be yielded.
+			// Another caller may acknowledge a transfer before this watch sees it finish. Its final state must still be
+			// yielded.
 			if state.GetSync() != "" || (state.GetAcknowledgeTime() != nil && last == nil) {
 				continue
 			}
@@ -30,7 +32,7 @@ func (m *Manager) Watch(ctx context.Context) iter.Seq2[*Transfer, error] {
 				delete(unfinished, next.ID)
 			} else {
 				unfinished[next.ID] = next
-				clear(attention) // a new group may have the ID of one whose command has failed
+				clear(attention) // a new group may reuse the ID of a group whose command failed
 			}
 			if !reflect.DeepEqual(next, last) && !yield(next, nil) {
 				return

@@ -44,7 +44,7 @@ func (r *reconnect) ok() {
 	r.reset()
 }
 
-// reset forgets earlier failures, because the server in use has responded.
+// reset clears earlier failures after a response from the current server.
 func (r *reconnect) reset() {
 	r.first = r.at
 	r.tries = 0
@@ -76,9 +76,9 @@ func (r *reconnect) nextRound(ctx context.Context, failure *Error) *Error {
 	limit := r.c.cfg.RepeatFor
 	switch {
 	case r.failed.starting():
-		limit = max(limit, r.c.cfg.CallTimeout) // starting and stopping are short
+		limit = max(limit, r.c.cfg.CallTimeout) // servers start and stop quickly
 	case r.tries < maxRounds*len(r.c.servers):
-		limit = max(limit, r.c.cfg.CallTimeout) // so that a server that does not answer gets a whole timeout
+		limit = max(limit, r.c.cfg.CallTimeout) // allow a full timeout for an unresponsive server
 	}
 	if time.Since(r.lastAnswer) >= limit {
 		return r.failed.join(r.c.servers)
@@ -86,8 +86,8 @@ func (r *reconnect) nextRound(ctx context.Context, failure *Error) *Error {
 	return r.pause(ctx, failure)
 }
 
-// wait pauses before a stream reconnects. It returns the final error if the failure is permanent,
-// the time limit has passed, or the context has ended.
+// wait pauses before a stream reconnects. It returns the final error if the failure is permanent, the time limit is
+// exceeded, or ctx is done.
 func (r *reconnect) wait(ctx context.Context, failure *Error) *Error {
 	if !failure.Retryable {
 		return failure
@@ -99,7 +99,7 @@ func (r *reconnect) wait(ctx context.Context, failure *Error) *Error {
 	return r.pause(ctx, failure)
 }
 
-// pause waits for a time that grows with each round over the servers.
+// pause sleeps for a backoff delay that grows with each round of attempts.
 func (r *reconnect) pause(ctx context.Context, failure *Error) *Error {
 	rounds := (r.tries - 1) / len(r.c.servers)
 	select {

@@ -15,10 +15,10 @@ const largeRequest = 3 << 19
 // operation describes a call, for error messages and for failover.
 type operation struct {
 	name, id string
-	// nonIdempotent means that a second execution has a different effect, so the call is repeated
-	// on another server only if it was certainly not executed.
+	// nonIdempotent marks calls that are unsafe to execute twice. They are retried on another server only if they are
+	// known not to have been executed.
 	nonIdempotent bool
-	// noTimeout means that the response may take arbitrarily long.
+	// noTimeout disables the call timeout, for responses that can take arbitrarily long.
 	noTimeout bool
 }
 
@@ -34,7 +34,7 @@ func call[Answer proto.Message](ctx context.Context, c *Client, op operation, re
 	return answer.(Answer), nil
 }
 
-// firstAttemptKey is the key of the time at which a call that is being repeated has begun.
+// firstAttemptKey is the context key for the start time of a retried call's first attempt.
 type firstAttemptKey struct{}
 
 func (c *Client) call(ctx context.Context, op operation, req proto.Message) (proto.Message, error) {
@@ -47,7 +47,7 @@ func (c *Client) call(ctx context.Context, op operation, req proto.Message) (pro
 			return answer, nil
 		}
 		if waited {
-			r.reset() // it was being answered until now
+			r.reset() // the server was reachable until this failure
 		}
 		failure := translate(ctx, op.name, op.id, err)
 		if !canRetry(failure, op.nonIdempotent) {

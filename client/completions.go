@@ -26,10 +26,9 @@ func (c *Client) CreateCompletionGroup(ctx context.Context, g *pb.CompletionGrou
 	return c.createCompletionGroup(ctx, &pb.CreateCompletionGroupRequest{CompletionGroup: g})
 }
 
-// CreateCompletionGroupAgain is like [Client.CreateCompletionGroup], but replaces an ended group of
-// the same id with a new group. It fails with "state.conflict" if the existing group is enabled and
-// has not ended. A webhook with the same URL keeps its secret. If the task of the existing group is
-// failing, it first gets an extra attempt.
+// CreateCompletionGroupAgain is like [Client.CreateCompletionGroup], but replaces a finished group with the same id. It
+// fails with "state.conflict" if the existing group is enabled and unfinished. A webhook with the same URL keeps its
+// secret. If the existing group's task is failing, it first gets an extra attempt.
 func (c *Client) CreateCompletionGroupAgain(ctx context.Context, g *pb.CompletionGroup) (*pb.CompletionGroup, error) {
 	return c.createCompletionGroup(ctx, &pb.CreateCompletionGroupRequest{CompletionGroup: g, Again: true})
 }
@@ -79,25 +78,24 @@ func (c *Client) EnableCompletionGroup(ctx context.Context, id string) (*pb.Comp
 		&pb.EnableCompletionGroupRequest{Id: id})
 }
 
-// CancelCompletionGroup ends a group without running its task, and leaves its transfers unchanged. The group is then
-// FAILED, with the error "task.canceled". The call is idempotent. It fails with "state.conflict" if the task has
-// started or the group has ended.
+// CancelCompletionGroup stops a group without running its task, and leaves its transfers unchanged. The group is then
+// FAILED, with the error "task.canceled". The call is idempotent. It fails with "state.conflict" if the task already
+// started or the group is finished.
 func (c *Client) CancelCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "cancel completion group", id: id},
 		&pb.CancelCompletionGroupRequest{Id: id})
 }
 
-// RetryCompletionGroup creates and returns a new group with the failed members of an ended group, including
-// those that have been retried since. If the task has not run, the new group has all members.
-// The request is sent to another server only if the first server was not reached.
+// RetryCompletionGroup creates and returns a new group with the failed members of a finished group, including members
+// that were retried since. If the task did not run, the new group contains all members. The request is sent to another
+// server only if the first server was not reached.
 func (c *Client) RetryCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "retry completion group", id: id, nonIdempotent: true},
 		&pb.RetryCompletionGroupRequest{Id: id})
 }
 
-// DeleteCompletionGroup removes a completion group. It fails with "state.conflict" if the group has
-// members and has not ended. The request is repeated after a lost response, and may then fail with
-// "completion.not_found".
+// DeleteCompletionGroup removes a completion group. It fails with "state.conflict" if the group has members and is
+// unfinished. The request is retried after a lost response, and may then fail with "completion.not_found".
 func (c *Client) DeleteCompletionGroup(ctx context.Context, id string) error {
 	_, err := call[*pb.DeleteCompletionGroupResponse](ctx, c, operation{name: "delete completion group", id: id},
 		&pb.DeleteCompletionGroupRequest{Id: id})
@@ -117,10 +115,9 @@ func CompletionEnded(s pb.CompletionGroup_Status) bool {
 	return s == pb.CompletionGroup_DONE || s == pb.CompletionGroup_FAILED
 }
 
-// WaitCompletionGroup waits until a completion group has ended, and returns the last state seen. If
-// progress is not nil, it is called periodically with the state of the group. A failure of the
-// group or its members is not returned as an error: see the fields Error and MemberError, and
-// Attention for a member's warning. Like [Client.Watch], the wait survives
+// WaitCompletionGroup waits until a completion group finishes, and returns the last state seen. If progress is not nil,
+// it is called periodically with the group's state. A failure of the group or its members is not returned as an error:
+// see the fields Error and MemberError, and Attention for a member's warning. Like [Client.Watch], it tolerates
 // unresponsive servers. Canceling ctx does not affect the group.
 func (c *Client) WaitCompletionGroup(ctx context.Context, id string, progress func(*pb.CompletionGroup)) (*pb.CompletionGroup, error) {
 	return waitFor(ctx, c, operation{name: "wait for completion group", id: id},
@@ -133,7 +130,7 @@ func (c *Client) WaitCompletionGroup(ctx context.Context, id string, progress fu
 		})
 }
 
-// waitFor polls an object until it has ended, and returns its last state.
+// waitFor polls an object until it reaches a final state, and returns the last state seen.
 func waitFor[T any](ctx context.Context, c *Client, op operation, read func() (*T, error), ended func(*T) bool) (*T, error) {
 	var last *T
 	for answered := time.Now(); ; {
@@ -156,7 +153,7 @@ func waitFor[T any](ctx context.Context, c *Client, op operation, read func() (*
 	}
 }
 
-// keepWaiting reports whether a wait continues after an error.
+// keepWaiting reports whether polling should continue after err.
 func (c *Client) keepWaiting(err error, answered time.Time) bool {
 	var e *Error
 	if !errors.As(err, &e) || !e.Retryable {

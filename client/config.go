@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Defaults of Config.
+// Default values for [Config].
 const (
 	DefaultCallTimeout  = 30 * time.Second
 	DefaultReconnectFor = time.Minute
@@ -24,8 +24,7 @@ const (
 	DefaultMaxBackoff   = 5 * time.Second
 )
 
-// maxMessage bounds one message from a server in bytes: a page of a thousand
-// transfers is well below it.
+// maxMessage is the maximum size in bytes of a message from a server. A page of 1,000 transfers is much smaller.
 const maxMessage = 64 << 20
 
 const (
@@ -55,8 +54,8 @@ type Config struct {
 	TLS *tls.Config
 	// HTTPClient sends the requests. If it is nil, [New] creates an HTTP client.
 	HTTPClient connect.HTTPClient
-	// Intercept, if not nil, is called in place of each non-streaming call. The function call sends the request,
-	// with all retries. The response must be the one that call has returned.
+	// Intercept, if not nil, wraps each non-streaming call. The function call sends the request, including all retries.
+	// Intercept must return the response that call returned.
 	Intercept func(ctx context.Context, request proto.Message, call func() (proto.Message, error)) (proto.Message, error)
 	// CallTimeout limits a single attempt of a non-streaming call. Requests over 1.5 MiB get ten times as long.
 	CallTimeout time.Duration
@@ -127,7 +126,7 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// baseURL refuses userinfo, so that no credential can end up in an error text.
+// baseURL validates and normalizes a server URL. It rejects userinfo to keep credentials out of error messages.
 func baseURL(server string) (string, error) {
 	refuse := func(why string) error {
 		return &Error{Op: "configure client", Code: CodeInvalid, Field: "servers", Message: why}
@@ -150,8 +149,7 @@ func baseURL(server string) (string, error) {
 	return u.Scheme + "://" + u.Host + strings.TrimRight(u.Path, "/"), nil
 }
 
-// newHTTPClient returns a client that notices dead servers: TCP keep-alive and HTTP/2 pings end
-// streams that are broken.
+// newHTTPClient returns a client that detects dead servers and broken streams with TCP keep-alives and HTTP/2 pings.
 func newHTTPClient(conf *tls.Config, dialTimeout time.Duration) *http.Client {
 	dialer := &net.Dialer{
 		Timeout:         dialTimeout,
@@ -175,7 +173,7 @@ func newHTTPClient(conf *tls.Config, dialTimeout time.Duration) *http.Client {
 	}
 }
 
-// traceparentKey is the key of the context value that WithTraceparent sets.
+// traceparentKey is the context key used by WithTraceparent.
 type traceparentKey struct{}
 
 // WithTraceparent returns a context whose calls belong to the given trace. The argument has the
@@ -185,7 +183,7 @@ func WithTraceparent(ctx context.Context, traceparent string) context.Context {
 	return context.WithValue(ctx, traceparentKey{}, traceparent)
 }
 
-// traced adds the trace of the context to each request.
+// traced adds the context's traceparent header to each request.
 type traced struct{ next connect.HTTPClient }
 
 func (t traced) Do(r *http.Request) (*http.Response, error) {
@@ -206,7 +204,7 @@ func (i identified) Do(r *http.Request) (*http.Response, error) {
 	token, err := i.token(r.Context())
 	if err != nil {
 		if r.Body != nil {
-			_ = r.Body.Close() // as a transport does
+			_ = r.Body.Close() // like http.RoundTripper, always close the body
 		}
 		return nil, connect.NewError(connect.CodeUnauthenticated, fmt.Errorf("get token: %w", err))
 	}

@@ -27,7 +27,7 @@ type Content struct {
 	etag string
 	size int64
 	pos  int64
-	// stream is the source of Read; it is nil after a Seek.
+	// stream is the reader used by Read. It is nil after a Seek.
 	stream *rangeReader
 }
 
@@ -109,7 +109,7 @@ func (b *Content) Seek(offset int64, whence int) (int64, error) {
 	return offset, nil
 }
 
-// Close ends the request that Read has opened. It never fails.
+// Close closes the stream opened by Read. It always returns nil.
 func (b *Content) Close() error {
 	if b.stream != nil {
 		b.stream.close()
@@ -176,11 +176,12 @@ func (s *rangeReader) read(p []byte) (int, *Error) {
 
 const opContent = "read content"
 
-// pausedWait is how long a server holds a request for a paused transfer. Proxies end a silent request after a minute.
+// pausedWait is how long the server may block a request for a paused transfer. Proxies close idle requests after a
+// minute.
 const pausedWait = "20s"
 
-// wait pauses before the next request, or returns the final error. A server that reports a paused
-// transfer has responded, so a pause may last longer than [Config.ReconnectFor].
+// wait backs off before the next request, or returns the final error. A "transfer.paused" error counts as a response,
+// so a transfer may stay paused for longer than [Config.ReconnectFor].
 func (b *Content) wait(retry *reconnect, failure *Error) *Error {
 	if failure.Code == codePaused {
 		retry.ok()
@@ -189,25 +190,25 @@ func (b *Content) wait(retry *reconnect, failure *Error) *Error {
 	return retry.wait(b.ctx, failure)
 }
 
-// head asks one server for the size and the version of the content.
+// head requests the content's size and version from one server.
 func (b *Content) head(s *server) (*http.Response, *Error) {
 	resp, failure := b.send(s, http.MethodHead, "?wait="+pausedWait, http.Header{})
 	if failure != nil || resp.StatusCode == http.StatusOK {
 		return resp, failure
 	}
 	_ = resp.Body.Close()
-	// A response to HEAD has no body with the reason.
+	// HEAD responses have no body, so use GET to fetch the error details.
 	if resp, failure = b.send(s, http.MethodGet, "", http.Header{}); failure != nil {
 		return nil, failure
 	}
 	defer func() { _ = resp.Body.Close() }()
-	if resp.StatusCode == http.StatusOK { // the transfer has been resumed meanwhile, for example
+	if resp.StatusCode == http.StatusOK { // for example, the transfer was just resumed
 		return nil, &Error{Op: opContent, ID: b.id, Code: CodeUnreachable, Message: "server is not ready", Retryable: true}
 	}
 	return nil, b.readError(resp)
 }
 
-// get asks one server for a range of the content.
+// get requests a byte range of the content from one server.
 func (b *Content) get(s *server, from, to int64) (*http.Response, *Error) {
 	header := http.Header{}
 	if b.etag != "" {
@@ -235,7 +236,7 @@ func (b *Content) send(s *server, method, query string, header http.Header) (*ht
 	return resp, nil
 }
 
-// readError returns the error in a response.
+// readError decodes the error in a failed response.
 func (b *Content) readError(resp *http.Response) *Error {
 	if resp.StatusCode == http.StatusPreconditionFailed {
 		return &Error{Op: opContent, ID: b.id, Code: codeSourceChanged, Message: "content changed while reading"}
@@ -259,9 +260,8 @@ func (b *Content) readError(resp *http.Response) *Error {
 
 func contentPath(id string) string { return "/v1/transfers/" + url.PathEscape(id) + "/content" }
 
-// LinkContent returns a URL at which anyone can read the content of a download without a token. The
-// URL is valid for ttl, which is at most a week; 0 means a day. An engine has no address, and fails with
-// "server.required".
+// LinkContent returns a URL at which anyone can read a download's content without a token. The URL is valid for ttl,
+// which is at most a week; 0 means a day. An embedded engine has no address, so it fails with "server.required".
 func (c *Client) LinkContent(ctx context.Context, id string, ttl time.Duration) (link string, expires time.Time, err error) {
 	req := &pb.LinkContentRequest{Id: id}
 	if ttl != 0 {

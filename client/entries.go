@@ -7,11 +7,11 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Entries yields the entries of a folder in the byte order of their paths, or the one entry of a
-// file. If the connection to godwit's server is lost, the listing resumes after the last entry, on
-// another server if necessary. An error ends the sequence.
+// Entries yields a folder's entries, sorted bytewise by path, or a single entry for a file. If the connection to the
+// godwit server is lost, the listing resumes after the last entry, on another server if necessary. An error ends the
+// sequence.
 //
-// The listing is complete only if there is no error and no entry has its field Error set.
+// The listing is complete only if there is no error and no entry has its Error field set.
 func (c *Client) Entries(ctx context.Context, req *pb.ListEntriesRequest) iter.Seq2[*pb.Entry, error] {
 	return func(yield func(*pb.Entry, error) bool) {
 		l := &entryStream{req: withPlaceRetries(ctx, req), retry: newReconnect(c), yield: yield}
@@ -30,13 +30,13 @@ func (c *Client) Entries(ctx context.Context, req *pb.ListEntriesRequest) iter.S
 
 type dotFilesKey struct{}
 
-// WatchDotFiles returns a context in which [Client.Entries] calls hidden if the server of the folder is known
-// to omit the names that begin with a dot, as nginx does.
+// WatchDotFiles returns a context that makes [Client.Entries] call hidden if the listed server is known to omit dot
+// files, as nginx does.
 func WatchDotFiles(ctx context.Context, hidden func()) context.Context {
 	return context.WithValue(ctx, dotFilesKey{}, hidden)
 }
 
-// entryStream is a listing that may take several calls.
+// entryStream holds the state of a listing across reconnects.
 type entryStream struct {
 	req   *pb.ListEntriesRequest
 	retry *reconnect
@@ -46,7 +46,7 @@ type entryStream struct {
 	last string
 }
 
-// receive makes one call. It returns nil at the end of the listing, or if the consumer has stopped.
+// receive reads one stream. It returns nil at the end of the listing, or if the consumer stopped iterating.
 func (l *entryStream) receive(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	stream, err := l.retry.next().stream(ctx, l.req)
@@ -56,7 +56,7 @@ func (l *entryStream) receive(ctx context.Context) error {
 	}
 	defer func() {
 		cancel()
-		_ = stream.Close() // the outcome is known
+		_ = stream.Close() // the result is already known
 	}()
 	for known := l.last; stream.Receive(); {
 		response := stream.Msg().Message.(*pb.ListEntriesResponse)

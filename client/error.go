@@ -23,7 +23,7 @@ const (
 	CodeNotReady = "server.not_ready"
 	// CodeIncompatible means that the server does not implement this API.
 	CodeIncompatible = "server.incompatible"
-	// CodeInterrupted means that the caller's context ended before the call did.
+	// CodeInterrupted means that the caller's context was done before the call finished.
 	CodeInterrupted = "client.interrupted"
 	// CodeAuth means that the server requires different credentials and returned no error code.
 	CodeAuth = "auth.required"
@@ -40,17 +40,17 @@ const (
 	codeNotOwner = "server.not_owner"
 	// The server could not reach the responsible node; another server may.
 	codeNodeUnreachable = "node.unreachable"
-	// The content has changed since it was read.
+	// The content changed while it was being read.
 	codeSourceChanged = "source.changed"
-	// The transfer is paused or was never started, and lacks the bytes.
+	// The requested bytes are unavailable because the transfer is paused or was never started.
 	codePaused = "transfer.paused"
-	// The result ends before the offset.
+	// The offset is past the end of the content.
 	codeOffset = "offset.invalid"
 	// The server has no such method.
 	codePath = "request.path"
-	// A JSON request does not fit the server's API.
+	// A JSON request does not match the server's API schema.
 	codeJSON = "request.json"
-	// The server's version cannot execute the request.
+	// The server is too old to execute the request.
 	codeOutdated = "node.outdated"
 	// The request exceeds a size limit.
 	codeTooLarge = "request.too_large"
@@ -65,16 +65,18 @@ type Error struct {
 	Code string
 	// Reason is a stable word that refines Code, such as "password_refused". Most errors have none.
 	Reason string
-	// Field is the request field that was refused, if any.
+	// Field is the request field that was rejected, if any.
 	Field string
 	// Message describes the error for users.
 	Message string
 	// Retryable reports whether the same call may succeed later.
 	Retryable bool
-	// Busy reports that a place has refused a request for now. RetryAfter is the delay that it has asked for, or 0.
+	// Busy reports whether a source or destination temporarily rejected the request. RetryAfter is the delay that it
+	// requested, or 0.
 	Busy       bool
 	RetryAfter time.Duration
-	// WebErrorStatus is the name of a server's error in the enumeration of that name, such as "NOT_FOUND".
+	// WebErrorStatus classifies a server's error with a value name from the WebErrorStatus enumeration, such as
+	// "NOT_FOUND".
 	WebErrorStatus string
 	// Err is the cause, if the failure did not come from a server.
 	Err error
@@ -104,8 +106,8 @@ func (e *Error) Is(target error) bool {
 	return ok && t.Code == e.Code
 }
 
-// notExecuted reports whether a server refused the request because of the server's own state, for
-// example because it is stopping. Another server, or the same server later, may accept the request.
+// notExecuted reports whether a server rejected the request because of its own state, for example because it is
+// stopping. Another server, or the same server later, may accept the request.
 func (e *Error) notExecuted() bool {
 	return e.Code == codeStopping || e.Code == codeNotOwner
 }
@@ -118,8 +120,8 @@ func CodeOf(err error) string {
 	return ""
 }
 
-// ErrorOf returns the reason why a terminal transfer has no result. It returns nil if the transfer
-// has completed or is not terminal.
+// ErrorOf returns the error of a failed or canceled transfer. It returns nil if the transfer completed or is not
+// terminal.
 func ErrorOf(t *pb.Transfer) error {
 	switch t.GetStatus() {
 	case pb.Transfer_FAILED:
@@ -153,8 +155,7 @@ func fromMessage(op, id string, m *pb.Error) *Error {
 	}
 }
 
-// translate converts a Connect error to an Error. If the caller's context has ended, the Error
-// reports that as the cause.
+// translate converts a Connect error to an Error. If ctx is done, the Error reports that as the cause.
 func translate(ctx context.Context, op, id string, err error) *Error {
 	if ctx.Err() != nil {
 		return &Error{Op: op, ID: id, Code: CodeInterrupted, Message: ctx.Err().Error(), Err: context.Cause(ctx)}

@@ -6,9 +6,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxFinalStates is the minimum number of ended transfers that a watch remembers. After a
-// reconnect, a watch of all transfers may yield a final state again if more than twice that many
-// transfers have ended since.
+// maxFinalStates is the size of one generation of finalStates, so a watch remembers at least this many finished
+// transfers. After a reconnect, a watch of all transfers may repeat a final state if more than twice as many transfers
+// finished in the meantime.
 const maxFinalStates = 50_000
 
 // finalState identifies one final state of a transfer. A transfer that is retried can reach a final
@@ -18,7 +18,7 @@ type finalState struct {
 	at     time.Time
 }
 
-// finalStates are the latest final states by transfer. The zero value is empty.
+// finalStates caches the latest final state of each transfer. The zero value is an empty cache.
 type finalStates struct{ recent, older map[string]finalState }
 
 // add stores the final state of a transfer, and reports whether it is new.
@@ -43,7 +43,7 @@ func (e *finalStates) add(t *pb.Transfer) bool {
 	return true
 }
 
-// remove forgets a transfer that runs again.
+// remove deletes the entry for a transfer that is running again.
 func (e *finalStates) remove(id string) {
 	delete(e.recent, id)
 	delete(e.older, id)

@@ -36,15 +36,14 @@ func (c *Client) UpdateGroup(ctx context.Context, req *pb.UpdateGroupRequest) (*
 	return call[*pb.Group](ctx, c, op, req)
 }
 
-// DeleteGroup removes a transfer group. It fails with "state.conflict" if a member has not ended.
-// The request is repeated after a lost response, and may then fail with "group.not_found".
+// DeleteGroup removes a transfer group. It fails with "state.conflict" if a member is unfinished. The request is
+// retried after a lost response, and may then fail with "group.not_found".
 func (c *Client) DeleteGroup(ctx context.Context, name string) error {
 	_, err := call[*pb.DeleteGroupResponse](ctx, c, operation{name: "delete group", id: name}, &pb.DeleteGroupRequest{Name: name})
 	return err
 }
 
-// PauseGroup keeps all members from running until [Client.ResumeGroup]. Running members stop and
-// keep their bytes.
+// PauseGroup pauses all members until [Client.ResumeGroup]. Running members stop and keep their partial data.
 func (c *Client) PauseGroup(ctx context.Context, name string) (*pb.Group, error) {
 	return call[*pb.Group](ctx, c, operation{name: "pause group", id: name}, &pb.PauseGroupRequest{Name: name})
 }
@@ -54,8 +53,8 @@ func (c *Client) ResumeGroup(ctx context.Context, name string) (*pb.Group, error
 	return call[*pb.Group](ctx, c, operation{name: "resume group", id: name}, &pb.ResumeGroupRequest{Name: name})
 }
 
-// MoveTransfer changes the position of a member of a transfer group. The request names the
-// position, so it can be repeated.
+// MoveTransfer changes a transfer's position in its transfer group. The request specifies the target position, so it is
+// safe to retry.
 func (c *Client) MoveTransfer(ctx context.Context, req *pb.MoveTransferRequest) (*pb.Group, error) {
 	return call[*pb.Group](ctx, c, operation{name: "move transfer", id: req.GetId()}, req)
 }

@@ -28,9 +28,9 @@ func (l headerLimit) Do(r *http.Request) (*http.Response, error) {
 		"raise the proxy's header limit (large_client_header_buffers in nginx) or use a token with fewer groups"))
 }
 
-// rejectsHeader reports whether the result of a request is what proxies return for an oversized header.
+// rejectsHeader reports whether res or err looks like a proxy rejecting an oversized header.
 func rejectsHeader(res *http.Response, err error) bool {
-	if err != nil { // HTTP/2, whose errors have no exported types
+	if err != nil { // HTTP/2 errors have no exported types
 		return strings.Contains(err.Error(), "ENHANCE_YOUR_CALM") || strings.Contains(err.Error(), "header list larger")
 	}
 	if res.StatusCode == http.StatusBadRequest && strings.HasPrefix(res.Header.Get("Content-Type"), "text/html") {

@@ -12,12 +12,12 @@ func (c *Client) Nodes(ctx context.Context) ([]*pb.Node, error) {
 	return res.GetNodes(), err
 }
 
-// AllNodes is like [Client.Nodes], but also returns the dead nodes that are not members anymore.
+// AllNodes is like [Client.Nodes], but also returns dead nodes that were dropped from the cluster.
 func (c *Client) AllNodes(ctx context.Context) (*pb.ListNodesResponse, error) {
 	return call[*pb.ListNodesResponse](ctx, c, operation{name: "list nodes"}, &pb.ListNodesRequest{})
 }
 
-// DeleteNode removes a dead node from the lists. It fails for a running node, and is idempotent.
+// DeleteNode removes a dead node from the node list. It fails for a running node, and is idempotent.
 func (c *Client) DeleteNode(ctx context.Context, name string) error {
 	_, err := call[*pb.DeleteNodeResponse](ctx, c, operation{name: "delete node", id: name}, &pb.DeleteNodeRequest{Name: name})
 	return err
@@ -28,16 +28,16 @@ func (c *Client) Node(ctx context.Context, name string) (*pb.Node, error) {
 	return call[*pb.Node](ctx, c, operation{name: "get node", id: name}, &pb.GetNodeRequest{Name: name})
 }
 
-// Drain makes a node hand all its work to other nodes, and returns when the node has none left. Use
-// ctx to limit the wait; the drain itself continues until [Client.Uncordon]. If the server goes
-// away, the call is repeated on another server and waits for the same drain.
+// Drain moves all of a node's jobs to other nodes, and returns when none are left. Use ctx to limit the wait; the drain
+// itself continues until [Client.Uncordon]. If the server becomes unreachable, the call is retried on another server
+// and waits for the same drain.
 func (c *Client) Drain(ctx context.Context, name string) (*pb.Node, error) {
 	op := operation{name: "drain node", id: name, noTimeout: true}
 	return call[*pb.Node](ctx, c, op, &pb.DrainNodeRequest{Name: name})
 }
 
-// Cordon stops a node from receiving new work, and moves its work to other nodes if any can take
-// it. Unlike [Client.Drain], it does not wait. It is idempotent.
+// Cordon stops a node from receiving new jobs, and moves its jobs to other nodes if any can take them. Unlike
+// [Client.Drain], it does not wait. It is idempotent.
 func (c *Client) Cordon(ctx context.Context, name string) (*pb.Node, error) {
 	return call[*pb.Node](ctx, c, operation{name: "cordon node", id: name}, &pb.CordonNodeRequest{Name: name})
 }

@@ -51,14 +51,14 @@ func (c *Client) Current(ctx context.Context) ([]*Operation, error) {
 // ID returns the id of the transfer.
 func (o *Operation) ID() string { return o.last.GetId() }
 
-// Transfer returns the last state that this handle has seen. The caller must not modify it.
+// Transfer returns the last state seen by this handle. The caller must not modify it.
 func (o *Operation) Transfer() *pb.Transfer { return o.last }
 
-// Wait waits until the transfer is terminal, and returns the last state seen. If progress is not
-// nil, it is called with each state, starting with the current state. The error is nil if the
-// transfer completed, and is the transfer's own error if the transfer failed (see [ErrorOf]). Any
-// other error means that the watch ended before the transfer did. Canceling ctx does not affect the
-// transfer. If a completed transfer has the field Attention, its result may be wrong or incomplete.
+// Wait waits until the transfer is terminal, and returns the last state seen. If progress is not nil, it is called with
+// each state, starting with the current state. The error is nil if the transfer completed, and is the transfer's own
+// error if the transfer failed (see [ErrorOf]). Any other error means that the watch stopped before the transfer
+// finished. Canceling ctx does not affect the transfer. If a completed transfer has its Attention field set, its result
+// may be wrong or incomplete.
 func (o *Operation) Wait(ctx context.Context, progress func(*pb.Transfer)) (*pb.Transfer, error) {
 	for t, err := range o.c.Watch(ctx, o.ID()) {
 		if err != nil {
@@ -72,18 +72,18 @@ func (o *Operation) Wait(ctx context.Context, progress func(*pb.Transfer)) (*pb.
 	return o.last, ErrorOf(o.last)
 }
 
-// Pause stops the transfer until [Operation.Resume]. The transfer keeps its bytes.
+// Pause stops the transfer until [Operation.Resume]. Its partial data is kept.
 func (o *Operation) Pause(ctx context.Context) error { return o.update(o.c.Pause(ctx, o.ID())) }
 
 // Resume undoes [Operation.Pause].
 func (o *Operation) Resume(ctx context.Context) error { return o.update(o.c.Resume(ctx, o.ID())) }
 
-// Cancel ends the transfer permanently and removes its bytes.
+// Cancel stops the transfer permanently and removes its partial data.
 func (o *Operation) Cancel(ctx context.Context, reason string) error {
 	return o.update(o.c.Cancel(ctx, o.ID(), reason))
 }
 
-// Acknowledge records that the caller has seen the end of the transfer.
+// Acknowledge records that the caller saw the transfer's final state.
 func (o *Operation) Acknowledge(ctx context.Context) error {
 	return o.update(o.c.Acknowledge(ctx, o.ID()))
 }

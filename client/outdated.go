@@ -23,8 +23,8 @@ import (
 
 const defaultNamespace = "default"
 
-// namespaceGuard holds back the requests to one server until that server has accepted the
-// namespace. A version without namespaces would execute them in the default namespace.
+// namespaceGuard blocks requests to a server until the server is known to support namespaces. An older server would
+// execute them in the default namespace.
 type namespaceGuard struct {
 	unguarded *server
 	accepted  atomic.Bool
@@ -33,14 +33,15 @@ type namespaceGuard struct {
 func (g *namespaceGuard) Do(r *http.Request) (*http.Response, error) {
 	if err := g.check(r.Context()); err != nil {
 		if r.Body != nil {
-			_ = r.Body.Close() // as a transport does
+			_ = r.Body.Close() // like http.RoundTripper, always close the body
 		}
 		return nil, err
 	}
 	return g.unguarded.client.Do(r)
 }
 
-// check calls a method that is as old as namespaces, and that every role may call.
+// check probes for namespace support by calling GetCaller, which was added together with namespaces and is allowed for
+// every role.
 func (g *namespaceGuard) check(ctx context.Context) error {
 	if g.accepted.Load() {
 		return nil
@@ -56,12 +57,12 @@ func (g *namespaceGuard) check(ctx context.Context) error {
 	return err
 }
 
-// released has the fields with which each message was first released, and those that a server may ignore.
+// released lists, for each message, the fields in its first release and the fields that a server may safely ignore.
 //
 //go:embed released.txt
 var released string
 
-// releasedFields returns the lines of released, by the name of the message.
+// releasedFields parses released into a map from message name to field names.
 var releasedFields = sync.OnceValue(func() map[string][]string {
 	fields := map[string][]string{}
 	for line := range strings.Lines(released) {
@@ -72,10 +73,10 @@ var releasedFields = sync.OnceValue(func() map[string][]string {
 	return fields
 })
 
-// isNewerOption reports whether a field was added to a released message. A server ignores unknown fields in
-// the binary encoding but refuses them in JSON, so requests with these options are sent as JSON.
+// isNewerOption reports whether a field was added after its message was first released. A server ignores unknown fields
+// in the binary encoding but rejects them in JSON, so requests with these options are sent as JSON.
 func isNewerOption(field protoreflect.FieldDescriptor) bool {
-	// An earlier server refuses a new message anyway: it lacks the method or the field that takes it.
+	// New messages need no check: an older server already rejects the unknown method or field that carries them.
 	known, isReleased := releasedFields()[string(field.ContainingMessage().Name())]
 	return isReleased && !slices.Contains(known, string(field.Name()))
 }
@@ -101,11 +102,11 @@ func outlinedFields(m protoreflect.MessageDescriptor) []protoreflect.FieldDescri
 	return found
 }
 
-// outline is a JSON object that has null for each newer option of a message, and no other values.
+// outline is a JSON skeleton of a message. It contains only the message's newer options, each set to null.
 type outline map[string]any
 
-// with adds the newer options of m to the outline, which stays nil if there are none. The messages of a
-// list are merged.
+// with adds the newer options of m to the outline, which stays nil if there are none. The elements of a repeated field
+// are merged into one.
 func (o outline) with(m protoreflect.Message) outline {
 	for _, field := range outlinedFields(m.Descriptor()) {
 		name := field.JSONName()
@@ -149,11 +150,12 @@ func (outlineCodec) Name() string                  { return "json" }
 func (c outlineCodec) Marshal(any) ([]byte, error) { return json.Marshal(c.outline) }
 func (outlineCodec) Unmarshal([]byte, any) error   { return nil }
 
-// probeField is a field that no version has, and that sorts after all others.
+// probeField is a field name that is unknown to every server version and sorts after all real fields.
 const probeField = "zzProbe"
 
-// checkOptions asks whether the server knows the newer options of a request that cannot be sent as JSON.
-// The server refuses their outline at the first unknown field, which is probeField at the latest.
+// checkOptions checks that the server supports the newer options of a request that cannot be sent as JSON. It sends
+// their outline plus probeField. The server rejects the first unknown field, so all options are supported if it reports
+// probeField.
 func (s *server) checkOptions(ctx context.Context, req proto.Message, options outline) error {
 	codec := outlineCodec{options.set(probeField, nil)}
 	probe := s.newMethod(schemaOf(req.ProtoReflect().Descriptor()), connect.WithCodec(codec))
@@ -167,8 +169,8 @@ func (s *server) checkOptions(ctx context.Context, req proto.Message, options ou
 	return nil
 }
 
-// checkHostLimits is checkOptions for the limits in the request of a stream, which is never sent as JSON. It
-// asks with a method that needs the same right as a listing.
+// checkHostLimits is like checkOptions for the host limits in a streaming request, which is never sent as JSON. It
+// probes with a method that requires the same permission as a listing.
 func (s *server) checkHostLimits(ctx context.Context, req proto.Message) error {
 	if s.knowsHostLimits.Load() || !hasHostLimits(req) {
 		return nil
@@ -180,22 +182,23 @@ func (s *server) checkHostLimits(ctx context.Context, req proto.Message) error {
 	return err
 }
 
-// checkFeed refuses to turn a move into an outbox that keeps its source on a server of release 0.5.0. That server
-// refuses such an outbox in other requests, but in this one it would drop the option and make a mirror.
+// checkFeed rejects an update that turns a move into an outbox that keeps its source files, if the server runs release
+// 0.5.0. That release rejects such an outbox in other requests, but in an update it would drop the option and create a
+// mirror.
 func (c *Client) checkFeed(ctx context.Context, op operation, req *pb.UpdateSyncRequest) error {
 	fields := req.GetUpdateMask().GetPaths()
 	keepsSource := slices.Contains(fields, "remove_source") && !req.GetSync().GetRemoveSource()
 	if !keepsSource || !slices.Contains(fields, "outbox") || !req.GetSync().GetOutbox() {
 		return nil
 	}
-	_, err := c.NameSync(ctx, &pb.NameSyncRequest{}) // the method is as new as feeds
+	_, err := c.NameSync(ctx, &pb.NameSyncRequest{}) // NameSync was added together with feeds
 	if code := CodeOf(err); code != codePath && code != CodeIncompatible {
 		return nil
 	}
 	return &Error{Op: op.name, ID: op.id, Code: codeOutdated, Message: "server version does not support outboxes that keep their source files"}
 }
 
-// hasHostLimits reports whether a place in the request of a stream has limits.
+// hasHostLimits reports whether an endpoint in a streaming request has host limits.
 func hasHostLimits(req proto.Message) bool {
 	switch req := req.(type) {
 	case interface{ GetPlace() *pb.Endpoint }:
@@ -206,7 +209,7 @@ func hasHostLimits(req proto.Message) bool {
 	return false
 }
 
-// unknownField returns the field for which a server has refused a request in JSON.
+// unknownField returns the field that a server rejected as unknown in a JSON request.
 func unknownField(ctx context.Context, err error) (field string, refused bool) {
 	if err == nil {
 		return "", false
@@ -221,8 +224,8 @@ func unknownField(ctx context.Context, err error) (field string, refused bool) {
 // maxRequest is the size in bytes of the largest request that a server accepts.
 const maxRequest = 3 << 19
 
-// strictSize returns the size of a message in JSON, or 0 if it is sent in the binary encoding: it
-// has no newer option, or even a current server would refuse it as JSON.
+// strictSize returns a message's size in JSON, or 0 if it must be sent in the binary encoding, either because it has no
+// newer options or because even a current server would reject it as JSON.
 func strictSize(m proto.Message) int {
 	if outlineOf(m) == nil {
 		return 0
@@ -234,18 +237,18 @@ func strictSize(m proto.Message) int {
 	return len(text)
 }
 
-// strictUnary calls a method in JSON, so that the server refuses fields that it does not know.
+// strictUnary calls a method with the JSON encoding, so that the server rejects unknown fields.
 func (s *server) strictUnary(ctx context.Context, req proto.Message) (*connect.Response[message], error) {
 	strict := s.newMethod(schemaOf(req.ProtoReflect().Descriptor()), connect.WithProtoJSON())
 	return strict.CallUnary(ctx, newUnaryRequest(ctx, req))
 }
 
-// outdated returns the refusal that the server cannot give itself.
+// outdated returns a "node.outdated" error on behalf of a server that is too old to report it.
 func (s *server) outdated(feature string) error {
 	return localRefusal(codeOutdated, fmt.Errorf("server %s is too old to support %s", s.base, feature))
 }
 
-// localRefusal returns an error in the form in which a server would send it.
+// localRefusal builds an error in the same format as a server's errors.
 func localRefusal(code string, cause error) error {
 	refusal := connect.NewError(connect.CodeFailedPrecondition, cause)
 	if detail, err := connect.NewErrorDetail(&pb.Error{Code: code, Message: cause.Error()}); err == nil {

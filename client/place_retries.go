@@ -14,21 +14,21 @@ type (
 	retryUnavailableKey struct{}
 )
 
-// placeRetries has the arguments of [WithPlaceRetries].
+// placeRetries holds the arguments of [WithPlaceRetries].
 type placeRetries struct {
 	retries int32
 	waiting func(*pb.RetryWait)
 }
 
-// WithPlaceRetries returns a context in which [Client.Entries], [Client.ComparePlaces] and [Client.PlanRemoval] ask
-// for so many retries while a place is busy, unless the request has its own number. They call waiting, which may be
-// nil, before each delay.
+// WithPlaceRetries returns a context that sets how many times the server retries a busy location for [Client.Entries],
+// [Client.ComparePlaces] and [Client.PlanRemoval], unless the request sets its own count. If waiting is not nil, it is
+// called before each delay.
 func WithPlaceRetries(ctx context.Context, retries int32, waiting func(*pb.RetryWait)) context.Context {
 	return context.WithValue(ctx, placeRetriesKey{}, placeRetries{retries, waiting})
 }
 
-// WithRetryUnavailable returns a context that says whether the retries of [WithPlaceRetries] also apply while a place is
-// unavailable, for example because it refuses connections. Servers of release 0.9.0 ignore it.
+// WithRetryUnavailable returns a context that sets whether the retries of [WithPlaceRetries] also apply while a
+// location is unavailable, for example because it refuses connections. Servers running release 0.9.0 ignore it.
 func WithRetryUnavailable(ctx context.Context, enabled bool) context.Context {
 	return context.WithValue(ctx, retryUnavailableKey{}, enabled)
 }
@@ -38,7 +38,8 @@ func placeRetriesOf(ctx context.Context) placeRetries {
 	return r
 }
 
-// withPlaceRetries returns a copy of a request that has the retry fields, with the values from the context.
+// withPlaceRetries returns a copy of req with its retry fields filled in from ctx. An existing retries value is kept.
+// The request type must have those fields.
 func withPlaceRetries[Request proto.Message](ctx context.Context, req Request) Request {
 	req = proto.CloneOf(req)
 	m := req.ProtoReflect()
@@ -51,7 +52,7 @@ func withPlaceRetries[Request proto.Message](ctx context.Context, req Request) R
 	return req
 }
 
-// reportWait reports whether a response only announces a wait, and passes that wait to the function of the context.
+// reportWait reports whether a response is only a retry notification and, if so, passes it to the callback in ctx.
 func reportWait(ctx context.Context, response proto.Message) bool {
 	r, ok := response.(interface{ GetWait() *pb.RetryWait })
 	if !ok || r.GetWait() == nil {

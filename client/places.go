@@ -9,13 +9,14 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// ComparePlaces yields the differences between two files or folders, with the counts so far. The places
-// are equal only if the sequence has no error and no difference.
+// ComparePlaces yields the differences between two files or folders, with running totals. They are equal only if the
+// sequence has no error and no difference.
 func (c *Client) ComparePlaces(ctx context.Context, req *pb.ComparePlacesRequest) iter.Seq2[*pb.ComparePlacesResponse, error] {
 	return responses[*pb.ComparePlacesResponse](ctx, c, "compare places", withPlaceRetries(ctx, req))
 }
 
-// CompareNames reports whether a folder takes two names for one. It writes and removes a small file there.
+// CompareNames reports whether two names refer to the same file in a folder. It tests this by writing and removing a
+// small file there.
 func (c *Client) CompareNames(ctx context.Context, req *pb.CompareNamesRequest) (same bool, err error) {
 	response, err := call[*pb.CompareNamesResponse](ctx, c, operation{name: "compare names", noTimeout: true}, req)
 	return response.GetSame(), err
@@ -27,8 +28,8 @@ func (c *Client) PlanRemoval(ctx context.Context, req *pb.PlanRemovalRequest) it
 	return responses[*pb.PlanRemovalResponse](ctx, c, "plan removal", withPlaceRetries(ctx, req))
 }
 
-// RemoveEntries removes up to 1,000 entries of a plan, and returns them. Those that were not removed have
-// their field Error set.
+// RemoveEntries removes up to 1,000 entries of a plan, and returns them. Entries that were not removed have their Error
+// field set.
 func (c *Client) RemoveEntries(ctx context.Context, req *pb.RemoveEntriesRequest) ([]*pb.Entry, error) {
 	response, err := call[*pb.RemoveEntriesResponse](ctx, c, operation{name: "remove entries", noTimeout: true}, req)
 	return response.GetEntries(), err
@@ -48,7 +49,7 @@ func responses[Response proto.Message](ctx context.Context, c *Client, name stri
 				return err
 			}
 			defer stream.Close()
-			defer cancel() // first, or Close would read the rest
+			defer cancel() // must run before Close, which would drain the stream
 			for stream.Receive() {
 				if reportWait(ctx, stream.Msg().Message) {
 					continue

@@ -27,26 +27,26 @@ func (c *Client) Read(ctx context.Context, id string, offset int64) io.ReadClose
 	}
 }
 
-// unknownRestarts is the value of reader.restarts until something has been read.
+// unknownRestarts is the value of reader.restarts before the first successful read.
 const unknownRestarts = -1
 
-// unverifiedRestarts matches no number of restarts, so the reader does not continue on a second stream.
+// unverifiedRestarts never equals a real restart count, which prevents the reader from resuming on a second stream.
 const unverifiedRestarts = -2
 
-// reader is an io.ReadCloser for one goroutine.
+// reader implements io.ReadCloser. It is not safe for concurrent use.
 type reader struct {
 	c      *Client
 	ctx    context.Context
 	cancel context.CancelFunc
 	id     string
-	// offset is the position in the result of the first byte of buffered.
+	// offset is the position of buffered[0] in the content.
 	offset   int64
 	buffered []byte
 	stream   *connect.ServerStreamForClient[message]
 	// verified is set once the current stream is known to deliver the same content as the previous
 	// stream.
 	verified bool
-	// restarts is the number of restarts of the transfer when it was read.
+	// restarts is the transfer's restart count when reading began.
 	restarts int32
 	retry    *reconnect
 	// err is returned by every further Read.
@@ -71,7 +71,7 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// receive reads the next piece, and opens a stream if there is none.
+// receive reads the next chunk, opening a stream if necessary.
 func (r *reader) receive() *Error {
 	if r.stream == nil {
 		s, err := r.retry.next().stream(r.ctx, &pb.ReadTransferRequest{Id: r.id, Offset: r.offset})
@@ -99,9 +99,9 @@ func (r *reader) receive() *Error {
 	return nil
 }
 
-// verifyContent checks that a new stream delivers the same content as the previous stream. It asks
-// the stream's server for the transfer's state. It does so after the first piece has arrived, so
-// that the state is at least as recent as that piece.
+// verifyContent checks that a new stream delivers the same content as the previous stream, by fetching the transfer's
+// state from the stream's server. It runs after the first chunk arrives, so that the state is at least as recent as
+// that chunk.
 func (r *reader) verifyContent() *Error {
 	at := r.c.servers[r.retry.at]
 	answer, _, err := r.c.try(r.ctx, at, operation{}, &pb.GetTransferRequest{Id: r.id})
@@ -124,12 +124,12 @@ func (r *reader) verifyContent() *Error {
 	return nil
 }
 
-// failure converts err to an *Error. If the content has changed, the error is not retryable for the
-// reader: the transfer may go on running, but the bytes already read belong to the old content.
+// failure converts err to an *Error. A content change is not retryable for the reader: the transfer may keep running,
+// but the bytes already read belong to the old content.
 func (r *reader) failure(err error) *Error {
 	failure := translate(r.ctx, "read transfer", r.id, err)
 	if failure.Code == codeOffset && r.restarts != unknownRestarts {
-		return restartedError(r.id) // what was read is longer than what there is now
+		return restartedError(r.id) // the content is shorter than what was already read
 	}
 	if failure.Code == codeSourceChanged {
 		failure.Retryable = false
@@ -148,12 +148,12 @@ func restartedError(id string) *Error {
 
 func (r *reader) closeStream() {
 	if r.stream != nil {
-		_ = r.stream.Close() // the stream has failed already
+		_ = r.stream.Close() // the stream already failed
 		r.stream = nil
 	}
 }
 
-// Close ends the stream. It never fails.
+// Close closes the stream. It always returns nil.
 func (r *reader) Close() error {
 	r.cancel()
 	r.closeStream()

@@ -16,12 +16,12 @@ func (c *Client) CreateRemote(ctx context.Context, r *pb.Remote) (*pb.Remote, er
 	return call[*pb.Remote](ctx, c, operation{name: "create remote", id: r.GetName()}, &pb.CreateRemoteRequest{Remote: r})
 }
 
-// Remote returns a remote. It fails with "remote.not_found" if there is none of that name.
+// Remote returns the named remote. An unknown name fails with "remote.not_found".
 func (c *Client) Remote(ctx context.Context, name string) (*pb.Remote, error) {
 	return call[*pb.Remote](ctx, c, operation{name: "get remote", id: name}, &pb.GetRemoteRequest{Name: name})
 }
 
-// Remotes yields all remotes in the order of their names. An error ends the sequence.
+// Remotes yields all remotes, ordered by name. An error ends the sequence.
 func (c *Client) Remotes(ctx context.Context) iter.Seq2[*pb.Remote, error] {
 	return pages("", func(token string) ([]*pb.Remote, string, error) {
 		page, err := call[*pb.ListRemotesResponse](ctx, c, operation{name: "list remotes"}, &pb.ListRemotesRequest{PageSize: pageSize, PageToken: token})

@@ -23,10 +23,10 @@ import (
 type server struct {
 	base   string
 	client connect.HTTPClient
-	// methods caches the methods called so far, keyed by the name of the request type. A command
-	// calls only a few.
+	// methods caches a Connect client per method, keyed by request type name. They are created lazily, because a
+	// command calls only a few.
 	methods sync.Map
-	// knowsHostLimits is set once checkHostLimits has succeeded.
+	// knowsHostLimits caches a successful checkHostLimits.
 	knowsHostLimits atomic.Bool
 }
 
@@ -46,7 +46,7 @@ type method = connect.Client[message, message]
 // message is a request or a response of any method.
 type message struct{ proto.Message }
 
-// method returns the method that accepts requests of the type of req.
+// method returns the client for the method that accepts req's type.
 func (s *server) method(req proto.Message) *method {
 	request := req.ProtoReflect().Descriptor()
 	known, ok := s.methods.Load(request.FullName())
@@ -99,7 +99,8 @@ func (s *server) unary(ctx context.Context, req proto.Message) (*connect.Respons
 	if options := outlineOf(req); options != nil {
 		if strictSize(req) > 0 {
 			response, err := s.strictUnary(ctx, req)
-			// In JSON, a server also refuses the fields that it may ignore. The outline has only those that matter.
+			// In JSON, a server also rejects unknown fields that are safe to ignore, so fall back to checking the
+			// outline, which has only the fields that must not be ignored.
 			if _, refused := unknownField(ctx, err); !refused {
 				return response, err
 			}
@@ -111,8 +112,8 @@ func (s *server) unary(ctx context.Context, req proto.Message) (*connect.Respons
 	return s.method(req).CallUnary(ctx, newUnaryRequest(ctx, req))
 }
 
-// newUnaryRequest tells the server the age of a call that is being repeated. The server would otherwise refuse
-// to return a transfer that the first attempt has created, if a consumer has already taken its file.
+// newUnaryRequest wraps req and, for a retry, adds the time since the first attempt as a header. Without it, the server
+// would not return the transfer created by the first attempt if a consumer already took its file.
 func newUnaryRequest(ctx context.Context, req proto.Message) *connect.Request[message] {
 	request := connect.NewRequest(&message{req})
 	if began, repeated := ctx.Value(firstAttemptKey{}).(time.Time); repeated {
@@ -120,7 +121,7 @@ func newUnaryRequest(ctx context.Context, req proto.Message) *connect.Request[me
 	}
 	switch req.(type) {
 	case *pb.ListNodesRequest, *pb.GetNodeRequest:
-		// Unlike a field, a header is ignored by earlier versions.
+		// Use a header because older servers ignore unknown headers but may reject unknown fields.
 		request.Header().Set("Godwit-Check-Store", "true")
 	}
 	return request
@@ -134,12 +135,11 @@ func (s *server) stream(ctx context.Context, req proto.Message) (*connect.Server
 	return s.method(req).CallServerStream(ctx, connect.NewRequest(&message{req}))
 }
 
-// failures are the last errors by server index; nil for servers that were not tried.
+// failures holds each server's last error, by server index. The entry for an untried server is nil.
 type failures []*Error
 
-// starting reports whether any server refused the request because of its own state, for example
-// because it is starting. That server, or another server that takes over its work, will soon accept
-// the request.
+// starting reports whether any server rejected the request because of its own state, for example because it is
+// starting. That server, or another one that takes over its jobs, will soon accept the request.
 func (f failures) starting() bool {
 	return slices.ContainsFunc(f, func(e *Error) bool { return e != nil && e.notExecuted() })
 }

@@ -15,8 +15,8 @@ import (
 // spoolChunk is the number of source bytes in one message.
 const spoolChunk = 256 << 10
 
-// spoolKeepAlive is how often an empty message is sent while the source is slow. Servers end a stream that
-// is silent for 30 seconds, and proxies have similar limits.
+// spoolKeepAlive is how often an empty message is sent while the source is slow. Servers close a stream that is idle
+// for 30 seconds, and proxies have similar limits.
 const spoolKeepAlive = 10 * time.Second
 
 // Spool sends the content of r to the server, which stores it as the source for a later upload with
@@ -58,17 +58,16 @@ func toError(ctx context.Context, err error) *Error {
 	return translate(ctx, "spool source", "", err)
 }
 
-// spoolSource delivers a source in pieces.
+// spoolSource reads a source in chunks.
 type spoolSource struct {
 	r io.Reader
-	// ended is set once the last piece has been read, and pastFirst once more than the first piece
-	// has been read.
+	// ended is set after the last chunk is read. pastFirst is set once reading goes beyond the first chunk.
 	ended, pastFirst bool
 	err              *Error
 }
 
 func (s *spoolSource) read(into []byte) ([]byte, error) {
-	// Unlike io.ReadFull, this loop tells the end of the source from its failure with io.ErrUnexpectedEOF.
+	// io.ReadFull cannot distinguish a short final chunk from a source that fails with io.ErrUnexpectedEOF.
 	var n int
 	var err error
 	for n < len(into) && err == nil {
@@ -86,8 +85,8 @@ func (s *spoolSource) read(into []byte) ([]byte, error) {
 	return into[:n], nil
 }
 
-// spool makes one attempt. If the source fails, the stream is aborted, so that the server discards
-// it.
+// spool makes one upload attempt. If reading the source fails, it aborts the stream so that the server discards the
+// data.
 func spool(ctx context.Context, s *server, first []byte, src *spoolSource) (*pb.SpoolSourceResponse, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -96,7 +95,7 @@ func spool(ctx context.Context, s *server, first []byte, src *spoolSource) (*pb.
 	buffer := make([]byte, len(first))
 	for {
 		if err := stream.Send(&message{&pb.SpoolSourceRequest{Data: piece}}); err != nil || src.ended {
-			break // the response has the reason
+			break // CloseAndReceive reports any error
 		}
 		src.pastFirst = true
 		var err error
@@ -116,7 +115,7 @@ func spool(ctx context.Context, s *server, first []byte, src *spoolSource) (*pb.
 	return answer.Msg.Message.(*pb.SpoolSourceResponse), nil
 }
 
-// keepAlive sends empty messages on stream. The caller must not use stream until stop has returned.
+// keepAlive periodically sends empty messages on stream. The caller must not use stream until stop returns.
 func keepAlive(stream *connect.ClientStreamForClient[message, message]) (stop func()) {
 	stopped := make(chan struct{})
 	var sender sync.WaitGroup
@@ -126,7 +125,7 @@ func keepAlive(stream *connect.ClientStreamForClient[message, message]) (stop fu
 			case <-stopped:
 				return
 			case <-time.After(spoolKeepAlive):
-				_ = stream.Send(&message{&pb.SpoolSourceRequest{}}) // after a failure, the next message fails too
+				_ = stream.Send(&message{&pb.SpoolSourceRequest{}}) // the next Send reports any error
 			}
 		}
 	})

@@ -17,14 +17,14 @@ func (c *Client) CreateSync(ctx context.Context, req *pb.CreateSyncRequest) (*pb
 	return call[*pb.Sync](ctx, c, operation{name: "create sync", id: req.GetSync().GetName()}, req)
 }
 
-// NameSync returns the name of the sync for a single copy or move of a folder, and changes nothing.
+// NameSync returns the sync name that a one-time copy or move of a folder would use. It has no side effects.
 func (c *Client) NameSync(ctx context.Context, req *pb.NameSyncRequest) (string, error) {
 	response, err := call[*pb.NameSyncResponse](ctx, c, operation{name: "name sync"}, req)
 	return response.GetName(), err
 }
 
-// UpdateSync gives the sync with the name of values new values for some fields, such as "cron" or
-// "filter.exclude". The other settings and the index are kept.
+// UpdateSync sets the named fields, such as "cron" or "filter.exclude", from values. The sync is identified by the name
+// in values. Its other settings and its index are kept.
 func (c *Client) UpdateSync(ctx context.Context, values *pb.Sync, fields ...string) (*pb.Sync, error) {
 	req := &pb.UpdateSyncRequest{Sync: values, UpdateMask: &fieldmaskpb.FieldMask{Paths: fields}}
 	op := operation{name: "update sync", id: values.GetName()}
@@ -61,9 +61,9 @@ func (c *Client) ListSyncs(ctx context.Context, filter *pb.ListSyncsRequest) ite
 	})
 }
 
-// RunSync requests a run that lists the source after this call, and returns that run. An unfinished
-// run is resumed and ends first. A dry run only reports what it would do, and changes nothing about
-// the sync: follow it with [Client.WatchSync].
+// RunSync requests a run that lists the source after this call, and returns that run. An unfinished run is resumed and
+// finished first. A dry run only reports what it would do, and does not change the sync; use [Client.WatchSync] to
+// follow it.
 func (c *Client) RunSync(ctx context.Context, name string, dryRun bool) (*pb.Sync, error) {
 	return c.RunSyncFiles(ctx, name, nil, dryRun)
 }
@@ -74,40 +74,40 @@ func (c *Client) RunSyncFiles(ctx context.Context, name string, files []string, 
 	return call[*pb.Sync](ctx, c, operation{name: "run sync", id: name}, &pb.RunSyncRequest{Name: name, DryRun: dryRun, Files: files})
 }
 
-// RunSyncFailed is like [Client.RunSyncFiles] for the files that have failed in the last run. It fails with
-// "state.conflict" if there are none, or if only a whole run can repeat what has failed.
+// RunSyncFailed is like [Client.RunSyncFiles] for the files that failed in the last run. It fails with "state.conflict"
+// if there are none, or if the failures can only be retried by a full run.
 func (c *Client) RunSyncFailed(ctx context.Context, name string, dryRun bool) (*pb.Sync, error) {
 	op := operation{name: "run sync", id: name, nonIdempotent: true}
 	return call[*pb.Sync](ctx, c, op, &pb.RunSyncRequest{Name: name, DryRun: dryRun, Failed: true})
 }
 
-// PauseSync pauses the run of a sync and its schedule.
+// PauseSync pauses a sync's current run and its schedule.
 func (c *Client) PauseSync(ctx context.Context, name string) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "pause sync", id: name}, &pb.PauseSyncRequest{Name: name})
 }
 
-// ResumeSync resumes a paused sync. An unfinished run is followed by a new one, which it returns.
+// ResumeSync resumes a paused sync. If a run is unfinished, a new run is scheduled after it and returned.
 func (c *Client) ResumeSync(ctx context.Context, name string) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "resume sync", id: name}, &pb.ResumeSyncRequest{Name: name})
 }
 
-// CancelSync ends the run of a sync. Copied files stay.
+// CancelSync stops a sync's current run. Files that were already copied are kept.
 func (c *Client) CancelSync(ctx context.Context, name string) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "cancel sync", id: name}, &pb.CancelSyncRequest{Name: name})
 }
 
-// ApproveSync allows the deletions that wait for approval, and returns the run that follows them.
+// ApproveSync approves the pending deletions, and returns the run that follows them.
 func (c *Client) ApproveSync(ctx context.Context, name string) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "approve sync", id: name, nonIdempotent: true}, &pb.ApproveSyncRequest{Name: name})
 }
 
-// AcknowledgeSync records that the caller has seen why a sync needs attention. Unless run is 0, it covers only
-// the result of that run. It is idempotent.
+// AcknowledgeSync records that the caller saw why a sync needs attention. If run is not 0, it acknowledges only that
+// run's result. It is idempotent.
 func (c *Client) AcknowledgeSync(ctx context.Context, name string, run int32) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "acknowledge sync", id: name}, &pb.AcknowledgeSyncRequest{Name: name, Run: run})
 }
 
-// DeleteSync removes a sync with its index and report. The files at the destination stay.
+// DeleteSync removes a sync with its index and report. Files at the destination are kept.
 func (c *Client) DeleteSync(ctx context.Context, name string) error {
 	_, err := call[*pb.DeleteSyncResponse](ctx, c, operation{name: "delete sync", id: name}, &pb.DeleteSyncRequest{Name: name})
 	return err
@@ -118,14 +118,14 @@ func (c *Client) ExplainSync(ctx context.Context, name string) (*pb.ExplainSyncR
 	return call[*pb.ExplainSyncResponse](ctx, c, operation{name: "explain sync", id: name}, &pb.ExplainSyncRequest{Name: name})
 }
 
-// SyncActive reports whether a sync has a run that has not ended.
+// SyncActive reports whether a sync has an unfinished run.
 func SyncActive(s *pb.Sync) bool {
 	return s.GetStatus() == pb.Sync_RUNNING || s.GetStatus() == pb.Sync_PAUSED
 }
 
-// WatchSync yields a sync whenever one of its runs changes, until that run has ended. Run 0 is the
-// run requested last. After a broken stream the watch resumes, on another server if necessary. An
-// error ends the sequence; the outcome of the run is not an error.
+// WatchSync yields a sync's state whenever the given run changes, until that run finishes. Run 0 selects the most
+// recently requested run. After a broken stream the watch resumes, on another server if necessary. An error ends the
+// sequence; a failed run is not reported as an error.
 func (c *Client) WatchSync(ctx context.Context, name string, run int32) iter.Seq2[*pb.Sync, error] {
 	return func(yield func(*pb.Sync, error) bool) {
 		req := &pb.WatchSyncRequest{Name: name, Run: run}
@@ -156,22 +156,20 @@ func (c *Client) WatchSync(ctx context.Context, name string, run int32) iter.Seq
 	}
 }
 
-// SyncEntries yields the entries in the report of the last run, in the byte order of their paths.
-// If outcomes are given, it yields only entries with one of those outcomes. An error ends the
-// sequence.
+// SyncEntries yields the entries in the last run's report, sorted bytewise by path. If outcomes are given, it yields
+// only entries with one of those outcomes. An error ends the sequence.
 func (c *Client) SyncEntries(ctx context.Context, name string, outcomes ...pb.SyncEntry_Outcome) iter.Seq2[*pb.SyncEntry, error] {
 	return c.SyncRunEntries(ctx, name, 0, outcomes...)
 }
 
-// SyncRunEntries is like [Client.SyncEntries] for the run with a number. A run before the last has
-// only its changes. Unlike SyncEntries, it returns the report of a dry run even while deletions wait
-// for approval.
+// SyncRunEntries is like [Client.SyncEntries] for the given run number. For runs before the last, only changes are
+// available. Unlike SyncEntries, it returns a dry run's report even while deletions await approval.
 func (c *Client) SyncRunEntries(ctx context.Context, name string, run int32, outcomes ...pb.SyncEntry_Outcome) iter.Seq2[*pb.SyncEntry, error] {
 	return c.syncEntries(ctx, operation{name: "list sync entries", id: name}, &pb.ListSyncEntriesRequest{Name: name, Run: run, Outcomes: outcomes})
 }
 
-// SyncChanges yields the files after a path that a run has copied, deleted, removed or failed on, even while it
-// proceeds. An error ends the sequence.
+// SyncChanges yields the files that a run copied, deleted, removed or failed on, starting after the given path. The run
+// may still be in progress. An error ends the sequence.
 func (c *Client) SyncChanges(ctx context.Context, name string, run int32, after string) iter.Seq2[*pb.SyncEntry, error] {
 	req := &pb.ListSyncEntriesRequest{Name: name, Run: run, OnlyChanges: true, After: []byte(after)}
 	return c.syncEntries(ctx, operation{name: "list sync entries", id: name}, req)
@@ -224,7 +222,7 @@ func receive[M proto.Message](ctx context.Context, s *server, req proto.Message,
 	}
 	defer func() {
 		cancel()
-		_ = stream.Close() // the outcome is known
+		_ = stream.Close() // the result is already known
 	}()
 	for stream.Receive() {
 		if !take(stream.Msg().Message.(M)) {

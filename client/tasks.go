@@ -31,8 +31,8 @@ func (c *Client) ListTasks(ctx context.Context, filter *pb.ListTasksRequest) ite
 	})
 }
 
-// RedeliverTask delivers an ended task again, under the same id. The request is sent to another
-// server only if the first server was not reached.
+// RedeliverTask delivers a finished task again, under the same id. The request is sent to another server only if the
+// first server was not reached.
 func (c *Client) RedeliverTask(ctx context.Context, id string) (*pb.Task, error) {
 	return call[*pb.Task](ctx, c, operation{name: "redeliver task", id: id, nonIdempotent: true}, &pb.RedeliverTaskRequest{Id: id})
 }
@@ -43,12 +43,12 @@ func (c *Client) UpdateTask(ctx context.Context, id string, webhook *pb.Webhook)
 	return call[*pb.Task](ctx, c, operation{name: "update task", id: id}, &pb.UpdateTaskRequest{Id: id, Webhook: webhook})
 }
 
-// CancelTask abandons a task. It has no effect on a task that has ended.
+// CancelTask abandons a task. It has no effect on a finished task.
 func (c *Client) CancelTask(ctx context.Context, id string) (*pb.Task, error) {
 	return call[*pb.Task](ctx, c, operation{name: "cancel task", id: id}, &pb.CancelTaskRequest{Id: id})
 }
 
-// DeleteTask removes a task. It fails with "state.conflict" if the task has not ended.
+// DeleteTask removes a task. It fails with "state.conflict" if the task is unfinished.
 func (c *Client) DeleteTask(ctx context.Context, id string) error {
 	_, err := call[*pb.DeleteTaskResponse](ctx, c, operation{name: "delete task", id: id}, &pb.DeleteTaskRequest{Id: id})
 	return err

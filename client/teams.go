@@ -21,13 +21,13 @@ func (c *Client) CreateNamespace(ctx context.Context, n *pb.Namespace) (*pb.Name
 	return call[*pb.Namespace](ctx, c, operation{name: "create namespace", id: n.GetName()}, &pb.CreateNamespaceRequest{Namespace: n})
 }
 
-// Namespace returns a namespace. It fails with "namespace.not_found" if there is none of that name, or
-// if the client may not use it.
+// Namespace returns the named namespace. It fails with "namespace.not_found" if the namespace does not exist or the
+// client may not use it.
 func (c *Client) Namespace(ctx context.Context, name string) (*pb.Namespace, error) {
 	return call[*pb.Namespace](ctx, c, operation{name: "get namespace", id: name}, &pb.GetNamespaceRequest{Name: name})
 }
 
-// Namespaces returns the namespaces that the client may use, in the order of their names.
+// Namespaces returns the namespaces that the client may use, ordered by name.
 func (c *Client) Namespaces(ctx context.Context) ([]*pb.Namespace, error) {
 	list, err := call[*pb.ListNamespacesResponse](ctx, c, operation{name: "list namespaces"}, &pb.ListNamespacesRequest{})
 	return list.GetNamespaces(), err
@@ -64,7 +64,7 @@ func (c *Client) Tokens(ctx context.Context) ([]*pb.Token, error) {
 	return list.GetTokens(), err
 }
 
-// RevokeToken removes the named token. All nodes refuse the token within 10 seconds.
+// RevokeToken removes the named token. All nodes reject the token within 10 seconds.
 func (c *Client) RevokeToken(ctx context.Context, name string) error {
 	_, err := call[*pb.RevokeTokenResponse](ctx, c, operation{name: "revoke token"}, &pb.RevokeTokenRequest{Name: name})
 	return err

@@ -10,10 +10,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Create creates a transfer, and starts it if start is true. It is idempotent by id: if the id
-// exists with the same settings, it returns the existing transfer; with different settings it fails
-// with "id.conflict". It fails likewise if that transfer had completed before the call, and its result is
-// gone. If the id is empty, the client generates one, so that a lost response cannot create two transfers.
+// Create creates a transfer, and starts it if start is true. It is idempotent by id: if the id exists with the same
+// settings, it returns the existing transfer; with different settings it fails with "id.conflict". It fails with the
+// same code if that transfer completed before the call and its result is missing. If the id is empty, the client
+// generates one, so that a lost response cannot create two transfers.
 func (c *Client) Create(ctx context.Context, t *pb.Transfer, start bool) (*pb.Transfer, error) {
 	if t.GetId() == "" {
 		t = proto.CloneOf(t)
@@ -23,15 +23,15 @@ func (c *Client) Create(ctx context.Context, t *pb.Transfer, start bool) (*pb.Tr
 		&pb.CreateTransferRequest{Transfer: t, Start: &start})
 }
 
-// Limits of one call of CreateMany, in transfers and in bytes.
+// Maximum number of transfers and bytes in one batch sent by CreateMany.
 const (
 	maxCreate      = 1000
 	maxCreateBytes = 1 << 20
 )
 
-// CreateMany is like [Client.Create] for many transfers, and needs only a few calls. The results
-// are in the order of the transfers. If one transfer is refused, the others are still created. If a
-// call fails, the results of the earlier calls are returned.
+// CreateMany is like [Client.Create] for many transfers, which it sends in batches. The results are in the same order
+// as the transfers. If one transfer is rejected, the others are still created. If a batch fails, the results of the
+// earlier batches are returned.
 func (c *Client) CreateMany(ctx context.Context, req *pb.CreateTransfersRequest) ([]*pb.CreateTransferResult, error) {
 	var results []*pb.CreateTransferResult
 	for rest := req.GetTransfers(); len(rest) > 0; {
@@ -57,9 +57,9 @@ func (c *Client) CreateMany(ctx context.Context, req *pb.CreateTransfersRequest)
 	return results, nil
 }
 
-// Replace is like [Client.Create], but applies the new settings, such as the URL, headers or
-// limits, to an existing download with this id that is neither running nor completed. When the
-// download is next started, resumed or retried, it keeps its bytes if the content is the same.
+// Replace is like [Client.Create], but applies the new settings, such as the URL, headers or limits, to an existing
+// download with this id that is neither running nor completed. When the download is next started, resumed or retried,
+// it keeps its partial data if the content is the same.
 func (c *Client) Replace(ctx context.Context, t *pb.Transfer, start bool) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "replace transfer", id: t.GetId()},
 		&pb.CreateTransferRequest{Transfer: t, Start: &start, Replace: true})
@@ -95,14 +95,13 @@ func (c *Client) Summary(ctx context.Context) (*pb.Summary, error) {
 	return call[*pb.Summary](ctx, c, operation{name: "get summary"}, &pb.GetSummaryRequest{})
 }
 
-// Start lets an idle transfer run. It has no effect on a running transfer. The request is repeated
-// after a lost response, and then fails with "state.conflict" if the transfer has ended meanwhile.
+// Start starts an idle transfer. It has no effect on a running transfer. The request is retried after a lost response,
+// and then fails with "state.conflict" if the transfer finished in the meantime.
 func (c *Client) Start(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "start transfer", id: id}, &pb.StartTransferRequest{Id: id})
 }
 
-// Pause stops a transfer until [Client.Resume]. The transfer keeps its bytes. The request is
-// repeated as for [Client.Start].
+// Pause stops a transfer until [Client.Resume]. Its partial data is kept. The request is retried as for [Client.Start].
 func (c *Client) Pause(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "pause transfer", id: id}, &pb.PauseTransferRequest{Id: id})
 }
@@ -112,34 +111,32 @@ func (c *Client) PauseUnattended(ctx context.Context, id string) (*pb.Transfer, 
 	return call[*pb.Transfer](ctx, c, operation{name: "pause transfer", id: id}, &pb.PauseTransferRequest{Id: id, Unattended: true})
 }
 
-// Resume undoes [Client.Pause], and also ends a pause caused by a recoverable error. The request is
-// repeated as for [Client.Start].
+// Resume undoes [Client.Pause], and also resumes a transfer paused by a recoverable error. The request is retried as
+// for [Client.Start].
 func (c *Client) Resume(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "resume transfer", id: id}, &pb.ResumeTransferRequest{Id: id})
 }
 
-// Cancel ends a transfer permanently and removes its bytes. It is idempotent.
+// Cancel stops a transfer permanently and removes its partial data. It is idempotent.
 func (c *Client) Cancel(ctx context.Context, id, reason string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "cancel transfer", id: id},
 		&pb.CancelTransferRequest{Id: id, Reason: reason})
 }
 
-// Retry runs a failed transfer again, keeping its bytes. The request is sent to another server only
-// if the first server was not reached, because a second execution could revive a transfer that has
-// failed again meanwhile.
+// Retry runs a failed transfer again, keeping its partial data. The request is sent to another server only if the first
+// server was not reached, because a duplicate could restart a transfer that failed again in the meantime.
 func (c *Client) Retry(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "retry transfer", id: id, nonIdempotent: true}, &pb.RetryTransferRequest{Id: id})
 }
 
-// Acknowledge records that the caller has seen the end of a transfer. It is idempotent.
+// Acknowledge records that the caller saw a transfer's final state. It is idempotent.
 func (c *Client) Acknowledge(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "acknowledge transfer", id: id},
 		&pb.AcknowledgeTransferRequest{Id: id})
 }
 
-// Delete removes an ended transfer, and the partial data of a failed transfer. It never removes the
-// result. The request is repeated after a lost response, and may then fail with
-// "transfer.not_found".
+// Delete removes a finished transfer, including the partial data of a failed one. It never removes the result. The
+// request is retried after a lost response, and may then fail with "transfer.not_found".
 func (c *Client) Delete(ctx context.Context, id string) error {
 	_, err := call[*pb.DeleteTransferResponse](ctx, c, operation{name: "delete transfer", id: id}, &pb.DeleteTransferRequest{Id: id})
 	return err
@@ -183,16 +180,15 @@ func (c *Client) FindResult(ctx context.Context, t *pb.Transfer, adopt bool) (*p
 	return res.GetTransfer(), err
 }
 
-// CompareResult is like FindResult, but returns the whole response, which also tells whether the source
-// of an unfinished upload has changed.
+// CompareResult is like [Client.FindResult], but returns the whole response, which also reports whether an unfinished
+// upload's source changed.
 func (c *Client) CompareResult(ctx context.Context, req *pb.FindResultRequest) (*pb.FindResultResponse, error) {
 	op := operation{name: "find result", id: req.GetTransfer().GetId(), noTimeout: true}
 	return call[*pb.FindResultResponse](ctx, c, op, req)
 }
 
-// Explain returns a transfer and sentences that explain its state. If the transfer is not running,
-// they give the reasons, the decisive reason first. If it is running, they report its speed and
-// what limits that speed.
+// Explain returns a transfer and a human-readable explanation of its state. For a transfer that is not running, it
+// lists the reasons, most important first. For a running transfer, it reports the speed and the bottleneck.
 func (c *Client) Explain(ctx context.Context, id string) (*pb.Transfer, []string, error) {
 	res, err := call[*pb.ExplainTransferResponse](ctx, c, operation{name: "explain transfer", id: id}, &pb.ExplainTransferRequest{Id: id})
 	if err != nil {

@@ -24,8 +24,7 @@ func (c *Client) WarmSet(ctx context.Context, name string) (*pb.WarmSet, error) 
 	return call[*pb.WarmSet](ctx, c, operation{name: "get warm set", id: name}, &pb.GetWarmSetRequest{Name: name})
 }
 
-// ExplainWarmSet is like [Client.WarmSet], but the result also has the quotas and limits that hold back
-// a run in progress.
+// ExplainWarmSet is like [Client.WarmSet], but also returns the quotas and limits that are delaying the current run.
 func (c *Client) ExplainWarmSet(ctx context.Context, name string) (*pb.WarmSet, error) {
 	return call[*pb.WarmSet](ctx, c, operation{name: "get warm set", id: name}, &pb.GetWarmSetRequest{Name: name, Explain: true})
 }
@@ -49,9 +48,8 @@ func (c *Client) DeleteWarmSet(ctx context.Context, name string) error {
 	return err
 }
 
-// WaitWarmSet waits until a warm set has no run in progress, and returns the set. A failure of the
-// run is not returned as an error. Like [Client.Watch], the wait survives unresponsive servers.
-// Canceling ctx does not affect the run.
+// WaitWarmSet waits until a warm set has no run in progress, and returns the set. A failed run is not returned as an
+// error. Like [Client.Watch], it tolerates unresponsive servers. Canceling ctx does not affect the run.
 func (c *Client) WaitWarmSet(ctx context.Context, name string) (*pb.WarmSet, error) {
 	return waitFor(ctx, c, operation{name: "wait for warm set", id: name},
 		func() (*pb.WarmSet, error) { return c.WarmSet(ctx, name) },

@@ -12,21 +12,19 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Watch yields the current state of each transfer, and a new state after each change. It ends when
-// all the transfers are terminal. Without ids it watches all transfers and does not end. An error
-// ends the sequence.
+// Watch yields the current state of each transfer, and a new state after each change. It ends when all the transfers
+// are terminal. Without ids it watches all transfers and does not end. An error ends the sequence.
 //
-// After a broken stream Watch reconnects, to another server if necessary, and yields the current
-// states again. A slow consumer receives fewer states, but never an older state after a newer one.
-// A final state is yielded once, even across reconnects, and again only if the transfer ran again
-// in between. A change of the settings of a paused transfer is not yielded, so a loop may answer each
-// pause with [Client.Update] and [Client.Resume].
+// After a broken stream Watch reconnects, to another server if necessary, and yields the current states again. A slow
+// consumer receives fewer states, but never an older state after a newer one. A final state is yielded once, even
+// across reconnects, and again only if the transfer ran again in between. Changes to a paused transfer's settings are
+// not yielded, so a loop can safely handle each pause by calling [Client.Update] and [Client.Resume].
 func (c *Client) Watch(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
 	return c.WatchWith(ctx, &pb.WatchTransfersRequest{Ids: ids})
 }
 
-// WatchQueued is like [Client.Watch], for transfers that have just been created and queued. It may
-// omit the initial state of transfers that are still queued, which saves work for long lists.
+// WatchQueued is like [Client.Watch], for transfers that were just created and queued. It may omit the initial state of
+// transfers that are still queued, which is cheaper for long lists.
 func (c *Client) WatchQueued(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
 	return c.WatchWith(ctx, &pb.WatchTransfersRequest{Ids: ids, SkipQueued: true})
 }
@@ -61,12 +59,12 @@ func (c *Client) WatchWith(ctx context.Context, req *pb.WatchTransfersRequest) i
 	}
 }
 
-// watch is one call of Watch; pending are the ids of transfers that have not ended yet.
+// watch holds the state of one Watch call. pending is the set of unfinished transfer ids.
 type watch struct {
 	all     bool
 	pending map[string]bool
 	ended   finalStates
-	// pauses are the pauses that the current stream has yielded and that have not ended, by transfer.
+	// pauses maps each paused transfer to the pause that the current stream already yielded.
 	pauses map[string]*pb.Transfer
 	retry  *reconnect
 	brief  bool
@@ -74,9 +72,8 @@ type watch struct {
 	skipQueued bool
 }
 
-// stream watches the transfers on one server. The result more is false if the consumer has stopped.
-// If the stream ends while transfers are pending, the server is stopping, which counts as a
-// failure.
+// stream watches the transfers on one server. The result more is false if the consumer stopped iterating. If the stream
+// ends while transfers are pending, the server is stopping, which counts as a failure.
 func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfer, error) bool) (failure *Error, more bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -94,7 +91,7 @@ func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfe
 			return nil, false
 		}
 	}
-	// A proxy closes a stream that has nothing to send. That time must not count as an outage of the server.
+	// Proxies close idle streams. Do not count the idle time as a server outage.
 	if time.Since(began) >= w.retry.c.cfg.CallTimeout && strings.HasPrefix(s.ResponseHeader().Get("Content-Type"), "application/connect") {
 		w.retry.ok()
 	}
@@ -129,8 +126,9 @@ func (w *watch) update(t *pb.Transfer) bool {
 	return true
 }
 
-// repeatsPause stores the pause of a transfer, and reports whether that pause has been yielded. Only a pause that
-// waits for the application counts: the system may end a pause and begin an equal one between two states.
+// repeatsPause records a transfer's pause and reports whether the same pause was already yielded. Only pauses that the
+// application must resume are deduplicated, because an automatic pause may end and an identical one begin between two
+// states.
 func (w *watch) repeatsPause(t *pb.Transfer) bool {
 	reasons := t.GetPauseReasons()
 	if t.GetStatus() != pb.Transfer_PAUSED || slices.Contains(reasons, pb.Transfer_SYSTEM_POLICY) {
@@ -140,7 +138,7 @@ func (w *watch) repeatsPause(t *pb.Transfer) bool {
 	before := w.pauses[t.GetId()]
 	pause := &pb.Transfer{
 		PauseReasons: reasons,
-		Attempts:     t.GetAttempts(), // a new link may be refused like the old one
+		Attempts:     t.GetAttempts(), // a renewed URL may fail with the same error
 		Error:        t.GetError(),
 		Attention:    t.GetAttention(),
 		WaitReason:   t.GetWaitReason(),
@@ -152,7 +150,7 @@ func (w *watch) repeatsPause(t *pb.Transfer) bool {
 	return proto.Equal(before, pause)
 }
 
-// remaining returns the pending ids in the order that the caller gave.
+// remaining returns the pending ids in their original order.
 func (w *watch) remaining(ids []string) []string {
 	var left []string
 	for _, id := range ids {

@@ -21,7 +21,7 @@ import (
 // Cluster is this node's membership in a cluster. It is safe for concurrent use.
 type Cluster struct {
 	cfg Config
-	// log writes through passing, a gate that drops all log records once it is shut.
+	// log writes through passing, which drops all log records after shutdown.
 	log     *slog.Logger
 	passing *gate
 	// id is this instance's memberlist name, addr its gossip address.
@@ -35,8 +35,8 @@ type Cluster struct {
 	topology atomic.Pointer[Topology]
 	failed   chan error
 
-	// ctx is canceled by Leave or Close. That stops the goroutines that the wait groups publishing
-	// and wg track. A join in progress ends only when the transport shuts down.
+	// ctx is canceled by Leave or Close, which stops the goroutines tracked by publishing and wg. A join in progress
+	// stops only when the transport shuts down.
 	ctx            context.Context
 	stop           context.CancelFunc
 	publishing, wg sync.WaitGroup
@@ -97,9 +97,8 @@ func build(cfg Config) *Cluster {
 	return c
 }
 
-// enter starts listening, joins the seeds, and checks whether this node may be a member. Until the
-// check passes, other nodes see this node as joining and ignore it, so that a node with a duplicate
-// name disturbs no member.
+// enter starts listening, joins the seeds, and checks whether this node may be a member. Until the check passes, other
+// nodes see this node as joining and ignore it, so that a node with a duplicate name cannot disrupt an existing member.
 func (c *Cluster) enter() error {
 	if err := c.describe(c.cfg.Meta, true); err != nil {
 		return err
@@ -152,7 +151,7 @@ func (c *Cluster) listen() error {
 	return nil
 }
 
-// describe sets the metadata that gossip carries.
+// describe sets the node's gossip metadata.
 func (c *Cluster) describe(meta Meta, joining bool) error {
 	body, err := meta.encode(joining)
 	if err != nil {
@@ -173,9 +172,8 @@ func (c *Cluster) announce(meta Meta) error {
 	return nil
 }
 
-// Update changes the node's metadata, which other nodes learn by gossip. The fields that all nodes
-// have in common cannot change. Update fails with ErrClosed after Leave or Close, and with
-// ErrMetaTooLong.
+// Update changes the node's metadata and gossips it to the other nodes. Fields that must match on all nodes cannot
+// change. Update fails with ErrClosed after Leave or Close, and with ErrMetaTooLong if the metadata does not fit.
 func (c *Cluster) Update(meta Meta) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -188,11 +186,10 @@ func (c *Cluster) Update(meta Meta) error {
 	return c.announce(meta)
 }
 
-// Addr returns the address at which other nodes reach gossip, as ip:port.
+// Addr returns the node's advertised gossip address, as ip:port.
 func (c *Cluster) Addr() string { return c.addr }
 
-// Topology returns the latest topology. The node itself is in it, unless Failed
-// has an error.
+// Topology returns the latest topology. It includes the local node, unless [Cluster.Failed] reports an error.
 func (c *Cluster) Topology() Topology { return *c.topology.Load() }
 
 // VersionOf returns the version of the most recently started live node with the given name, or "" if there is none.
@@ -212,7 +209,7 @@ func (c *Cluster) VersionOf(name string) string {
 // node, because the other instance owns the node's records.
 func (c *Cluster) Failed() <-chan error { return c.failed }
 
-// leaveTimeout bounds the leave message.
+// leaveTimeout is the time limit for sending the leave message.
 const leaveTimeout = 2 * time.Second
 
 // Leave notifies the other nodes of a graceful departure and stops publishing topologies. It
@@ -257,8 +254,7 @@ func (c *Cluster) Leave(ctx context.Context) error {
 	return nil
 }
 
-// end sets a flag that prevents further updates. It reports whether this flag, or the flag of a
-// later shutdown step, was already set.
+// end sets a shutdown flag, which prevents further updates. It reports whether that flag or c.closed was already set.
 func (c *Cluster) end(flag *bool) (already bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -278,8 +274,8 @@ func (c *Cluster) notifyLeaving(ctx context.Context, within time.Duration) (told
 	if err != nil {
 		return false
 	}
-	// Skip instances that are still joining. They may have given up, and if not, other nodes tell
-	// them that this node has left.
+	// Skip instances that are still joining. Their start may have failed, and otherwise other nodes will relay the
+	// leave message to them.
 	others := slices.DeleteFunc(c.instances.others(c.id), func(l instance) bool { return l.joining })
 	answers := make(chan error, len(others))
 	for _, other := range others {
@@ -328,8 +324,8 @@ func (c *Cluster) wait() {
 	c.passing.shut()
 }
 
-// abandon cleans up after a failed Start. No node counts this instance as a member yet, so the
-// leave message only saves the others from probing it.
+// abandon cleans up after a failed Start. No node considers this instance a member yet, so the leave message only stops
+// the others from probing it.
 func (c *Cluster) abandon() {
 	c.stop()
 	if c.list != nil {
@@ -339,7 +335,7 @@ func (c *Cluster) abandon() {
 	c.wait()
 }
 
-// failedLeaveTimeout is how long a failed Start may take to announce its departure.
+// failedLeaveTimeout is the time limit for sending the leave message after a failed Start.
 const failedLeaveTimeout = 300 * time.Millisecond
 
 func (c *Cluster) keepPublishing() {
@@ -356,14 +352,13 @@ func (c *Cluster) keepPublishing() {
 			_ = retry.Sleep(c.ctx, c.cfg.Debounce)
 		}
 		if c.ctx.Err() == nil && c.publish() {
-			c.sendLoad(c.instances.others(c.id)) // to new members
+			c.sendLoad(c.instances.others(c.id)) // new members need the current load
 			c.cfg.OnTopology(c.Topology())
 		}
 	}
 }
 
-// publish merges the states from gossip and the watcher into a topology, and reports whether the
-// topology has changed.
+// publish merges the states from gossip and the watcher into a topology, and reports whether the topology changed.
 func (c *Cluster) publish() bool {
 	lives := c.instances.snapshot(c.cfg.DeadRetention)
 	counted := current(lives)
@@ -383,7 +378,7 @@ func (c *Cluster) publish() bool {
 	return true
 }
 
-// checkName fails this node if a different instance with its name takes precedence.
+// checkName reports a *NameTakenError on c.failed if another instance with this node's name takes precedence.
 func (c *Cluster) checkName(counted []instance) {
 	for _, l := range counted {
 		if l.name == c.cfg.Name && l.id != c.id && l.gossip == gossipAlive {
@@ -395,7 +390,7 @@ func (c *Cluster) checkName(counted []instance) {
 	}
 }
 
-// logChanges logs the members that are new, changed or absent.
+// logChanges logs the members that joined, changed or left.
 func (c *Cluster) logChanges(before, now []Member) {
 	known := make(map[string]Member)
 	for _, m := range before {

@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// The defaults of Config.
+// Default values for [Config].
 const (
 	DefaultLabel            = "godwit"
 	DefaultProbeInterval    = time.Second
@@ -38,17 +38,17 @@ type Config struct {
 	// AdvertiseAddr is the host:port at which other nodes reach this node. It defaults to BindAddr,
 	// and is required if BindAddr is a wildcard address.
 	BindAddr, AdvertiseAddr string
-	// Seeds are host:port of any nodes of the cluster; this node may be among
-	// them. A host name stands for all its addresses.
+	// Seeds are the host:port addresses of any nodes in the cluster, possibly including this one. A host name expands
+	// to all its addresses.
 	Seeds []string
-	// Contact, if not "", is one more seed for Start. It is forgotten when its node leaves.
+	// Contact is an optional extra seed that is used only by Start. It is not rejoined after its node leaves.
 	Contact string
-	// Check, if set, is called by Start before the nodes that it has found see this one as a member. They have only
-	// Name, Incarnation and RemoteAddr. Start fails with the error of Check.
+	// Check, if set, is called by Start with the discovered nodes before they accept this node as a member. Only their
+	// Name, Incarnation and RemoteAddr are set. If Check returns an error, Start fails with it.
 	Check func(found []Member) error
-	// Key encrypts gossip: 32 bytes, or none.
+	// Key is the 32-byte gossip encryption key. If it is empty, gossip is not encrypted.
 	Key []byte
-	// Label marks gossip of this kind of cluster, DefaultLabel when empty.
+	// Label tags gossip packets, to separate them from those of other memberlist clusters. It defaults to DefaultLabel.
 	Label string
 	// Meta is the node's initial metadata.
 	Meta Meta
@@ -70,7 +70,7 @@ type Config struct {
 	// RejoinInterval is the mean interval between attempts to join the seeds and remembered peers
 	// that are not alive.
 	RejoinInterval time.Duration
-	// JoinTimeout bounds the attempt to join that Start makes.
+	// JoinTimeout is the time limit for the initial join in Start.
 	JoinTimeout time.Duration
 	// Debounce is how long changes are collected before they are published.
 	Debounce time.Duration
@@ -85,7 +85,7 @@ type Config struct {
 // Transport carries the packets and connections of gossip.
 type Transport = memberlist.Transport
 
-// withDefaults checks a configuration and fills in the unset fields.
+// withDefaults validates the configuration and fills in unset fields.
 func (c Config) withDefaults() (Config, error) {
 	if c.Name == "" || strings.ContainsAny(c.Name, idMark+"/ ") {
 		return c, fmt.Errorf("invalid node name %q", c.Name)
@@ -120,15 +120,14 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// keepAlive makes the kernel detect within two seconds that the remote host of a connection is
-// lost, without waking any process.
+// keepAlive makes the kernel detect an unreachable peer within two seconds, without waking any process.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: 1}
 
 // streamTimeout limits the dial, and then the reads and writes, of a full state exchange with
 // another member.
 const streamTimeout = 2 * time.Second
 
-// memberlist translates a checked configuration for an instance called id.
+// memberlist converts a validated Config to a memberlist configuration for the instance id.
 func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberlist.Config, error) {
 	out := memberlist.DefaultLANConfig()
 	out.Name = id
@@ -155,10 +154,10 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 	out.TCPTimeout = streamTimeout
 	out.AwarenessMaxMultiplier = 2
 	out.RetransmitMult = retransmitMult
-	// Packets hold a few hundred bytes, and compressing them costs more than all other work
-	// together.
+	// Packets hold only a few hundred bytes, and compressing them costs more than all other processing combined.
 	out.EnableCompression = false
-	// With the default of 1,400 bytes, a path that drops large packets would also drop the news of that fault.
+	// With the default of 1,400 bytes, a network path that drops large packets would also drop the gossip that reports
+	// this fault.
 	out.UDPBufferSize = 1200
 	out.Delegate = g
 	out.Events = g

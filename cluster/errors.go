@@ -5,11 +5,11 @@ import (
 	"fmt"
 )
 
-// Errors for calls that come too late or exceed a limit.
+// Errors returned by [Start] and [Cluster.Update].
 var (
-	// ErrClosed means that the node has left or the cluster is closed.
+	// ErrClosed is returned after the node left or the cluster was closed.
 	ErrClosed = errors.New("node left the cluster")
-	// ErrMetaTooLong means that the node's metadata does not fit into a gossip message.
+	// ErrMetaTooLong is returned if the node's metadata does not fit into a gossip message.
 	ErrMetaTooLong = errors.New("node metadata is too long")
 )
 
@@ -57,7 +57,7 @@ func (e *ForeignError) Error() string {
 type KeyMismatchError struct {
 	// Seed is the address as configured.
 	Seed string
-	// Err is the error of the connection.
+	// Err is the connection error.
 	Err error
 }
 

@@ -13,9 +13,9 @@ import (
 
 // Limits of the instance table.
 const (
-	// maxDeparted is how many of the most recently ended instances are kept.
+	// maxDeparted is the maximum number of dead or departed instances to keep.
 	maxDeparted = 256
-	// maxPeers is how many addresses are remembered for joining again.
+	// maxPeers is the maximum number of addresses to remember for rejoining.
 	maxPeers = 1024
 	// peerMemory is how long attempts to rejoin an address continue after its node was last alive.
 	peerMemory = 24 * time.Hour
@@ -24,14 +24,12 @@ const (
 // instanceTable holds the instances known from gossip. Memberlist's callbacks write it and this
 // package's loops read it. No method blocks, because the callbacks run under memberlist's locks.
 type instanceTable struct {
-	// kick is signaled after any change, and ended is signaled after an instance has ended. Each
-	// channel buffers one signal.
+	// kick is signaled after any change, and ended after an instance dies or leaves. Each channel buffers one signal.
 	kick, ended chan struct{}
 
 	mu        sync.Mutex
 	instances map[string]instance
-	// peers are gossip addresses worth joining, with the time when a node was
-	// last known to be alive there.
+	// peers maps each gossip address to rejoin to the last time a node was known to be alive there.
 	peers map[string]time.Time
 }
 
@@ -81,10 +79,10 @@ func (l *instanceTable) alive(id string, ip net.IP, port uint16, meta Meta, join
 	l.peers[fresh.addr()] = now
 }
 
-// dead records that gossip has declared an instance dead.
+// dead records that gossip declared an instance dead.
 func (l *instanceTable) dead(id string) { l.end(id, gossipDead) }
 
-// left records that an instance has left gracefully.
+// left records that an instance left gracefully.
 func (l *instanceTable) left(id string) { l.end(id, gossipLeft) }
 
 func (l *instanceTable) end(id string, how gossipState) {
@@ -103,11 +101,10 @@ func (l *instanceTable) end(id string, how gossipState) {
 	} else {
 		l.peers[known.addr()] = known.since
 	}
-	signal(l.ended) // it may come back with nobody to join
+	signal(l.ended) // it may restart without seeds, so trigger a rejoin
 }
 
-// snapshot returns all instances in no order, after forgetting those that ended
-// longer than keep ago.
+// snapshot evicts instances that died or left more than keep ago, and returns the rest in no particular order.
 func (l *instanceTable) snapshot(keep time.Duration) []instance {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -143,7 +140,7 @@ func (l *instanceTable) forgetPeers(now time.Time) {
 	}
 }
 
-// filter returns the instances that pass a test, in no order.
+// filter returns the instances for which passes returns true, in no particular order.
 func (l *instanceTable) filter(passes func(instance) bool) (list []instance) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -162,12 +159,12 @@ func (l *instanceTable) others(self string) []instance {
 	return list
 }
 
-// justGivenUp returns the instances that gossip has declared dead within the last second.
+// justGivenUp returns the instances that gossip declared dead within the last second.
 func (l *instanceTable) justGivenUp() []instance {
 	return l.filter(func(known instance) bool { return known.gossip == gossipDead && time.Since(known.since) < time.Second })
 }
 
-// departed returns the ids of the instances that have left gracefully.
+// departed returns the ids of the instances that left gracefully.
 func (l *instanceTable) departed() (ids []string) {
 	for _, known := range l.filter(func(known instance) bool { return known.gossip == gossipLeft }) {
 		ids = append(ids, known.id)
@@ -175,7 +172,7 @@ func (l *instanceTable) departed() (ids []string) {
 	return ids
 }
 
-// absent returns the given and remembered addresses at which no instance is alive.
+// absent returns the addresses, from addrs and the remembered peers, that have no live instance.
 func (l *instanceTable) absent(addrs []string) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -199,13 +196,13 @@ func (l *instanceTable) isAlive(addr string) bool {
 	return len(l.filter(func(known instance) bool { return known.gossip == gossipAlive && known.addr() == addr })) > 0
 }
 
-// addr is the instance's gossip address, host:port.
+// addr returns the instance's gossip address as host:port.
 func (l instance) addr() string { return net.JoinHostPort(l.ip.String(), strconv.Itoa(int(l.port))) }
 
-// idMark separates the name from the instance in a memberlist name.
+// idMark separates the node name from the random instance suffix in a memberlist name.
 const idMark = "@"
 
-// nameOf returns the member's name that a memberlist name begins with.
+// nameOf extracts the node name from a memberlist name.
 func nameOf(id string) string {
 	name, _, _ := strings.Cut(id, idMark)
 	return name

@@ -16,14 +16,14 @@ import (
 	"godwit/internal/retry"
 )
 
-// Bounds of joining.
+// Timeouts and limits for joining.
 const (
 	// otherSeedsTimeout is how long Start keeps waiting for other seeds after joining one.
 	otherSeedsTimeout = 500 * time.Millisecond
 	// Each round joins at most maxRejoins addresses, rejoinsAtOnce at a time.
 	maxRejoins    = 16
 	rejoinsAtOnce = 4
-	// resolveEvery is how long the resolved addresses of a seed are cached, unless the node is alone.
+	// resolveEvery is how long a seed's resolved addresses are cached. They are not cached while the node has no peers.
 	resolveEvery = 30 * time.Second
 )
 
@@ -34,8 +34,7 @@ type seed struct {
 	resolved   time.Time
 }
 
-// resolve returns the seed's addresses in the form ip:port. It returns none if the seed's name is
-// unknown.
+// resolve returns the seed's addresses in the form ip:port. It fails if the host name cannot be resolved.
 func (s *seed) resolve(ctx context.Context) ([]string, error) {
 	host, port, err := net.SplitHostPort(s.configured)
 	if err != nil {
@@ -66,9 +65,8 @@ type joinResult struct {
 	err    error
 }
 
-// firstJoin tries all seeds once. It fails if a reachable seed and this node are incompatible,
-// and no other node has accepted this one. Reaching no seed is not an error, because the whole cluster
-// may be starting.
+// firstJoin tries all seeds once. It fails if a reachable seed is incompatible with this node and no other node
+// accepted it. Reaching no seed is not an error, because the whole cluster may be starting.
 func (c *Cluster) firstJoin() error {
 	ctx, stop := context.WithTimeout(c.ctx, c.cfg.JoinTimeout)
 	defer stop()
@@ -111,7 +109,8 @@ func (c *Cluster) firstJoin() error {
 		case <-ctx.Done():
 		}
 	}
-	// A successful join is no proof of acceptance, because a seed may be this node behind a proxy.
+	// A successful join does not prove that a peer accepted this node, because a seed may be this node itself behind a
+	// proxy.
 	if len(refusals) > 0 && len(c.instances.others(c.id)) == 0 {
 		return refusals[0]
 	}
@@ -129,7 +128,7 @@ func (c *Cluster) Join(addr string) error {
 	return c.join(addr)
 }
 
-// tryJoin joins one address and judges the outcome.
+// tryJoin joins one address and classifies the result.
 func (c *Cluster) tryJoin(ctx context.Context, configured, addr string) joinResult {
 	err := c.join(addr)
 	if err == nil || ctx.Err() != nil {
@@ -159,7 +158,8 @@ func (c *Cluster) join(addr string) error {
 	return errors.New(strings.TrimSpace(text))
 }
 
-// foreign finds the refusal that caused a failed join, because memberlist returns only its text.
+// foreign returns the *ForeignError that caused a failed join, or nil. It matches by text, because memberlist does not
+// wrap errors.
 func (c *Cluster) foreign(err error) error {
 	for _, f := range c.gossip.joinErrors() {
 		if strings.Contains(err.Error(), f.Error()) {
@@ -169,8 +169,9 @@ func (c *Cluster) foreign(err error) error {
 	return nil
 }
 
-// hasHungUp reports whether the remote end closed the connection. That proves nothing about keys: a node
-// does so when it stops, and a sidecar while its node is down. A node with another key sends an error first.
+// hasHungUp reports whether the peer closed the connection. That does not indicate a key mismatch: a node closes
+// connections when it stops, and so does a sidecar proxy while its node is down. A node with a different key sends an
+// error first.
 func hasHungUp(err error) bool {
 	return slices.ContainsFunc([]string{"EOF", "connection reset by peer", "broken pipe"}, func(end string) bool {
 		return strings.HasSuffix(err.Error(), end)
@@ -186,8 +187,8 @@ func isUndecodable(err error) bool {
 	}, func(sign string) bool { return strings.Contains(err.Error(), sign) })
 }
 
-// nameTaken returns an error if another instance with this node's name responds to a ping. The ping
-// excludes an instance that has ended but that gossip has not yet declared dead.
+// nameTaken returns an error if another instance with this node's name responds to a ping. The ping rules out an
+// instance that exited but that gossip has not yet declared dead.
 func (c *Cluster) nameTaken() error {
 	for _, other := range c.instances.others(c.id) {
 		if other.name == c.cfg.Name && !other.joining && other.addr() != c.addr && c.sameInstance(other) {
@@ -200,8 +201,8 @@ func (c *Cluster) nameTaken() error {
 // pings is how many times an instance is pinged, because a packet may be lost.
 const pings = 2
 
-// sameInstance asks whether the process at an instance's gossip address is that instance. It
-// waits for at most ProbeTimeout for each ping.
+// sameInstance reports whether the process at an instance's gossip address is still that instance. It waits at most
+// ProbeTimeout for each ping.
 func (c *Cluster) sameInstance(l instance) bool {
 	for range pings {
 		if c.ping(l) {
@@ -238,8 +239,8 @@ func (c *Cluster) rejoin() {
 	}
 }
 
-// joinAbsent joins absent peers, or a random subset if there are many, and reports whether any are
-// absent, or may be.
+// joinAbsent tries to join the missing peers, or a random subset if there are many. It reports whether any peers are,
+// or may be, missing.
 func (c *Cluster) joinAbsent() (any bool) {
 	absent := c.instances.absent(c.seedAddrs())
 	if len(absent) == 0 {
@@ -251,7 +252,7 @@ func (c *Cluster) joinAbsent() (any bool) {
 	round.SetLimit(rejoinsAtOnce)
 	for _, addr := range absent {
 		round.Go(func() error {
-			// Joining an earlier address may have revealed this one.
+			// An earlier join may already have discovered this node.
 			if c.ctx.Err() != nil || c.instances.isAlive(addr) {
 				return nil
 			}
@@ -265,8 +266,8 @@ func (c *Cluster) joinAbsent() (any bool) {
 	return true
 }
 
-// isAlone reports whether the node has seeds and has met nobody. It then looks up the seeds in each round,
-// because pods that start together appear in DNS some seconds later.
+// isAlone reports whether the node has seeds but no live peers. The seeds are then resolved again in each round,
+// because pods that start together take a few seconds to appear in DNS.
 func (c *Cluster) isAlone() bool { return len(c.seeds) > 0 && len(c.instances.others(c.id)) == 0 }
 
 func (c *Cluster) seedAddrs() []string {

@@ -92,7 +92,8 @@ func (c *Cluster) Loads() map[string]placement.Load {
 	return loads
 }
 
-// setOwn updates this node's load and returns the node that it had offered to take jobs from, if any.
+// setOwn updates this node's load and returns the previous value of Load.Helps, the node from which it offered to take
+// jobs.
 func (t *loadTable) setOwn(id string, load placement.Load) (helped string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

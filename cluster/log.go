@@ -11,24 +11,23 @@ import (
 	"time"
 )
 
-// logWriter turns memberlist's lines, "[WARN] memberlist: …", into log records. Debug lines are not
-// limited. Other lines are limited to one per minute for each offending host, or for each text if
-// the line names no host.
+// logWriter converts memberlist's log lines, such as "[WARN] memberlist: …", to slog records. Lines above debug level
+// are rate-limited to one per minute per remote host, or per message if the line names no host.
 type logWriter struct {
 	log   *slog.Logger
 	often *limiter
 }
 
-// noise has the prefixes of lines that are uninformative or that this package logs better.
+// noise lists the prefixes of log lines to drop, because they are uninformative or duplicate this package's logs.
 var noise = []string{
-	"Stream connection", "Initiating push/pull sync", // every join
-	"Got ping for unexpected node",                     // another instance had this address before
-	"ignoring alive message", "Failed push/pull merge", // said by gossip.check
+	"Stream connection", "Initiating push/pull sync", // logged for every join
+	"Got ping for unexpected node",                     // the address belonged to an earlier instance
+	"ignoring alive message", "Failed push/pull merge", // already logged by gossip.check
 	"Using dynamic bind port",
 }
 
-// logLevels maps memberlist's levels to slog levels. Its errors are external problems, such as a
-// foreign node with a different key, and not defects.
+// logLevels maps memberlist's levels to slog levels. Its errors are logged as warnings, because they report external
+// problems, such as a node with a different key, rather than bugs.
 var logLevels = map[string]slog.Level{
 	"[DEBUG] ": slog.LevelDebug,
 	"[INFO] ":  slog.LevelInfo,
@@ -73,8 +72,8 @@ func logKey(text string) string {
 	return addr
 }
 
-// gate passes log records until it is shut. Memberlist's goroutines and timers keep logging for
-// seconds after its shutdown.
+// gate lets log records through until shut is called. It is needed because memberlist's goroutines and timers keep
+// logging for seconds after shutdown.
 type gate struct {
 	mu     sync.RWMutex
 	isShut bool
@@ -112,7 +111,7 @@ func (h gatedHandler) WithGroup(name string) slog.Handler {
 	return gatedHandler{h.Handler.WithGroup(name), h.gate}
 }
 
-// Bounds of a limiter.
+// Maximum number of keys in a limiter, and the minimum interval between events per key.
 const (
 	maxLogKeys = 256
 	logEvery   = time.Minute
@@ -124,8 +123,8 @@ type limiter struct {
 	last map[string]time.Time
 }
 
-// allow reports whether the event may pass. With too many keys in one minute, it rejects new keys
-// rather than grow.
+// allow reports whether an event is within the rate limit. To bound memory, it rejects new keys if there were too many
+// in the last minute.
 func (l *limiter) allow(key string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

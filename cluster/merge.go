@@ -20,7 +20,7 @@ const (
 
 // instance is one process known from gossip.
 type instance struct {
-	// id is its name in memberlist, name@xxxxxxxx.
+	// id is the memberlist name, name@xxxxxxxx, and name is the node name.
 	id, name string
 	meta     Meta
 	// joining is set for an instance that is not a member yet.
@@ -40,9 +40,9 @@ const (
 	untried connState = iota
 	// connected means that a connection is open.
 	connected
-	// unreachable means that dialing fails inconclusively.
+	// unreachable means that dialing fails without proving that the process exited.
 	unreachable
-	// refused means that the port is closed, so the process has ended.
+	// refused means that the port is closed, so the process exited.
 	refused
 )
 

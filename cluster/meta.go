@@ -11,11 +11,10 @@ import (
 	clusterv1 "godwit/protos/godwit/cluster/v1"
 )
 
-// maxMeta is how many bytes gossip carries of a node's description.
-// memberlist panics above it.
+// maxMeta is the maximum size of node metadata in bytes. memberlist panics if it is exceeded.
 const maxMeta = 512
 
-// Meta.Cause is cut to maxCause bytes, or to what the other fields leave. Its tag and its length take
+// Meta.Cause is truncated to maxCause bytes, or to the space left by the other fields. Its protobuf tag and length take
 // causeOverhead bytes.
 const (
 	maxCause      = 250
@@ -69,7 +68,7 @@ func (m Meta) encode(joining bool) ([]byte, error) {
 		Settings:      m.Settings[:],
 	}
 	room := min(maxCause, max(0, maxMeta-proto.Size(wire)-causeOverhead))
-	if len(m.Cause) > room { // advice follows a semicolon, and half of a command could do harm
+	if len(m.Cause) > room { // drop the hint after "; ", since a truncated command could be harmful
 		m.Cause, _, _ = strings.Cut(m.Cause, "; ")
 	}
 	wire.Cause = strings.ToValidUTF8(m.Cause[:min(len(m.Cause), room)], "")
@@ -149,11 +148,11 @@ func decodeLeaving(body []byte) string {
 	return note.GetLeaving()
 }
 
-// encodeLeft encodes the ids of the instances that have left.
+// encodeLeft encodes the ids of the instances that left.
 func encodeLeft(ids []string) []byte {
 	body, err := proto.Marshal(&clusterv1.State{Left: ids})
 	if err != nil {
-		return nil // only of names that are no UTF-8
+		return nil // fails only if a name is not valid UTF-8
 	}
 	return body
 }

@@ -7,11 +7,11 @@ type (
 	Topology = placement.Topology
 	// Member is one node of a cluster.
 	Member = placement.Member
-	// State is how this node sees a member.
+	// State is a member's state as seen by this node.
 	State = placement.State
 )
 
-// The states of members.
+// Member states.
 const (
 	StateAlive    = placement.Alive
 	StateDraining = placement.Draining

@@ -24,7 +24,7 @@ type netTransport struct {
 	log     *log.Logger
 	packets chan *memberlist.Packet
 	streams chan net.Conn
-	// ctx ends with the transport.
+	// ctx is canceled by Shutdown.
 	ctx       context.Context
 	stop      context.CancelFunc
 	listening sync.WaitGroup
@@ -33,16 +33,16 @@ type netTransport struct {
 const (
 	// bindAttempts is the number of attempts to find a port that is free for both UDP and TCP.
 	bindAttempts = 10
-	// maxPacket is the greatest size of a UDP packet.
+	// maxPacket is the maximum size of a UDP packet.
 	maxPacket = 1 << 16
 	// packetBuffer is the size of the receive buffer in bytes, which is above the kernel's usual
 	// default.
 	packetBuffer = 2 << 20
-	// listenPause is how long accepting pauses after an error, such as too many open files.
+	// listenPause is the delay after an accept or read error, such as too many open files.
 	listenPause = 100 * time.Millisecond
 )
 
-// newNetTransport listens on ip:port; with port 0 it takes a free one.
+// newNetTransport listens on ip:port. Port 0 selects a free port.
 func newNetTransport(ip string, port int, logger *log.Logger) (*netTransport, error) {
 	attempts := 1
 	if port == 0 {
@@ -68,13 +68,13 @@ func (t *netTransport) bind(ip net.IP, port int) (err error) {
 	if t.udp, err = net.ListenUDP("udp", &net.UDPAddr{IP: ip, Port: t.port()}); err != nil {
 		return errors.Join(err, t.tcp.Close())
 	}
-	_ = t.udp.SetReadBuffer(packetBuffer) // a smaller one works too
+	_ = t.udp.SetReadBuffer(packetBuffer) // best effort: a smaller buffer also works
 	return nil
 }
 
 func (t *netTransport) port() int { return t.tcp.Addr().(*net.TCPAddr).Port }
 
-// accept hands on connections until the transport ends.
+// accept passes incoming connections to memberlist until the transport shuts down.
 func (t *netTransport) accept() {
 	for t.ctx.Err() == nil {
 		conn, err := t.tcp.Accept()
@@ -90,7 +90,7 @@ func (t *netTransport) accept() {
 	}
 }
 
-// receive hands on packets until the transport ends.
+// receive passes incoming packets to memberlist until the transport shuts down.
 func (t *netTransport) receive() {
 	buffer := make([]byte, maxPacket)
 	for t.ctx.Err() == nil {
@@ -161,7 +161,7 @@ func (t *netTransport) Shutdown() error {
 	return err
 }
 
-// endingConn closes with the transport that dialled it.
+// endingConn is a connection that is closed when the transport that dialed it shuts down.
 type endingConn struct {
 	net.Conn
 	forget func() bool

@@ -12,12 +12,12 @@ import (
 	"godwit/internal/retry"
 )
 
-// Times of the watcher.
+// Timeouts and delays used by the watcher.
 const (
-	// secondLook is the delay before a port is dialed again after the first refusal, because the
-	// listener may just be being replaced.
+	// secondLook is the delay before redialing a port after the first refused connection, in case the listener is just
+	// being replaced.
 	secondLook = 50 * time.Millisecond
-	// dialTimeout bounds one attempt.
+	// dialTimeout is the time limit for one connection attempt.
 	dialTimeout = time.Second
 	// Failed attempts are retried with a backoff that grows from minPause to maxPause.
 	minPause = 250 * time.Millisecond
@@ -30,9 +30,8 @@ const (
 // dialFunc connects to host:port.
 type dialFunc func(ctx context.Context, addr string) (net.Conn, error)
 
-// watcher holds a connection to each member and reports its state. Nothing is sent on the
-// connection. If the remote end closes it and the port then refuses connections, the process has
-// probably ended.
+// watcher keeps an idle connection to each member and reports its state. If the peer closes the connection and the port
+// then refuses connections, the process probably exited.
 type watcher struct {
 	dial dialFunc
 	// sameInstance checks whether the process at an instance's gossip address is that instance. It
@@ -66,9 +65,8 @@ func newWatcher(dial dialFunc, sameInstance func(instance) bool, changed func())
 	}
 }
 
-// watch sets the instances that are watched until ctx ends. The connection to an instance that
-// gossip has declared dead is replaced, because the old connection may stay open for minutes if the
-// host is gone.
+// watch updates the set of instances to monitor until ctx is done. It reconnects to an instance that gossip declared
+// dead, because the old connection may stay open for minutes if the host is down.
 func (w *watcher) watch(ctx context.Context, lives []instance) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -113,11 +111,11 @@ func (w *watcher) state(key connKey) connState {
 	return w.seen[key]
 }
 
-// wait waits until all watching has stopped, which happens after the contexts end.
+// wait waits for all monitoring goroutines, which exit when their contexts are done.
 func (w *watcher) wait() { w.wg.Wait() }
 
-// setState records an observed state. Once a process is known to have ended, only a successful
-// connection changes that state.
+// setState records an observed state. Once a process is known to have exited, only a successful connection changes its
+// state.
 func (w *watcher) setState(key connKey, s connState) {
 	w.mu.Lock()
 	before := w.seen[key]
@@ -130,7 +128,7 @@ func (w *watcher) setState(key connKey, s connState) {
 	w.changed()
 }
 
-// watchInstance watches one instance until ctx ends.
+// watchInstance monitors one instance until ctx is done.
 func (w *watcher) watchInstance(ctx context.Context, l instance) {
 	var waits backoff
 	refusals := 0
@@ -146,7 +144,7 @@ func (w *watcher) watchInstance(ctx context.Context, l instance) {
 				waits = backoff{}
 				continue
 			}
-		case ctx.Err() != nil: // we broke it off ourselves
+		case ctx.Err() != nil: // the dial was canceled
 		case !errors.Is(err, syscall.ECONNREFUSED):
 			refusals = 0
 			w.setState(l.key(), unreachable)
@@ -165,9 +163,9 @@ func (w *watcher) watchInstance(ctx context.Context, l instance) {
 	}
 }
 
-// holdConn records that a connection is open, holds it until it breaks, and reports whether it
-// lasted for steadyAfter. If the port has refused a connection before, a different instance of the
-// node may have reopened it, so the connection alone does not prove that this instance is alive.
+// holdConn marks the instance as connected, waits until the connection breaks, and reports whether it lasted for
+// steadyAfter. If the port previously refused a connection, a different instance of the node may have reopened it, so
+// holdConn first verifies the instance with a ping.
 func (w *watcher) holdConn(ctx context.Context, l instance, conn net.Conn) (lasted bool) {
 	defer conn.Close()
 	if w.state(l.key()) == refused && !w.sameInstance(l) {
@@ -183,8 +181,8 @@ func (w *watcher) holdConn(ctx context.Context, l instance, conn net.Conn) (last
 	w.mu.Unlock()
 	began := time.Now()
 	if err := readUntilClosed(ctx, conn); errors.Is(err, syscall.ETIMEDOUT) {
-		// The host has stopped responding. Report that now, because waiting for a dial to fail
-		// would take another second.
+		// The host stopped responding. Report that immediately, because waiting for a dial to fail would take another
+		// second.
 		w.setState(l.key(), unreachable)
 	}
 	return time.Since(began) >= steadyAfter
@@ -214,8 +212,7 @@ func (w *watcher) connect(ctx context.Context, addr string) (net.Conn, error) {
 	return w.dial(ctx, addr)
 }
 
-// readUntilClosed reads from a connection until it breaks or ctx ends, and returns why it broke.
-// The data is discarded.
+// readUntilClosed discards data from a connection until it breaks or ctx is done, and returns the read error.
 func readUntilClosed(ctx context.Context, conn net.Conn) error {
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	ignored := make([]byte, 512)

@@ -23,38 +23,38 @@ import (
 	"godwit/node/config"
 )
 
-// ErrInUse is wrapped by the error of [Open] if another engine, a command or a service runs on the data folder.
+// ErrInUse is wrapped by the error that [Open] returns if another engine, command or service is using the data folder.
 var ErrInUse = node.ErrInUse
 
 // Options are the optional settings of an engine. Zero values select the defaults.
 type Options struct {
-	// Logger receives the log, which is discarded by default.
+	// Logger receives log output. By default, logs are discarded.
 	Logger *slog.Logger
 	// Slots is how many transfers run at a time.
 	Slots int
-	// MemoryBudget limits the buffers of transfers, in bytes.
+	// MemoryBudget limits the total size of transfer buffers, in bytes.
 	MemoryBudget int64
-	// Background is the path of a godwit program, or its name in $PATH. If it is set, the work runs in a process
-	// of that program, and continues after the engine is closed and after this program has exited. That process
-	// exits when no engine is open and all work has ended. Several engines and commands may then share a data folder.
+	// Background is the path of a godwit binary, or its name in $PATH. If it is set, jobs run in a separate godwit
+	// process, and continue after the engine is closed and after this program exits. That process exits when no engine
+	// is open and all jobs are finished. Several engines and commands may then share a data folder.
 	Background string
-	// Commands are programs with their arguments, by the name that a completion group has as its Exec. They need
-	// Background, which also shows the notifications of a group for the channel "desktop".
+	// Commands maps the names used in a completion group's Exec field to programs and their arguments. It requires
+	// Background, which also shows a group's notifications for the "desktop" channel.
 	Commands map[string][]string
 }
 
 // Engine runs transfers and syncs until it is closed. It is safe for concurrent use.
 type Engine struct {
-	// Client calls the engine as it would call a service.
+	// Client provides the same API for the engine as for a service.
 	*client.Client
-	// An engine has a background worker if it has Options.Background, and otherwise a node.
+	// backgroundWorker is set if Options.Background is used, and node otherwise.
 	node             *node.Attachment
 	backgroundWorker *handover.Node
 }
 
-// Open starts an engine that keeps its state in dataDir, and creates that folder if necessary. Work that was
-// unfinished when the last engine was closed or killed resumes; that of an interrupted godwit command stays
-// paused. The context limits only the start, and opts may be nil.
+// Open starts an engine that keeps its state in dataDir, and creates that folder if necessary. Jobs that were
+// unfinished when the last engine was closed or killed are resumed; jobs from an interrupted godwit command stay
+// paused. The context applies only to startup, and opts may be nil.
 func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
 	if dataDir == "" {
 		return nil, errors.New("open engine: data folder is required")
@@ -97,8 +97,8 @@ func Open(ctx context.Context, dataDir string, opts *Options) (*Engine, error) {
 	return e, nil
 }
 
-// acceptNegativeSerials does for the program what the line godebug in go.mod does for the godwit command. Go ignores that
-// line in a dependency.
+// acceptNegativeSerials enables x509negativeserial for this process. The godwit command uses a godebug directive in
+// go.mod instead, but Go ignores that directive in dependencies.
 func acceptNegativeSerials() error {
 	settings := os.Getenv("GODEBUG")
 	if strings.Contains(settings, "x509negativeserial=") {
@@ -107,19 +107,19 @@ func acceptNegativeSerials() error {
 	return os.Setenv("GODEBUG", strings.TrimPrefix(settings+",x509negativeserial=1", ","))
 }
 
-// Close stops running transfers, records their progress and releases the data folder. With [Options.Background]
-// they continue instead. Waits and later calls fail with [client.CodeUnreachable]. If the engine has failed,
-// Close returns the reason. It may be called more than once.
+// Close stops running transfers, records their progress and releases the data folder. With [Options.Background] the
+// transfers continue instead. Pending waits and later calls fail with [client.CodeUnreachable]. If the engine failed,
+// Close returns the cause. It may be called more than once.
 func (e *Engine) Close() error {
 	if e.backgroundWorker != nil {
 		return e.backgroundWorker.Close()
 	}
 	// Otherwise the node would wait for these connections to close.
 	e.node.HTTPClient().CloseIdleConnections()
-	return e.node.Close(context.Background()) // the node limits how long it takes to stop
+	return e.node.Close(context.Background()) // the node has its own shutdown timeout
 }
 
-// untilClosed sends requests to a node, and keeps the client from retrying once the node has ended.
+// untilClosed sends requests to a node, and prevents client retries after the node stops.
 type untilClosed struct{ node *node.Attachment }
 
 func (u untilClosed) Do(r *http.Request) (*http.Response, error) {

@@ -8,53 +8,52 @@ import (
 )
 
 const (
-	// maxMoves limits the moves of all nodes in one plan.
+	// maxMoves is the maximum number of shard moves in one plan, across all nodes.
 	maxMoves = 256
-	// refill determines how much work a node with free slots may receive beyond those slots, as a
-	// multiple of the giving node's [Load.Turnover]. The extra work keeps the receiving node busy
-	// for some seconds even if the jobs are short.
+	// refill determines how many jobs a node may receive beyond its free slots, as a multiple of the sending node's
+	// [Load.Turnover]. The extra jobs keep the receiver busy for a few seconds even if they are short.
 	refill = 8
 	// A running job moves only if it has at least minLeft remaining.
 	minLeft = 2 * time.Second
 )
 
-// Move gives a shard to another node.
+// Move reassigns a shard to another node.
 type Move struct {
 	Shard int
 	To    string
 }
 
-// A measure is one reason to move work. It assigns each node a level, which expresses how loaded
-// the node is, and each shard a weight, which is the shard's contribution to the load. A shard
-// moves only if the receiving node's new level is below the giving node's old level. Each move
-// therefore lowers the higher of the two levels, and moving the shard back is never an improvement.
+// A measure is one criterion for rebalancing. It assigns each node a level, which expresses how loaded the node is, and
+// each shard a weight, which is the shard's contribution to the load. A shard moves only if the receiver's new level is
+// below the sender's old level. Each move therefore lowers the higher of the two levels, and moving the shard back is
+// never an improvement.
 type measure struct {
-	// weight returns the weight of a shard, or 0 if this measure gives no reason to move the shard.
+	// weight returns a shard's weight, or 0 if the shard should not move under this measure.
 	weight func(Work) int64
 	// side evaluates a node's load under this measure.
 	side func(Load) side
 }
 
-// side describes a node under one measure, as a giver and as a receiver of shards.
+// side describes a node's load under one measure, both as a sender and as a receiver of shards.
 type side struct {
-	// surplus is the maximum weight that the node gives away, and shortfall is the weight that it
-	// wants to receive. The last shard that moves may exceed either amount.
+	// surplus is the maximum weight that the node can give away, and shortfall is the weight that it can accept. The
+	// last shard that moves may exceed either amount.
 	surplus, shortfall int64
-	// atLeast is the node's level when it gives a shard, and atMost when it receives one, so that
-	// uncertainty never causes a move.
+	// atLeast and atMost are lower and upper bounds on the node's level. Senders use atLeast and receivers use atMost,
+	// so that uncertainty never causes a move.
 	atLeast, atMost int64
 	// refill is how much weight other nodes may take from this node beyond their shortfall.
 	refill int64
 }
 
-// measures are in the order of precedence. Gossip identifies them by position.
+// measures lists the rebalancing criteria in order of precedence. Gossip identifies them by index.
 var measures = [measureCount]measure{
 	// Jobs wait for a slot while another node has a free one.
 	{
 		weight: func(w Work) int64 { return when(w.Waiting > 0 && w.lasts() && w.Unsaved == 0, int64(w.jobs())) },
 		side:   func(l Load) side { return queueSide(l, -l.room(), l.Turnover+l.TurnoverHigh) },
 	},
-	// Jobs of high priority wait while another node runs jobs of lower priority.
+	// High-priority jobs wait while another node runs lower-priority jobs.
 	{
 		weight: func(w Work) int64 { return when(w.Running == 0, int64(w.WaitingHigh)) },
 		side: func(l Load) side {
@@ -85,11 +84,11 @@ func queueSide(l Load, length, turnover int) side {
 	}
 }
 
-// Balance returns the shards that the node self should give to nodes with free slots. loads holds all
-// nodes that may receive work, including self. work holds the movable shards of self.
+// Balance returns the shards that the node self should move to nodes with free slots. loads holds all nodes that may
+// receive jobs, including self, and work lists self's movable shards.
 //
-// Every node plans the moves of all nodes, based on their [Load.Offers], but executes only its own
-// moves. This keeps several nodes from filling the same free slot.
+// Every node plans the moves of all nodes, based on their [Load.Offers], but executes only its own moves. This keeps
+// several nodes from filling the same free slot.
 func Balance(self string, loads map[string]Load, work []Work) []Move {
 	for i := range measures {
 		p := planner{measure: &measures[i], self: self}
@@ -114,7 +113,7 @@ type party struct {
 	takes bool
 }
 
-// planner makes the plan for one measure.
+// planner plans shard moves for one measure.
 type planner struct {
 	*measure
 	self    string
@@ -153,7 +152,7 @@ func (p *planner) plan(work []Work) (moves []Move, planned bool) {
 	return moves, planned
 }
 
-// fullest returns the node with the highest level that has work to give, or nil.
+// fullest returns the most loaded node that has shards to give away, or nil.
 func (p *planner) fullest() (best *party) {
 	for _, n := range p.parties {
 		if n.surplus > 0 && n.offer.Total > 0 && n.offer.Smallest > 0 && (best == nil || n.atLeast > best.atLeast) {
@@ -187,11 +186,11 @@ func (p *planner) next(from *party, work []Work) (to *party, at int) {
 	return to, at
 }
 
-// pays reports whether a move lowers the higher of two levels.
+// pays reports whether moving the given weight leaves the receiver less loaded than the sender was.
 func pays(from, to *party, weight int64) bool { return to.atMost+weight < from.atLeast }
 
-// compare orders the shards that could move: those that interrupt nothing come first, then those
-// with jobs of high priority, then those that make the two levels most alike.
+// compare orders candidate shards by preference: first shards without running jobs, then shards with high-priority
+// jobs, then shards that best equalize the two nodes' levels.
 func (p *planner) compare(from, to *party, a, b Work) int {
 	highest := func(w Work) int64 { return max(from.atLeast-p.weight(w), to.atMost+p.weight(w)) }
 	return cmp.Or(

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// Impairment is the reason why a running member cannot work, "" for none. The values appear in
-// gossip, the API and metrics, and must never change.
+// Impairment is the reason why a running member is degraded, or "" if it is healthy. The values appear in gossip, the
+// API and metrics, and must never change.
 type Impairment string
 
-// The impairments. A member reports all but the last itself; see [MarkOutdated].
+// Impairment values. Members report their own impairments, except Outdated, which is set by [MarkOutdated].
 const (
 	NoStore  Impairment = "no-store"
 	CutOff   Impairment = "cut-off"
@@ -19,14 +19,14 @@ const (
 	Outdated Impairment = "outdated"
 )
 
-// NoRootAnywhere takes the place of [NoRoot] while no other member is better off. It moves no shard. Members
-// notice a shared fault one after another, so with NoRoot the last of them would get all shards.
+// NoRootAnywhere replaces [NoRoot] while no other member is healthier, and causes no shard moves. Members detect a
+// shared fault at different times, so with NoRoot the last one to detect it would receive all shards.
 const NoRootAnywhere Impairment = "no-root-anywhere"
 
-// Impairments has all impairments, the most serious first.
+// Impairments lists all impairments, most serious first.
 var Impairments = []Impairment{NoStore, CutOff, Outdated, NoRoot, Shortage, NoRoute, NoRootAnywhere}
 
-// Shown returns the impairment as the API and the metrics name it.
+// Shown returns the impairment's name in the API and in metrics.
 func (i Impairment) Shown() Impairment {
 	if i == NoRootAnywhere {
 		return NoRoot
@@ -34,7 +34,7 @@ func (i Impairment) Shown() Impairment {
 	return i
 }
 
-// Describe returns a sentence for operators, whose subject is the member.
+// Describe returns a description of the impairment for operators.
 func (i Impairment) Describe() string {
 	switch i {
 	case NoStore:
@@ -53,7 +53,7 @@ func (i Impairment) Describe() string {
 	return string(i)
 }
 
-// Trouble returns why a running member cannot work or cannot be called, or "".
+// Trouble returns why a running member is degraded or unreachable, or "" if it is neither.
 func (m *Member) Trouble() string {
 	if !m.Serves() {
 		return ""
@@ -61,8 +61,8 @@ func (m *Member) Trouble() string {
 	return cmp.Or(m.Cause, m.Impairment.Describe())
 }
 
-// Sidelined reports whether a member gets no shards because it is impaired and others are not. A
-// member that is cut off knows of such others, although they are not in its topology.
+// Sidelined reports whether a member gets no shards because healthier members are available. This is always true for a
+// member that is cut off, even though the healthier members are missing from its topology.
 func (t *Topology) Sidelined(m *Member) bool {
 	if m == nil || m.Impairment == "" {
 		return false
@@ -70,7 +70,7 @@ func (t *Topology) Sidelined(m *Member) bool {
 	return m.Impairment == CutOff || !slices.Contains(Eligible(t.Members), *m)
 }
 
-// Format returns the record format that members must be able to run.
+// Format returns the record format that all members must support.
 func (t *Topology) Format() (format uint32) {
 	for _, m := range t.Members {
 		if m.Serves() {
@@ -80,8 +80,7 @@ func (t *Topology) Format() (format uint32) {
 	return format
 }
 
-// MarkOutdated returns a copy of a topology in which the members that cannot run its
-// [Topology.Format] are [Outdated].
+// MarkOutdated returns a copy of t in which members that do not support its [Topology.Format] are marked [Outdated].
 func MarkOutdated(t Topology) Topology {
 	format := t.Format()
 	t.Members = slices.Clone(t.Members)

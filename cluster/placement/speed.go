@@ -6,31 +6,32 @@ import (
 )
 
 const (
-	// A speed is the mean over speedWindow. The first one is known after minMeasured.
+	// Speed is averaged over speedWindow. The first measurement is available after minMeasured.
 	speedWindow = 4 * time.Second
 	minMeasured = time.Second
-	// A slow node that has been idle for a while forgets its speed, and so gets work with which to measure
-	// again. The wait doubles from firstRetest to maxRetest while the node stays slow.
+	// A slow node discards its measured speed after it has been idle for a while, so that it receives jobs and is
+	// measured again. The delay doubles from firstRetest to maxRetest while the node stays slow.
 	firstRetest = 10 * time.Second
 	maxRetest   = 10 * time.Minute
-	// worthRetest is how many seconds another node must have left, so that a failed test hardly delays its work.
+	// worthRetest is the minimum backlog, in seconds, that another node must have before a slow node is retested, so
+	// that a failed test barely delays its jobs.
 	worthRetest = 30
-	// trialValidity is how long the result of a move is taken to describe the source.
+	// trialValidity is how long a speed comparison from a shard move counts as evidence that the source is slow.
 	trialValidity = 10 * time.Minute
 )
 
-// Speedometer measures the speed of one node, and tells a slow node from a slow source. It has no clock. The
-// zero value is ready to use.
+// Speedometer measures a node's throughput, and distinguishes a slow node from a slow source. The caller supplies the
+// time. The zero value is ready to use.
 type Speedometer struct {
 	// samples cover the last speedWindow. There are none while the node is idle.
 	samples []sample
-	// total is the last count of bytes, and busy is when the node last ran a job.
+	// total is the byte count at the last measurement, and busy is when the node last ran a job.
 	total int64
 	busy  time.Time
 	speed int64
-	// server is the [Load.Server] of speed.
+	// server identifies the server with which speed was measured; see [Load.Server].
 	server uint64
-	// retest is the last wait before the speed was forgotten, or 0.
+	// retest is the most recent delay before the measured speed was discarded, or 0.
 	retest time.Duration
 	trial  trial
 }
@@ -41,17 +42,17 @@ type sample struct {
 	server uint64
 }
 
-// trial has the speeds of this node and of a slower straggler when this node offered its help.
+// trial records the speeds of this node and a slower straggler at the time this node offered to take its jobs.
 type trial struct {
 	at             time.Time
 	own, straggler int64
 }
 
-// Measure returns the node's load with Speed, Server and SlowSource. own.Server describes the running jobs, total is
-// the number of bytes that the node has transferred so far, and loads has the loads of all nodes. Call Measure several
-// times per second.
+// Measure returns own with Speed, Server and SlowSource filled in. On input, own.Server describes the running jobs.
+// total is the number of bytes that the node has transferred so far, and loads holds the loads of all nodes. Call
+// Measure several times per second.
 func (m *Speedometer) Measure(own Load, total int64, loads map[string]Load, now time.Time) Load {
-	if own.Running > 0 && own.Remaining > 0 { // a job that only verifies its result says nothing
+	if own.Running > 0 && own.Remaining > 0 { // jobs that are only verifying do not indicate speed
 		m.add(total, own.Server, now)
 	} else {
 		m.samples = nil
@@ -65,7 +66,7 @@ func (m *Speedometer) Measure(own Load, total int64, loads map[string]Load, now 
 	return own
 }
 
-// add takes a sample. The wait for the first byte says nothing about the node, and is left out.
+// add records a sample. The time to first byte is excluded, because it does not reflect the node's speed.
 func (m *Speedometer) add(total int64, server uint64, now time.Time) {
 	m.busy = now
 	if len(m.samples) == 0 && total == m.total {
@@ -86,7 +87,7 @@ func (m *Speedometer) add(total int64, server uint64, now time.Time) {
 	}
 }
 
-// reconsider forgets a low speed that keeps the node idle, because its cause may have passed.
+// reconsider discards a low speed measurement that keeps the node idle, because the cause may have been temporary.
 func (m *Speedometer) reconsider(loads map[string]Load, now time.Time) {
 	if m.speed == 0 {
 		return
@@ -109,7 +110,8 @@ func (m *Speedometer) reconsider(loads map[string]Load, now time.Time) {
 	}
 }
 
-// followTrial notes the speeds while the node offers help to a slower one. The trial ends with the work.
+// followTrial records both speeds while this node offers to help a slower node. The record is cleared when this node
+// runs out of jobs.
 func (m *Speedometer) followTrial(own Load, loads map[string]Load, now time.Time) {
 	straggler, helps := loads[own.Helps]
 	switch {
@@ -120,8 +122,8 @@ func (m *Speedometer) followTrial(own Load, loads map[string]Load, now time.Time
 	}
 }
 
-// blamesSource reports whether the node has become slow with the work of a straggler. A node that is far
-// slower than even the straggler has a problem of its own.
+// blamesSource reports whether the node slowed down after taking a straggler's jobs, which indicates a slow source. If
+// the node is much slower than even the straggler, the node itself is at fault.
 func (m *Speedometer) blamesSource(now time.Time) bool {
 	return now.Sub(m.trial.at) < trialValidity && faster(m.trial.own, m.speed) && 2*m.speed >= m.trial.straggler
 }

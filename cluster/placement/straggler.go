@@ -8,20 +8,20 @@ import (
 	"strings"
 )
 
-// Work follows speed in two steps. A node that will finish early names a straggler in its load, and the
-// straggler gives shards to the helpers that have named it. A helper names one node at a time, so two
-// stragglers never count on the same capacity, however much their views of the cluster differ.
+// Jobs move from slow to fast nodes in two steps. A node that will finish early names a straggler in its load report,
+// and the straggler moves shards to the helpers that named it. A helper names one node at a time, so two stragglers
+// never rely on the same capacity, even if their views of the cluster differ.
 //
 // Times in this file are in seconds.
 
 const (
-	// moveTime is about how long a move takes. A node with less work than that counts as idle.
+	// moveTime is the approximate duration of a shard move. A node with a shorter backlog counts as idle.
 	moveTime = 1.0
-	// A node helps only a node that needs at least minLag times as long.
+	// A node helps another only if the other's remaining time exceeds minLag times its own.
 	minLag = 1.5
-	// minGain is the share of its time that a straggler must save by a move to an idle node.
+	// minGain is the fraction of its remaining time that a straggler must save by moving a shard to an idle node.
 	minGain = 0.1
-	// A busy helper may end up with at most maxOvershoot times the time of the straggler.
+	// After a move, a busy helper's remaining time may be at most maxOvershoot times the straggler's.
 	maxOvershoot = 1.15
 	// Speeds that differ by less than this factor count as equal, because measurements vary.
 	speedTolerance = 1.5
@@ -30,7 +30,7 @@ const (
 // faster reports whether the speed a is clearly higher than the speed b.
 func faster(a, b int64) bool { return float64(a) > speedTolerance*float64(b) }
 
-// backlog is the remaining bytes of a node, and its speed in bytes per second.
+// backlog holds a node's remaining bytes and its speed in bytes per second.
 type backlog struct{ bytes, speed float64 }
 
 func (b backlog) time() float64 { return b.bytes / b.speed }
@@ -39,18 +39,18 @@ func (b backlog) plus(bytes int64) backlog { return backlog{b.bytes + float64(by
 
 func (l Load) backlog() backlog { return backlog{float64(l.Remaining), float64(l.speed())} }
 
-// helper is a node as one straggler sees it.
+// helper describes a node that could take jobs from a particular straggler.
 type helper struct {
 	backlog
 	name string
 	room int
 	idle bool
-	// worthLoss means that a move may repeat bytes. A higher speed from another server proves nothing, so it is
-	// worth that only if jobs are waiting.
+	// worthLoss allows moves that cause bytes to be transferred again. Speeds measured against different servers are
+	// not comparable, so it is set only if both nodes use the same server or the straggler has waiting jobs.
 	worthLoss bool
 }
 
-// newHelper returns a node as the helper of a straggler, and reports whether it can be one.
+// newHelper builds a helper from a node's load, and reports whether that node can help the straggler.
 func newHelper(name string, l, straggler Load) (helper, bool) {
 	if l.Closed || l.room() <= 0 || straggler.speed() == 0 {
 		return helper{}, false
@@ -61,13 +61,14 @@ func newHelper(name string, l, straggler Load) (helper, bool) {
 	sizesKnown := l.Remaining > 0 || l.Waiting == 0
 	h.idle = h.time() <= moveTime
 	if !h.idle && l.Speed > 0 {
-		// Otherwise a shard could circle among three busy nodes, of which only the first and the last differ clearly.
+		// Without this cap, a shard could cycle among three busy nodes if only the fastest and the slowest differ
+		// significantly in speed.
 		h.speed = min(h.speed, float64(l.speed()))
 	}
 	return h, sizesKnown && minLag*h.time() < straggler.backlog().time()
 }
 
-// expectedSpeed returns the speed at which a node would do the work of a straggler.
+// expectedSpeed estimates the speed at which a node would run a straggler's jobs.
 func expectedSpeed(l, straggler Load) int64 {
 	isSlower := l.Speed > 0 && faster(straggler.speed(), l.speed())
 	isFaster := faster(l.speed(), straggler.speed()) && !straggler.SlowSource
@@ -77,8 +78,8 @@ func expectedSpeed(l, straggler Load) int64 {
 	return min(straggler.speed(), cmp.Or(l.Rate, math.MaxInt64))
 }
 
-// takes reports whether the work ends sooner if the helper takes a number of bytes from a straggler. A lossy
-// move repeats some bytes, which are part of the number.
+// takes reports whether the jobs would finish sooner if the helper took the given number of bytes from a straggler. For
+// a lossy move, the number includes the bytes that must be transferred again.
 func (h *helper) takes(from backlog, bytes int64, lossy bool) bool {
 	after := h.plus(bytes).time()
 	gain := from.time() - after
@@ -90,19 +91,20 @@ func (h *helper) takes(from backlog, bytes int64, lossy bool) bool {
 	case h.idle:
 		return gain > minGain*from.time()
 	}
-	// A busy helper that became the straggler would pass work on. It can take the shard when it is idle.
+	// Do not turn a busy helper into the new straggler, or it would move shards again. It can take the shard once it is
+	// idle.
 	return after <= maxOvershoot*from.plus(-bytes).time()
 }
 
-// canHelp reports whether a node would get any work from a straggler.
+// canHelp reports whether a straggler would move any shard to the node with load l.
 func canHelp(l, straggler Load) bool {
 	h, ok := newHelper("", l, straggler)
 	from := straggler.backlog()
 	return ok && (h.takes(from, straggler.Spare.Lossless, false) || h.takes(from, straggler.Spare.Lossy, true))
 }
 
-// Straggler returns the node from which self should take work, or "". That is the node that would
-// finish last with the help that it gets from others. The result is the next value of [Load.Helps].
+// Straggler returns the node from which self should take jobs, or "". It picks the node that would finish last, taking
+// its other helpers into account. The result is the next value of [Load.Helps].
 func Straggler(self string, loads map[string]Load) string {
 	own, takesPart := loads[self]
 	if !takesPart || own.Moving {
@@ -128,7 +130,8 @@ func Straggler(self string, loads map[string]Load) string {
 			teams[straggler] = team
 		}
 	}
-	// Nodes that become idle together choose in the order of their names, and so choose differently.
+	// Simulate the choices of undecided nodes in name order, so that nodes that become idle together spread across the
+	// stragglers.
 	var undecided []Load
 	for _, name := range names {
 		if l := loads[name]; keepsHelping(l, loads) {
@@ -143,14 +146,14 @@ func Straggler(self string, loads map[string]Load) string {
 	return lastToFinish(own, teams, loads)
 }
 
-// keepsHelping reports whether a node can still expect work from the straggler that it has named.
+// keepsHelping reports whether a node can still expect jobs from the straggler named in l.Helps.
 func keepsHelping(l Load, loads map[string]Load) bool {
 	straggler, ok := loads[l.Helps]
 	return ok && (straggler.Moving || canHelp(l, straggler))
 }
 
-// lastToFinish returns the slowest straggler that a node can help, or "". teams has the backlog of each
-// straggler together with its helpers.
+// lastToFinish returns the slowest straggler that a node can help, or "". teams holds the combined backlog of each
+// straggler and its helpers.
 func lastToFinish(l Load, teams map[string]backlog, loads map[string]Load) (last string) {
 	// Times are rounded, so that nodes with slightly different views agree on the order.
 	rounded := func(name string) float64 { return math.Round(2 * math.Log2(teams[name].time())) }
@@ -165,8 +168,7 @@ func lastToFinish(l Load, teams map[string]backlog, loads map[string]Load) (last
 	return last
 }
 
-// Relieve returns the shards that the node self should give to the nodes that help it. work holds the
-// movable shards of self.
+// Relieve returns the shards that the node self should move to its helpers. work lists self's movable shards.
 func Relieve(self string, loads map[string]Load, work []Work) (moves []Move) {
 	own := loads[self]
 	var helpers []*helper
@@ -193,7 +195,8 @@ func Relieve(self string, loads map[string]Load, work []Work) (moves []Move) {
 	return moves
 }
 
-// cheapestFirst orders shards by what their move interrupts, and then the largest first, so that few move.
+// cheapestFirst sorts shards without running jobs or unsaved bytes first, and then by descending size, to minimize the
+// number of moves.
 func cheapestFirst(a, b Work) int {
 	return cmp.Or(
 		cmp.Compare(min(a.Running, 1), min(b.Running, 1)),
@@ -203,7 +206,7 @@ func cheapestFirst(a, b Work) int {
 	)
 }
 
-// firstToFinish returns the helper that would finish first with a shard, or nil if none takes the shard.
+// firstToFinish returns the helper that would finish first if given the shard, or nil if no helper can take it.
 func firstToFinish(helpers []*helper, from backlog, w Work) (first *helper) {
 	for _, h := range helpers {
 		if !w.lasts() || w.jobs() > h.room || !h.takes(from, w.cost(), w.Unsaved > 0) {

@@ -5,8 +5,8 @@ import "slices"
 // State is the state of a member as seen by the local node.
 type State string
 
-// The states of members. A draining member still serves requests while it gives away its shards. A
-// suspect member is unreachable from this node, which does not prove that it is dead.
+// Member states. A draining member still serves requests while it hands off its shards. A suspect member is unreachable
+// from this node, which does not prove that it is dead.
 const (
 	Alive    State = "ALIVE"
 	Draining State = "DRAINING"
@@ -21,57 +21,55 @@ type Member struct {
 	// member left and rejoined.
 	Name, Incarnation string
 	Epoch             uint64
-	// Addresses are host:port, as others reach them.
+	// The member's advertised addresses, as host:port.
 	APIAddr, RemoteAddr, GossipAddr string
 	// Version is the program's version.
 	Version string
-	// Format is the newest record format that the member can run. ClusterFormat is the newest one in
-	// the state store, as far as the member knows.
+	// Format is the newest record format that the member supports. ClusterFormat is the newest format in the state
+	// store, as far as the member knows.
 	Format, ClusterFormat uint32
 	// Weight is the member's relative share of the shards. Values below 1 are treated as 1.
 	Weight int
-	// A Draining member gives away its shards, and a Cordoned member receives none. A Held member
-	// receives none yet, because it has just come back.
+	// A Draining member hands off its shards, and a Cordoned member receives none. A Held member receives none yet,
+	// because it only just rejoined.
 	Draining, Cordoned, Held bool
-	// Impairment is why the member cannot work.
+	// Impairment is the reason why the member is degraded, if any.
 	Impairment Impairment
-	// Cause, if not "", tells operators what has impaired the member, or why calls to it fail.
+	// Cause optionally explains to operators why the member is degraded, or why calls to it fail.
 	Cause string
-	// Warnings has the names of the member's warnings, separated by spaces. They move no shards.
+	// Warnings is a space-separated list of the member's warning names. Warnings do not affect shard placement.
 	Warnings string
-	// HostLimits is a hash of the member's limits of hosts, or 0 if it is unknown.
+	// HostLimits is a hash of the member's per-host limits, or 0 if unknown.
 	HostLimits uint32
 	Settings   Settings
 	// State is the member's state. SUSPECT and DEAD take precedence over DRAINING.
 	State State
-	// Gone is set if the member's port once accepted connections and now refuses them. Its process
-	// has then ended, unless a firewall causes the refusals. A dead member without Gone may merely
-	// be unreachable.
+	// Gone is set if the member's port refuses connections after previously accepting them. This means that its process
+	// exited, unless a firewall is rejecting the connections. A dead member without Gone may merely be unreachable.
 	Gone bool
 }
 
-// Settings has hashes of the other settings that members should have in common, or zeros if they are unknown.
+// Settings holds hashes of the other settings that should match on all members, or zeros if they are unknown.
 type Settings [4]uint32
 
 // Serves reports whether requests may be sent to the member.
 func (m *Member) Serves() bool { return m.State != Dead && !m.Gone }
 
-// Reachable reports whether this node has a connection to the member, and gossip has no doubt about
-// it.
+// Reachable reports whether the member is serving and is not suspected of having failed.
 func (m *Member) Reachable() bool { return m.Serves() && m.State != Suspect }
 
 // Topology lists the members of the cluster, as seen by one node at one moment. It determines
 // proposed owners, never actual owners. A Topology and its members are immutable; copy a member to
 // change it.
 type Topology struct {
-	// Version grows with every change, on this node only.
+	// Version increases with every change. It is local to this node.
 	Version uint64
 	// Members are ordered by name and include the local node. Dead members stay for a while;
 	// members that left gracefully are absent.
 	Members []Member
 }
 
-// Member returns the member of that name, nil if there is none.
+// Member returns the named member, or nil if there is none.
 func (t *Topology) Member(name string) *Member {
 	for i := range t.Members {
 		if t.Members[i].Name == name {

@@ -56,7 +56,7 @@ func start(ctx context.Context, engine *embedded.Engine, source, folder string) 
 	return nil
 }
 
-// attach finds the transfers of earlier runs of this program, and waits for each.
+// attach waits for each transfer started by earlier runs of this program.
 func attach(ctx context.Context, engine *embedded.Engine) error {
 	for t, err := range engine.List(ctx, nil) {
 		if err != nil {

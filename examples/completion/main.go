@@ -44,13 +44,13 @@ func run(ctx context.Context, urls []string) error {
 	return err
 }
 
-// finish is the task of a group.
+// finish runs as the group's completion task.
 func finish(ctx context.Context, m *godwit.Manager, group string) error {
 	transfers, err := sample.Mine(ctx, m)
 	if err != nil {
 		return err
 	}
-	isRetry := strings.HasSuffix(group, "-r1") // the ID that RetryGroup gives to its group
+	isRetry := strings.HasSuffix(group, "-r1") // RetryGroup appends this suffix to the group ID
 	retry := false
 	for _, t := range transfers {
 		switch {
@@ -66,12 +66,12 @@ func finish(ctx context.Context, m *godwit.Manager, group string) error {
 		}
 	}
 	if retry {
-		return m.RetryGroup(ctx, group) // starts this program once more when the retried downloads have ended
+		return m.RetryGroup(ctx, group) // runs this program again when the retries finish
 	}
 	return nil
 }
 
-// report adds a line to the log beside a download, because a task has no terminal.
+// report appends a line to completion.log in the download's folder, because a task has no terminal.
 func report(t *godwit.Transfer, line string) error {
 	log, err := os.OpenFile(filepath.Join(filepath.Dir(t.Path), "completion.log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
 	if err != nil {

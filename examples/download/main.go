@@ -48,7 +48,8 @@ func run(ctx context.Context, urls []string) error {
 	return nil
 }
 
-// attach follows a download to its end. Until it is acknowledged, each run of the program finds it again.
+// attach shows a download's progress until it finishes, and then acknowledges it. Until then, every run of the program
+// finds it again.
 func attach(ctx context.Context, t *godwit.Transfer) error {
 	name := filepath.Base(t.Path)
 	for t, err := range t.Watch(ctx) {
@@ -58,7 +59,7 @@ func attach(ctx context.Context, t *godwit.Transfer) error {
 		case t.Status.Ended():
 			fmt.Println(sample.Result(t))
 		case err != nil:
-			return err // only the watch has ended
+			return err // the watch failed, not the download
 		case t.Err != nil:
 			fmt.Printf("%s: waits: %v\n", name, t.Err)
 		case t.Total >= 0:

@@ -1,7 +1,7 @@
 // Command renew downloads from expiring URLs. A download pauses when its URL expires and resumes with a new one.
 //
 //	renew URL...    starts downloads; each URL responds with a fresh link to a file
-//	renew           attaches, and renews the links that have expired meanwhile
+//	renew           reattaches, and renews links that expired in the meantime
 package main
 
 import (
@@ -30,7 +30,7 @@ func run(ctx context.Context, issuers []string) error {
 		return err
 	}
 	for _, r := range requests {
-		r.Labels["issuer"] = r.URL // a later run needs it too
+		r.Labels["issuer"] = r.URL // saved for later runs of this program
 		r.PauseOn = []int{http.StatusForbidden}
 		if r.URL, err = freshLink(ctx, r.URL); err != nil {
 			return err
@@ -52,7 +52,7 @@ func run(ctx context.Context, issuers []string) error {
 	return sample.Finish(ctx, transfers...)
 }
 
-// keepRenewing returns when the download or its watch has ended.
+// keepRenewing renews the download's link each time it expires, until the download finishes or the watch fails.
 func keepRenewing(ctx context.Context, t *godwit.Transfer) error {
 	for t, err := range t.Watch(ctx) {
 		if err != nil || t.Status != godwit.Paused || !errors.Is(t.Err, fs.ErrPermission) {
@@ -70,7 +70,7 @@ func keepRenewing(ctx context.Context, t *godwit.Transfer) error {
 	return nil
 }
 
-// freshLink stands for the way in which your application gets its links.
+// freshLink fetches a new link. Replace it with your application's way of obtaining links.
 func freshLink(ctx context.Context, issuer string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, issuer, nil)
 	if err != nil {

@@ -49,7 +49,7 @@ func run(ctx context.Context, urls []string) error {
 			return fmt.Errorf("%s is not in the playlist", *play)
 		}
 		err := playlist[i].MakeCurrent(ctx)
-		if err != nil && !errors.Is(err, godwit.ErrUnknown) { // a file that has ended is no longer in the queue
+		if err != nil && !errors.Is(err, godwit.ErrUnknown) { // finished files are not in the queue
 			return err
 		}
 		playlist = slices.Concat(playlist[i:], playlist[:i])

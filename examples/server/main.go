@@ -29,7 +29,7 @@ var (
 
 var (
 	content []byte
-	// failed has the flaky paths that have had their failure.
+	// failed is the set of flaky paths that already failed once.
 	failed sync.Map
 )
 
@@ -63,7 +63,7 @@ func serveFile(w http.ResponseWriter, r *http.Request) {
 
 func serveFlakyFile(w http.ResponseWriter, r *http.Request) {
 	if _, again := failed.LoadOrStore(r.URL.Path, true); !again {
-		http.NotFound(w, r) // godwit itself would retry a status such as 503
+		http.NotFound(w, r) // not 503, which godwit would retry automatically
 		return
 	}
 	serveFile(w, r)
@@ -87,7 +87,8 @@ func receive(w http.ResponseWriter, r *http.Request) {
 	_, _ = fmt.Fprintf(w, "received %d bytes\n", n)
 }
 
-// slowWriter leaves time to interrupt an example, and breaks a response off when its link expires.
+// slowWriter slows down a response so that there is time to interrupt an example, and aborts the response when its link
+// expires.
 type slowWriter struct {
 	http.ResponseWriter
 	request *http.Request

@@ -67,7 +67,8 @@ func start(ctx context.Context, m *godwit.Manager, file, url string) error {
 
 func finish(ctx context.Context, t *godwit.Transfer) error {
 	t, err := t.Wait(ctx)
-	// godwit repeats an interrupted PUT. Only the application knows whether a POST may arrive twice.
+	// godwit retries an interrupted PUT automatically, but only the application knows whether a POST is safe to send
+	// twice.
 	if client.CodeOf(err) == "upload.maybe_duplicate" {
 		if err := t.Retry(ctx); err != nil {
 			return err
@@ -79,7 +80,7 @@ func finish(ctx context.Context, t *godwit.Transfer) error {
 		fmt.Println(err)
 		return t.Acknowledge(ctx)
 	case err != nil:
-		return err // only the wait has ended
+		return err // the wait failed, not the upload
 	}
 	response, err := t.Response(ctx)
 	if err != nil {

@@ -15,15 +15,15 @@ import (
 )
 
 var (
-	// State is the absolute path of the folder for godwit's state, once Main has read the flags.
+	// State is godwit's state folder. Main makes it absolute after parsing the flags.
 	State  = flag.String("state", ".godwit", "keep godwit's state in this `folder`")
 	server = flag.String("server", "", "use the godwit service at this `URL`, and no background process")
 )
 
-// example is the name of the example that runs.
+// example is the name of the running example.
 var example string
 
-// Main runs an example with the arguments that follow its flags, and exits with 1 if it fails.
+// Main parses the flags and calls run with the remaining arguments. It exits with status 1 if run fails.
 func Main(name string, run func(ctx context.Context, args []string) error) {
 	example = name
 	log.SetFlags(0)
@@ -49,7 +49,8 @@ func Open(ctx context.Context, opts *godwit.Options) (*godwit.Manager, error) {
 	return godwit.New(c), nil
 }
 
-// Labels mark a transfer for [Mine]. The examples share their state, and a service has other users.
+// Labels returns the labels by which [Mine] recognizes this example's transfers. They are needed because the examples
+// share a state folder, and a service may have other users.
 func Labels() map[string]string { return map[string]string{"example": example} }
 
 // Downloads returns a request for each URL. The files go to the current folder.
@@ -69,7 +70,7 @@ func Downloads(urls []string) ([]godwit.Request, error) {
 	return requests, nil
 }
 
-// Mine returns the transfers of this example that it has not acknowledged, whichever run has started them.
+// Mine returns this example's unacknowledged transfers, including those from earlier runs.
 func Mine(ctx context.Context, m *godwit.Manager) ([]*godwit.Transfer, error) {
 	var mine []*godwit.Transfer
 	for t, err := range m.Transfers(ctx) {
@@ -83,12 +84,12 @@ func Mine(ctx context.Context, m *godwit.Manager) ([]*godwit.Transfer, error) {
 	return mine, nil
 }
 
-// Finish waits for each transfer, prints its result, and acknowledges it. The example download shows these steps.
+// Finish waits for each transfer, prints its result, and acknowledges it. See the download example for these steps.
 func Finish(ctx context.Context, transfers ...*godwit.Transfer) error {
 	for _, t := range transfers {
 		t, err := t.Wait(ctx)
 		if !t.Status.Ended() {
-			return err // only the wait has ended
+			return err // the wait failed, not the transfer
 		}
 		fmt.Println(Result(t))
 		if err := t.Acknowledge(ctx); err != nil {
@@ -98,7 +99,7 @@ func Finish(ctx context.Context, transfers ...*godwit.Transfer) error {
 	return nil
 }
 
-// Result describes a transfer that has ended.
+// Result describes a finished transfer.
 func Result(t *godwit.Transfer) string {
 	text := fmt.Sprintf("%s: %s", filepath.Base(t.Path), t.Status)
 	switch {
