@@ -30,8 +30,7 @@ type SSH = attach.SSH
 // providers are the object stores other than S3.
 var providers = []account.Provider{azure.Provider, gcs.Provider}
 
-// RegisterStore adds an object store to the program: its row in the table of schemes, and its provider. Call it
-// only while the program is initialized.
+// RegisterStore registers an object store's URL scheme and provider. Call it only during program initialization.
 func RegisterStore(scheme place.Scheme, provider account.Provider) {
 	place.Register(scheme)
 	providers = append(providers, provider)
@@ -73,7 +72,7 @@ func (n *Node) newResolver(rules auth.Rules, routes *network.Routes, ssh SSH, hu
 	return r
 }
 
-// backendsOf implements [api.Places] with the settings of the namespace, or of the calling command.
+// backendsOf implements [api.Places] using the settings of the namespace or of the calling command.
 func (n *Node) backendsOf(ctx context.Context) *backend.Resolver {
 	if n.callers != nil {
 		return n.callers.OfRequest(ctx)
@@ -81,7 +80,7 @@ func (n *Node) backendsOf(ctx context.Context) *backend.Resolver {
 	return n.scopes.in(ctx).backends
 }
 
-// UserSSH returns the settings that ssh uses by default in an environment. Its configuration file is not read.
+// UserSSH returns ssh's default settings for an environment. It does not read the ssh configuration file.
 func UserSSH(lookup func(string) (string, bool)) SSH {
 	settings := SSH{KnownHosts: []string{config.SystemKnownHosts}}
 	settings.Agent, _ = lookup("SSH_AUTH_SOCK")
@@ -100,10 +99,10 @@ func UserSSH(lookup func(string) (string, bool)) SSH {
 	return settings
 }
 
-// serviceSSH returns the settings of a service for SFTP, which include no identity.
+// serviceSSH returns a service's SFTP settings, which include no identity.
 func (n *Node) serviceSSH() SSH { return SSH{KnownHosts: []string{n.cfg.KnownHosts}} }
 
-// urlRules returns a function that applies rules to a URL that a request names outside of a transfer.
+// urlRules returns a function that checks a URL against rules. It is for URLs that are not part of a transfer.
 func urlRules(rules auth.Rules) func(url string) *errcode.Error {
 	return func(url string) *errcode.Error {
 		e := rules.CheckURL(url)

@@ -35,7 +35,7 @@ func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
 		Keeper:      cfg.Keeper,
 		HandsOverTo: cfg.HandsOverTo,
 	}
-	if !cfg.Library { // a library has its node to itself
+	if !cfg.Library { // a library does not share its node
 		s.Slots = cfg.Slots
 	}
 	for _, path := range cfg.SSH.KnownHosts {
@@ -51,15 +51,15 @@ func (cfg *EmbedConfig) ownSettings() (attach.Settings, attach.Secrets) {
 	return s, attach.Secrets{Credentials: aws.Find, Token: own.findToken, Login: cfg.Login}
 }
 
-// Settings returns an encoding of all that this process would tell the node about itself. It includes secrets.
+// Settings returns the encoded settings that this process would send to the node. They include secrets.
 func (cfg *EmbedConfig) Settings() ([]byte, error) {
 	settings, _ := cfg.ownSettings()
 	settings.View.Mounts = nil // they change whenever a disk is plugged in
 	return json.Marshal(settings)
 }
 
-// openCallers prepares a foreground node to work for the commands that share it. Each command
-// brings its own credentials; the node's own stores and clients have none.
+// openCallers prepares a foreground node to serve the commands that share it. Each command provides its own
+// credentials; the node's own stores and clients have none.
 func (n *Node) openCallers() error {
 	if n.role.foreground {
 		n.callers = attach.NewRegistry(n.openCaller, n.backends)
@@ -69,7 +69,8 @@ func (n *Node) openCallers() error {
 	return nil
 }
 
-// interrupt stops work that no command works on. A node that is stopping does that anyway.
+// interrupt stops jobs that were abandoned by their commands. It does nothing while the node is stopping, which stops
+// them anyway.
 func (n *Node) interrupt(ids []string) {
 	if n.readiness.check() != nil {
 		return
@@ -106,8 +107,8 @@ func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*ba
 	return n.newResolver(n.access, routes, settings.SSH, settings.Hub, objects, own, files), nil
 }
 
-// openWaitingS3 returns a store whose requests are not sent and fail temporarily, so that a transfer
-// waits for its command.
+// openWaitingS3 returns an S3 backend whose requests all fail with a temporary error without being sent, so that a
+// transfer waits for its command.
 func openWaitingS3(pool *backend.BufferPool) (*s3.Backend, error) {
 	cfg, err := s3.Config{Pool: pool}.WithSettings(aws.Settings{}, func(context.Context, aws.Server) (aws.Credentials, error) {
 		return aws.Credentials{}, &aws.CredentialsError{
@@ -121,7 +122,7 @@ func openWaitingS3(pool *backend.BufferPool) (*s3.Backend, error) {
 	return s3.New(cfg)
 }
 
-// transport is an [http.RoundTripper] that keeps connections.
+// transport is an [http.RoundTripper] with a connection pool.
 type transport interface {
 	http.RoundTripper
 	CloseIdleConnections()

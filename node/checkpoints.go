@@ -10,7 +10,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// checkpointsName is the checkpointFolder in the data folder of a service. Its files are replaced through checkpointDraft.
+// checkpointsName is the name of the checkpointFolder in a service's data folder. Its files are replaced by renaming
+// checkpointDraft.
 const (
 	checkpointsName  = "inbox-checkpoints"
 	checkpointDraft  = "draft"

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// Crash files in the data dir of a command's node. The first line of each is an incarnation, which
-// identifies one run of the node. The rest is what the Go runtime printed when that run crashed.
+// These are the crash files in the data folder of a command's node. The first line of each is an incarnation, which
+// identifies one run of the node. The rest is the Go runtime's crash report for that run.
 const (
 	// crashFile belongs to the running process, and lastCrashFile to the last process that crashed.
 	crashFile     = "node.crash"

@@ -13,19 +13,20 @@ import (
 	"godwit/storage/state/recordlog"
 )
 
-// CommandDataDir returns the data folder of commands that name none. Usually that is [config.DefaultDataDir]. On a network
-// file system, each machine has its own folder below that one, so that no lock has to cross machines. If the file system
-// cannot hold a data folder at all, the folder is on the local disk. A folder that has records stays in use.
+// CommandDataDir returns the data folder for commands that do not specify one. Usually that is [config.DefaultDataDir].
+// On a network file system, each machine gets its own subfolder, so that locks need not work across machines. If the
+// file system cannot hold a data folder at all, a folder on the local disk is used. A folder that already has records
+// stays in use.
 func CommandDataDir(lookup func(string) (string, bool)) (string, error) {
 	usual, err := config.DefaultDataDir(lookup)
 	if err != nil {
 		return "", err
 	}
-	// Unlike $TMPDIR, /var/tmp is the same in all sessions, and outlasts a reboot.
+	// Unlike $TMPDIR, /var/tmp is the same in all sessions, and survives a reboot.
 	return dataDirChoice{local: "/var/tmp", fileSystemOf: recordlog.FileSystemOf, lock: disk.TryLock}.choose(usual)
 }
 
-// dataDirChoice has what tests replace.
+// dataDirChoice holds the dependencies of CommandDataDir that tests replace.
 type dataDirChoice struct {
 	local        string
 	fileSystemOf func(string) recordlog.FileSystem
@@ -33,7 +34,7 @@ type dataDirChoice struct {
 }
 
 func (c dataDirChoice) choose(usual string) (string, error) {
-	existing := filepath.Join(usual, config.StateFolder) // it may be a link to a local disk
+	existing := filepath.Join(usual, config.StateFolder) // it may be a symlink to a local disk
 	for _, err := os.Stat(existing); errors.Is(err, fs.ErrNotExist); _, err = os.Stat(existing) {
 		existing = filepath.Dir(existing)
 	}
@@ -61,12 +62,12 @@ func hasRecords(dataDir string) bool {
 	return recordlog.Exists(filepath.Join(dataDir, config.StateFolder))
 }
 
-// isUnfit reports whether the files of a folder cannot be locked, as on Lustre without the option flock, or cannot be
-// private, as on a share that shows the same mode for all files.
+// isUnfit reports whether files in a folder cannot be locked, as on Lustre without the flock option, or cannot be made
+// private, as on a share that reports the same mode for all files.
 func (c dataDirChoice) isUnfit(folder string) bool {
 	f, err := os.CreateTemp(folder, ".godwit-lock-*")
 	if err != nil {
-		return false // the use of the folder reports that
+		return false // the error is reported when the folder is used
 	}
 	_, err = c.lock(f)
 	info, statErr := f.Stat()

@@ -14,8 +14,8 @@ type Names struct {
 	Transfers, Syncs, Remotes []string
 }
 
-// PeekNames reads the names in a data folder, which another process may be using. Unlike [Attach]
-// it starts no node, so it resumes no work and writes nothing. The result is only a hint.
+// PeekNames reads the names in a data folder, which another process may be using. Unlike [Attach] it starts no node, so
+// it resumes no jobs and writes nothing. The result is only a hint.
 func PeekNames(ctx context.Context, dataDir string) (Names, error) {
 	cfg, err := config.Config{Name: EmbeddedName, DataDir: dataDir}.Validate()
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"godwit/storage"
 )
 
-// leaseListAge is how long a list of leases is reused for callers that poll, such as the web page.
+// leaseListAge is how long the lease list is cached for callers that poll, such as the web UI.
 const leaseListAge = time.Minute
 
 // maxLeases is far more than the number of node names that a cluster uses in its lifetime.
@@ -28,13 +28,13 @@ const maxLeases = 1_000_000
 // restart, but their leases stay in the state store. A node that stopped gracefully released its lease.
 type deadNodes struct {
 	*storeCheck
-	// leases has the last list of the leases of nodes that did not serve. listedAt is in Unix seconds.
+	// leases caches the leases of the nodes that were not serving at the last listing. listedAt is in Unix seconds.
 	leases   atomic.Pointer[[]*recordpb.Lease]
 	listedAt atomic.Int64
 	// versions has the versions of those leases. Only the function that updates leases uses it.
 	versions []storage.Listed
-	// firstSeen has a timestamp for each listed incarnation. It is the time of death if the lease has none,
-	// because version 0.9.0 revoked it or the node died without shards.
+	// firstSeen records when each incarnation was first listed. That is used as the time of death if the lease has
+	// none, because version 0.9.0 revoked it or the node died without shards.
 	firstSeen sync.Map
 }
 
@@ -59,21 +59,21 @@ func (d *deadNodes) Nodes(ctx context.Context) ([]actors.NodeStatus, error) {
 	return members, err
 }
 
-// listLeases updates d.leases. During an outage of the store it keeps the last list, and does not wait.
+// listLeases updates d.leases. During a store outage it keeps the previous list and returns immediately.
 func (d *deadNodes) listLeases(members []actors.NodeStatus) {
 	if slices.ContainsFunc(members, func(m actors.NodeStatus) bool { return m.Name == d.node.cfg.Name && m.Impairment == placement.NoStore }) {
 		return
 	}
 	d.listedAt.Store(time.Now().Unix())
-	// The leases of serving members are dropped, because such a node may stop gracefully before the next list.
-	members = slices.Clone(members) // the caller changes them, and may not wait for the list
+	// Omit the leases of serving members, because they may stop gracefully before the next listing.
+	members = slices.Clone(members) // the caller may modify members while the listing still runs
 	serves := func(name string) bool {
 		return slices.ContainsFunc(members, func(m actors.NodeStatus) bool { return m.Name == name && m.Serves() })
 	}
 	listed := d.reads.DoChan(actors.LeasePrefix, func() (any, error) {
 		ctx, cancel := context.WithTimeout(d.node.killed, leaseListAge)
 		defer cancel()
-		// Each name that a node ever had keeps its lease, so they are read only after a change.
+		// Every node name ever used keeps its lease, so read the leases only if their versions changed.
 		versions, err := d.node.records.ListVersions(ctx, actors.LeasePrefix, "", maxLeases)
 		versions = slices.DeleteFunc(versions, func(l storage.Listed) bool { return serves(strings.TrimPrefix(l.Key, actors.LeasePrefix)) })
 		if err != nil || slices.EqualFunc(versions, d.versions, func(a, b storage.Listed) bool { return a == b && a.Version != "" }) {

@@ -30,17 +30,17 @@ import (
 	"godwit/transfer/place"
 )
 
-// Severity says how much a finding matters.
+// Severity is the severity of a finding.
 type Severity string
 
-// The severities.
+// The severity levels.
 const (
 	SeverityOK      Severity = "ok"
 	SeverityWarning Severity = "warning"
 	SeverityError   Severity = "error"
 )
 
-// Finding is the result of one check of Doctor.
+// Finding is the result of one Doctor check.
 type Finding struct {
 	// Area is the subject of the check: "configuration", "addresses", "data dir", "state store",
 	// "nodes", "records", "remotes", "teams", "objects in …" or "files in …".
@@ -110,8 +110,7 @@ func (d *doctor) add(area, check string, severity Severity, detail string) {
 	d.report.Findings = append(d.report.Findings, Finding{area, check, severity, detail})
 }
 
-// note adds a finding for err. If err is nil, it adds a successful finding, whose text is the
-// argument well.
+// note adds an error finding for err. If err is nil, it adds an OK finding with the text well.
 func (d *doctor) note(area, check string, err error, well string) {
 	if err != nil {
 		d.add(area, check, SeverityError, err.Error())
@@ -120,7 +119,7 @@ func (d *doctor) note(area, check string, err error, well string) {
 	d.add(area, check, SeverityOK, well)
 }
 
-// probed adds the checks of a probe.
+// probed adds a finding for each check in a probe report.
 func (d *doctor) probed(area string, report probe.Report) {
 	severities := map[probe.Outcome]Severity{probe.Pass: SeverityOK, probe.Warn: SeverityWarning}
 	for _, check := range report.Checks {
@@ -132,7 +131,7 @@ func (d *doctor) probed(area string, report probe.Report) {
 	}
 }
 
-// machine checks the parts of the machine that a node needs when it starts.
+// machine checks the local resources that a node needs to start.
 func (d *doctor) machine(cfg config.Config) {
 	d.files(cfg)
 	d.certificate()
@@ -239,7 +238,7 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 		return
 	}
 	if store, ok := records.(database); ok {
-		d.connections(area, store) // before the probe opens more
+		d.connections(area, store) // before the probe opens more connections
 		d.risks(area, store)
 	}
 	d.probed(area, probe.Records(d.ctx, records, statestore.ProbePrefix))
@@ -251,9 +250,9 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	}
 	sealer, err := secret.FindSealer(cfg.SecretsKeyFile, cfg.DataDir)
 	if sealer == nil && err == nil {
-		sealer, err = secret.NewSealer(make([]byte, secret.KeySize)) // opens nothing, like the key that a node would make
+		sealer, err = secret.NewSealer(make([]byte, secret.KeySize)) // decrypts nothing, like a newly generated key
 	}
-	if err == nil { // otherwise another finding reports the key
+	if err == nil { // otherwise the key error was already reported
 		records = statestore.WithClient(records)
 		d.records(state, records, sealer)
 		d.members(&Node{cfg: cfg, cert: d.cert, tokens: d.tokens, sealer: sealer}, records)
@@ -262,10 +261,10 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	d.formerCluster(cfg.DataDir, records)
 	d.teams(cfg, records)
 	d.roots.Records = records
-	_ = d.roots.Load(d.ctx) // no node has started yet, or another finding reports the record
+	_ = d.roots.Load(d.ctx) // no node has started yet, or the error is reported elsewhere
 }
 
-// database is a state store that can judge the settings of its server.
+// database is a state store that can check its server's settings.
 type database interface {
 	Risks(ctx context.Context) ([]string, error)
 	Capacity(ctx context.Context) (description string, enough bool, err error)
@@ -310,7 +309,7 @@ func (d *doctor) fileRoots(cfg config.Config) {
 		}
 		name := filepath.Join(root, ".godwit-probe-"+rand.Text())
 		d.probed(area, probe.Parts(d.ctx, files, backend.At(place.FileURL(name))))
-		// The store removes the probe if it can. Anything that remains belongs only to this check.
+		// The backend normally removes the probe file. Any leftover was created by this check, so it is safe to remove.
 		_ = os.Remove(name)
 		d.features(area, root)
 	}
@@ -325,7 +324,7 @@ func (d *doctor) features(area, folder string) {
 	}
 }
 
-// feature is something that a file system may have.
+// feature is an optional file system feature.
 type feature struct {
 	name   string
 	there  bool

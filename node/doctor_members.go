@@ -14,10 +14,10 @@ import (
 	"godwit/storage"
 )
 
-// members asks the running nodes of a state store for their warnings, and compares their shared settings
-// with those of self.
+// members queries the running nodes of a state store for their warnings, and compares their shared settings with those
+// of self.
 func (d *doctor) members(self *Node, records storage.RecordStore) {
-	leases, _ := statestore.MemberLeases(d.ctx, records) // another finding reports a store that cannot be read
+	leases, _ := statestore.MemberLeases(d.ctx, records) // an unreadable store is reported elsewhere
 	results := make([]*clusterpb.HelloResult, len(leases))
 	failures := make([]error, len(leases))
 	var all sync.WaitGroup

@@ -13,10 +13,10 @@ import (
 	"godwit/storage"
 )
 
-// maxNamedRecords is how many records Doctor names for each severity.
+// maxNamedRecords is how many records Doctor lists by name for each severity.
 const maxNamedRecords = 20
 
-// records reads all records and the indexes of syncs.
+// records checks that all records and sync indexes are readable.
 func (d *doctor) records(state config.StateStore, records storage.RecordStore, sealer *secret.Sealer) {
 	const area = "records"
 	if _, err := records.Get(d.ctx, record.ClusterKey); errors.Is(err, storage.ErrNotFound) {

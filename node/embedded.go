@@ -28,20 +28,20 @@ const (
 	socketFile = "node.sock"
 )
 
-// BackgroundFolder is the folder of package background in a data dir. It holds shell commands, so no transfer
-// may write there.
+// BackgroundFolder is the subfolder of a data folder that package background uses. It holds shell commands, so
+// transfers must not write there.
 const BackgroundFolder = "background"
 
-// While another process is about to serve or to exit, Attach checks again after pauses that grow from
-// firstAttachPause to lastAttachPause. After silentAttach it says what it waits for.
+// While another process's node is starting or stopping, Attach retries with a backoff from firstAttachPause to
+// lastAttachPause. After silentAttach it tells the user what it is waiting for.
 const (
 	firstAttachPause = 2 * time.Millisecond
 	lastAttachPause  = 50 * time.Millisecond
 	silentAttach     = 3 * time.Second
 )
 
-// EmbeddedName is the node name of all processes that share a data dir, so that each process
-// resumes the work of its predecessor.
+// EmbeddedName is the node name used by all processes that share a data folder, so that each one resumes its
+// predecessor's jobs.
 const EmbeddedName = record.LocalNode
 
 // EmbedConfig specifies the data dir to share, and the settings to use if this process runs its
@@ -53,10 +53,10 @@ type EmbedConfig struct {
 	// Version is shown to users; Logger may be nil.
 	Version string
 	Logger  *slog.Logger
-	// Slots and MemoryBudget are as in [config.Config], but Slots limits only the work of this attachment.
+	// Slots and MemoryBudget are as in [config.Config], but Slots limits only this attachment's transfers.
 	Slots        int
 	MemoryBudget config.ByteSize
-	// Login, if not nil, returns the user's login at a host that a mirror or redirect leads to.
+	// Login, if not nil, returns the user's credentials for a host reached through a mirror or redirect.
 	Login func(host string) (name, password string, ok bool)
 	// Netrc is the path of the file that Login reads.
 	Netrc string
@@ -64,23 +64,23 @@ type EmbedConfig struct {
 	Cookies Cookies
 	// SSH is the user's ssh setup.
 	SSH SSH
-	// Group, unless it is 0, takes the place of the primary group of this process; see [attach.View.WithGroup].
+	// Group, unless it is 0, replaces this process's primary group; see [attach.View.WithGroup].
 	Group int
-	// Library is set for a program other than godwit. Such a program always runs the node itself, and
-	// fails with [ErrInUse] if it cannot. Its node resumes unfinished work and follows schedules as a
-	// service does, and leaves crash reports and the service manager to the program.
+	// Library is set for a program other than godwit. Such a program always runs the node itself, and fails with
+	// [ErrInUse] if it cannot. Its node resumes unfinished jobs and runs schedules like a service, but leaves crash
+	// reports and service manager notifications to the program.
 	Library bool
-	// Keeper is the name of this process if it follows background work. HandsOverTo is the name of the
-	// background worker that takes the work of this process, and runs it with the background worker's own settings.
+	// Keeper is this process's name if it is a background worker. HandsOverTo is the name of the background worker that
+	// takes over this process's jobs. They then run with that worker's settings.
 	Keeper, HandsOverTo string
 	// LeaveToBackgroundWorker, if not nil, is called before each attempt to attach. While it returns true, this process
-	// does not run the node. Otherwise the background work would be stopped and restarted when this process ends.
+	// does not host the node. If it did, background jobs would be stopped and restarted when it exits.
 	LeaveToBackgroundWorker func(context.Context) (bool, error)
-	// Waiting, if not nil, is called once with a sentence for the user if the node does not respond.
+	// Waiting, if not nil, is called once with a message for the user if the node does not respond.
 	Waiting func(why string)
 }
 
-// ErrInUse reports that a library cannot have a data dir to itself.
+// ErrInUse is returned if a library cannot get exclusive use of a data folder.
 var ErrInUse = errors.New("data folder is in use")
 
 // AttachedURL is the URL of the API for the client of an [Attachment].
@@ -90,19 +90,19 @@ const AttachedURL = "http://localhost"
 type Attachment struct {
 	client *http.Client
 	closed chan struct{}
-	// stop ends the node or, if another process runs the node, only detaches from it.
+	// stop stops the node or, if another process runs the node, only detaches from it.
 	stop context.CancelFunc
 	// callers is nil unless the node runs in this process.
 	callers *attach.Registry
-	// err is why the node in this process ended. It is set before closed is closed.
+	// err is the exit error of the node in this process. It is set before closed is closed.
 	err error
 }
 
-// Attach connects to the single node that all processes on a data dir share. The first process runs
-// the node, and the others use it through a socket. When the process that runs the node ends, the
-// Closed channel is closed, and the next process to call Attach runs the node.
+// Attach connects to the single node that all processes on a data folder share. The first process runs the node, and
+// the others use it through a socket. When the hosting process exits, the Closed channel is closed, and the next
+// process to call Attach runs the node.
 //
-// Attach waits for a node that is starting or stopping, until ctx ends.
+// Attach waits for a node that is starting or stopping, until ctx is done.
 func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 	settings, secrets := cfg.ownSettings()
 	return attachWith(ctx, cfg, settings, secrets)
@@ -120,7 +120,7 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 	if err != nil {
 		return nil, err
 	}
-	if cfg.MemoryBudget == 0 { // a program that states a budget knows its memory best
+	if cfg.MemoryBudget == 0 { // an explicit budget overrides the memory limit check
 		full.Memory = config.OwnMemory()
 	}
 	if err := os.MkdirAll(full.DataDir, 0o700); err != nil {
@@ -154,7 +154,7 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 		}
 		if lock != nil {
 			silence.Stop()
-			full.Slots = max(full.Slots, config.DefaultSlots) // a lower limit is only for the work of this process
+			full.Slots = max(full.Slots, config.DefaultSlots) // a lower limit applies only to this process's transfers
 			r := role{foreground: true, backgroundWorker: cfg.Keeper != "", lock: lock}
 			return host(ctx, full, r, settings, secrets, socket)
 		}
@@ -168,7 +168,7 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 	}
 }
 
-// lockToHost returns the lock of the data dir, or nil if another process runs the node or is about to.
+// lockToHost acquires the data folder's lock. It returns nil if another process runs the node or is about to.
 func (cfg *EmbedConfig) lockToHost(ctx context.Context, dataDir string) (io.Closer, error) {
 	if cfg.LeaveToBackgroundWorker != nil {
 		if leave, err := cfg.LeaveToBackgroundWorker(ctx); leave || err != nil {
@@ -182,7 +182,7 @@ func (cfg *EmbedConfig) lockToHost(ctx context.Context, dataDir string) (io.Clos
 	return lock, nil
 }
 
-// joinHolder joins the node at the socket that this process would use, or else at the one that its holder names.
+// joinHolder joins the node at the default socket, or else at the socket named in the lock file.
 func joinHolder(ctx context.Context, dataDir, socket string, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
 	a, err := join(ctx, socket, settings, secrets)
 	if err == nil {
@@ -195,7 +195,7 @@ func joinHolder(ctx context.Context, dataDir, socket string, settings attach.Set
 	return join(ctx, named, settings, secrets)
 }
 
-// host runs the node in this process. It takes ownership of the lock of r.
+// host runs the node in this process. It takes ownership of r.lock.
 func host(ctx context.Context, cfg config.Config, r role, settings attach.Settings, secrets attach.Secrets, socket string) (*Attachment, error) {
 	r.lock = announceHolder(cfg.DataDir, socket, r.lock)
 	listener, err := listenPrivate(socket)
@@ -243,8 +243,8 @@ func host(ctx context.Context, cfg config.Config, r role, settings attach.Settin
 	}
 }
 
-// clearSpool removes the partial sources that a killed process has left in the spool. Only the
-// holder of the lock spools there.
+// clearSpool removes partial spool files left by a killed process. That is safe because only the lock holder writes to
+// the spool.
 func clearSpool(folder string) error {
 	entries, err := os.ReadDir(folder)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -259,10 +259,10 @@ func clearSpool(folder string) error {
 	return err
 }
 
-// join uses the node of another process, if it is ready.
+// join connects to another process's node, if it is ready.
 func join(ctx context.Context, socket string, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	defer context.AfterFunc(ctx, stop)() // until it has joined
+	defer context.AfterFunc(ctx, stop)() // ctx applies only until join returns
 	plain := socketTransport(socket)
 	a := &Attachment{client: &http.Client{Transport: plain}, closed: make(chan struct{}), stop: stop}
 	serve, err := a.introduce(runCtx, plain, settings, secrets)
@@ -281,12 +281,13 @@ func join(ctx context.Context, socket string, settings attach.Settings, secrets 
 	return a, nil
 }
 
-// errOutdatedHolder refuses a node that cannot receive the settings of a command. That node would use its own.
+// errOutdatedHolder is returned for a node that is too old to accept a command's settings. That node would use its own
+// settings instead.
 var errOutdatedHolder = errcode.Errorf(errcode.NodeOutdated,
 	"data folder is in use by a much older version of godwit: wait for it to exit, or choose another folder with --data-dir")
 
-// introduce opens a connection that stays open until ctx or the node ends, and sends the settings
-// of this process. The returned function serves the connection until it ends.
+// introduce opens a connection and sends this process's settings. The connection stays open until ctx is done or the
+// node stops. The returned function serves it until then.
 func (a *Attachment) introduce(ctx context.Context, plain transport, settings attach.Settings, secrets attach.Secrets) (func(context.Context), error) {
 	stream, err := a.call(ctx, api.AttachPath, http.Header{"Connection": {"Upgrade"}, "Upgrade": {attach.Protocol}})
 	if err != nil {
@@ -327,11 +328,10 @@ func (a *Attachment) call(ctx context.Context, path string, header http.Header) 
 	return resp.Body, nil
 }
 
-// HTTPClient sends requests for [AttachedURL] to the node.
+// HTTPClient returns a client that sends requests for [AttachedURL] to the node.
 func (a *Attachment) HTTPClient() *http.Client { return a.client }
 
-// Hosting reports whether the node runs in this process, so that the node's work ends with the
-// process.
+// Hosting reports whether the node runs in this process, in which case its jobs stop when the process exits.
 func (a *Attachment) Hosting() bool { return a.callers != nil }
 
 // Guests returns how many other processes use the node in this process.
@@ -342,7 +342,7 @@ func (a *Attachment) Guests() int {
 	return a.callers.Guests()
 }
 
-// Closed returns a channel that is closed when the node has ended, cleanly or not.
+// Closed returns a channel that is closed when the node stops, cleanly or not.
 func (a *Attachment) Closed() <-chan struct{} { return a.closed }
 
 // Close stops the node if it runs in this process. The node halts and records its transfers, and

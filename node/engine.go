@@ -5,9 +5,8 @@ import (
 	"godwit/node/api"
 )
 
-// engine adapts the actors system to the API. The API starts listening before the system exists, so
-// that a node responds while it is still loading many transfers. The API does not call the engine
-// until the node has started.
+// engine adapts the actor system to the API. The API starts listening before the system exists, so that a node responds
+// while it is still loading many transfers. The API does not call the engine until the node has started.
 type engine struct {
 	*actors.System
 	syncs actors.Syncs

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fileFeatures probes a folder for the file system features that results can use.
+// fileFeatures probes a folder for the optional file system features that the file backend can use.
 func fileFeatures(folder string) []feature {
 	nameless := feature{name: "nameless files", detail: "unnamed temporary files (O_TMPFILE) are supported"}
 	fd, err := unix.Open(folder, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600)

@@ -11,13 +11,13 @@ import (
 	"godwit/storage"
 )
 
-// An empty state store looks like a first start, even if the database was lost or --state-store has changed.
-// Only the data folder shows that the node had work. The node runs anyway, and keeps what it last saw of
-// its former cluster in formerFile. It warns until it is back in that cluster, or the file is deleted.
+// An empty state store looks like a first start, even if the database was lost or --state-store was changed. Only the
+// data folder shows that the node had jobs. The node runs anyway, and saves the last known state of its former cluster
+// in formerFile. It warns until it rejoins that cluster or the file is deleted.
 const formerFile = "former-cluster.json"
 
-// formerCluster returns the id of the cluster that the node of a data folder has left behind, or would leave behind
-// in a store with the given cluster. It returns "" if there is none, or if the node has moved to a cluster with work.
+// formerCluster returns the ID of the cluster that a data folder's node left, or would leave by using a store with the
+// given cluster ID. It returns "" if there is none, or if the node moved to a cluster that has jobs.
 func formerCluster(ctx context.Context, folder, cluster string, records storage.RecordStore) (string, error) {
 	kept := readFacts(folder, formerFile).Cluster
 	former := cmp.Or(kept, readFacts(folder, lastSeenFile).Cluster)
@@ -27,7 +27,7 @@ func formerCluster(ctx context.Context, folder, cluster string, records storage.
 	case kept != "":
 		return kept, nil
 	}
-	// Another node may have founded the cluster a moment ago, so its age proves nothing.
+	// Another node may have just created the cluster, so check for jobs instead of relying on its age.
 	if hasWork, err := statestore.HasWork(ctx, records); hasWork || err != nil {
 		return "", err
 	}
@@ -38,7 +38,7 @@ func formerCluster(ctx context.Context, folder, cluster string, records storage.
 func (n *Node) keepFormerCluster(ctx context.Context, cluster string) error {
 	folder := n.cfg.DataDir
 	former, err := formerCluster(ctx, folder, cluster, n.records)
-	// A rename fails only in a folder in which the node could not have taken its lock.
+	// Ignore errors: a rename can fail only in a folder that the node could not have locked either.
 	switch kept := readFacts(folder, formerFile).Cluster; {
 	case kept == cluster:
 		_ = os.Rename(filepath.Join(folder, formerFile), filepath.Join(folder, lastSeenFile))
@@ -62,7 +62,8 @@ func lacksCluster(former string) string {
 		"then either fix state-store, or restore the previous state ('godwit state export', then import with --replace) and keep its secrets key"
 }
 
-// formerCluster warns before a node starts on a store that lacks its cluster. A running node warns by itself.
+// formerCluster warns if the node would start on a store that does not contain its cluster. A running node reports this
+// itself.
 func (d *doctor) formerCluster(folder string, records storage.RecordStore) {
 	cluster, _ := statestore.ClusterID(d.ctx, records) // a new store has none
 	if former, _ := formerCluster(d.ctx, folder, cluster, records); former != "" && !serviceRuns(folder) {

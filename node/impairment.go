@@ -10,7 +10,7 @@ import (
 	"godwit/node/config"
 )
 
-// reportImpairments shows which members cannot work: in the log, the metrics and the readiness, and to
+// reportImpairments reports degraded members in the log, the metrics and the readiness check, and saves them for
 // Doctor. The caller holds m.mu.
 func (m *member) reportImpairments(t *actors.Topology) {
 	n := m.node
@@ -46,7 +46,7 @@ func (m *member) reportImpairments(t *actors.Topology) {
 	}
 }
 
-// sidelinedBy returns the impairment for which a member gets no shards, or "". t may be nil.
+// sidelinedBy returns the impairment that excludes a member from shard placement, or "". t may be nil.
 func sidelinedBy(t *actors.Topology, name string) placement.Impairment {
 	if t == nil || !t.Sidelined(t.Member(name)) {
 		return ""
@@ -54,8 +54,8 @@ func sidelinedBy(t *actors.Topology, name string) placement.Impairment {
 	return t.Member(name).Impairment
 }
 
-// impairments reports the faults that the node on the data folder sees, if one is running. Only its own
-// fault is an error.
+// impairments reports the faults seen by the node that is running on the data folder, if any. Its own fault is an
+// error; those of other nodes are warnings.
 func (d *doctor) impairments(cfg config.Config) {
 	if !serviceRuns(cfg.DataDir) {
 		return

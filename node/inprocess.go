@@ -7,8 +7,8 @@ import (
 	"net/http"
 )
 
-// inProcess calls the API of a node in this process directly, because a socket accounts for most of
-// the cost of a short call. Streams, and calls to a node that has ended, use the socket.
+// inProcess calls the API handler of a node in this process directly, because the socket accounts for most of the cost
+// of a short call. Streams, and calls made after the node stopped, use the socket.
 type inProcess struct {
 	*http.Transport
 	handler http.Handler
@@ -40,7 +40,7 @@ func (t *inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer.response(r), nil
 }
 
-// recorder is an [http.ResponseWriter] that keeps what is written.
+// recorder is an [http.ResponseWriter] that buffers the response.
 type recorder struct {
 	header http.Header
 	status int

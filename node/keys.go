@@ -20,20 +20,20 @@ import (
 )
 
 const (
-	// helloText is the text that is sealed to check that nodes can open each other's secrets.
-	// helloName is the name under which it is sealed, which binds it to this purpose.
+	// helloText is encrypted to check that nodes can decrypt each other's secrets. helloName is the name under which it
+	// is encrypted, which binds it to this purpose.
 	helloName, helloText = "hello", "godwit"
-	// keyCheckTimeout bounds the checks of keys that were read again.
+	// keyCheckTimeout is the timeout for checking reloaded keys.
 	keyCheckTimeout = 30 * time.Second
 )
 
-// keyFile returns the path of the secrets keys.
+// keyFile returns the path of the secrets key file.
 func (n *Node) keyFile() string {
 	return cmp.Or(n.cfg.SecretsKeyFile, filepath.Join(n.cfg.DataDir, secret.KeyFile))
 }
 
-// checkKeys compares the keys with the state store. The node of a command runs with any keys, because
-// its next transfer needs none of the old records.
+// checkKeys checks the keys against the state store. A command's node accepts any keys, because its next transfer does
+// not need the old records.
 func (n *Node) checkKeys(ctx context.Context) error {
 	err := statestore.LoadKeyHistory(ctx, n.records, n.sealer)
 	if err == nil && !n.role.foreground {
@@ -45,8 +45,8 @@ func (n *Node) checkKeys(ctx context.Context) error {
 	return err
 }
 
-// reloadKeys reads the secrets keys again. New keys open records at once. The node changes the key with
-// which it seals, or drops a key, only if it could start with the new file.
+// reloadKeys reloads the secrets keys. New keys can decrypt records immediately. The node switches its encryption key,
+// or drops a key, only if it could start with the new file.
 func (n *Node) reloadKeys() error {
 	next, err := secret.FindSealer(n.keyFile(), "")
 	if err != nil {
@@ -75,14 +75,13 @@ func (n *Node) reloadKeys() error {
 	return statestore.LoadKeyHistory(ctx, n.records, n.sealer)
 }
 
-// keyHello returns a hello that says which keys a sealer has.
+// keyHello returns a Hello message that lists a sealer's keys.
 func keyHello(sealer *secret.Sealer) (*clusterpb.Hello, error) {
 	sealed, err := sealer.Seal(helloName, []byte(helloText))
 	return &clusterpb.Hello{Sealed: sealed, Keys: sealer.KeyIDs(), Marker: markerPrefix, Format: record.NewestFormat}, err
 }
 
-// checkKeys returns an error unless all other members can work with a node that has the keys of sealer.
-// m may be nil.
+// checkKeys returns an error unless the keys of sealer are compatible with those of all other members. m may be nil.
 func (m *member) checkKeys(ctx context.Context, sealer *secret.Sealer) error {
 	hello, err := keyHello(sealer)
 	if err != nil {
@@ -100,7 +99,7 @@ func (m *member) checkKeys(ctx context.Context, sealer *secret.Sealer) error {
 	return nil
 }
 
-// sharesKeys reports whether this node and the sender of a hello can open what the other one seals.
+// sharesKeys reports whether this node and the sender of a Hello can decrypt each other's secrets.
 func (n *Node) sharesKeys(hello *clusterpb.Hello) bool {
 	text, err := n.sealer.Open(helloName, hello.GetSealed())
 	ours := n.sealer.SealingKey()
@@ -108,7 +107,7 @@ func (n *Node) sharesKeys(hello *clusterpb.Hello) bool {
 	return err == nil && string(text) == helloText && theyOpen
 }
 
-// compareKeys returns an error if a member and this node cannot open each other's secrets.
+// compareKeys returns an error if a member and this node cannot decrypt each other's secrets.
 func compareKeys(node string, hello *clusterpb.Hello, res *clusterpb.HelloResult) error {
 	ours := hello.GetKeys()
 	theirs := res.GetKeys()

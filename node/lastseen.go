@@ -13,25 +13,25 @@ import (
 	"godwit/actors/record"
 )
 
-// lastSeenFile, in the data folder of a service, has a storeFacts. It is replaced through lastSeenDraft.
+// lastSeenFile, in a service's data folder, holds a storeFacts. It is replaced by renaming lastSeenDraft.
 const (
 	lastSeenFile  = "last-seen.json"
 	lastSeenDraft = lastSeenFile + ".new"
 )
 
-// storeFacts is what a node has last seen in the state store of a cluster.
+// storeFacts is the cluster state that a node last saw in the state store.
 type storeFacts struct {
 	Cluster, Node string
 	Lease         actors.LeasePosition
-	// Renewed is when Lease was written. It is zero in files of 0.9.0.
+	// Renewed is when Lease was written. It is zero in files from version 0.9.0.
 	Renewed time.Time
 	Revoked []record.Fingerprint
 	// Troubles has the faults of members by name, for Doctor. The next process ignores them.
 	Troubles map[string]string `json:",omitempty"`
 }
 
-// lastSeen keeps storeFacts for the next process, which recognizes by them a store that has gone back in
-// time. The file is not flushed, because a node also works without it. It is safe for concurrent use.
+// lastSeen saves storeFacts so that the next process can detect a state store rollback. The file is not synced to disk,
+// because a node also works without it. It is safe for concurrent use.
 type lastSeen struct {
 	folder  string
 	changed chan struct{}
@@ -54,7 +54,7 @@ func (l *lastSeen) load(cluster, node string) {
 	l.update(func() { l.facts = facts })
 }
 
-// readFacts returns the zero value if a file in a folder is missing or damaged.
+// readFacts reads a storeFacts file. It returns the zero value if the file is missing or damaged.
 func readFacts(folder, name string) (facts storeFacts) {
 	text, err := os.ReadFile(filepath.Join(folder, name))
 	if err != nil || json.Unmarshal(text, &facts) != nil {
@@ -111,7 +111,7 @@ func (l *lastSeen) save() error {
 	if facts.Cluster == "" { // the file was not loaded
 		return nil
 	}
-	text, _ := json.Marshal(facts) // of strings and numbers
+	text, _ := json.Marshal(facts) // cannot fail
 	draft := filepath.Join(l.folder, lastSeenDraft)
 	if err := os.WriteFile(draft, text, 0o600); err != nil {
 		return err

@@ -43,8 +43,8 @@ func lockDataDir(dir string) (io.Closer, error) {
 // serviceRuns reports whether `serve` runs on a data dir.
 func serviceRuns(dir string) bool { return isLocked(filepath.Join(dir, serveLock)) }
 
-// isLocked probes a lock file with a shared lock, which other probes do not take for an owner. It does
-// not create the file, because the node may run as another user.
+// isLocked reports whether a lock file is locked. It probes with a shared lock, so that concurrent probes do not
+// mistake each other for an owner. It does not create the file, because the node may run as another user.
 func isLocked(path string) bool {
 	f, err := os.Open(path)
 	if err != nil {
@@ -55,7 +55,7 @@ func isLocked(path string) bool {
 	return err == nil && !free
 }
 
-// lockAll keeps both commands and `serve` from running a node on a data dir, or fails with [ErrInUse].
+// lockAll prevents both commands and `serve` from running a node on a data folder, or fails with [ErrInUse].
 func lockAll(dir string) (io.Closer, error) {
 	var held locks
 	for _, name := range []string{serveLock, lockFile} {
@@ -71,7 +71,7 @@ func lockAll(dir string) (io.Closer, error) {
 	return held, nil
 }
 
-// locks are released together.
+// locks is a set of locks that are released together.
 type locks []io.Closer
 
 func (l locks) Close() (err error) {
@@ -81,7 +81,7 @@ func (l locks) Close() (err error) {
 	return err
 }
 
-// How long tryLock waits for the probes of [isLocked] to end, and how often it tries.
+// tryLock waits up to probeLockTimeout for [isLocked] probes to finish, and retries every probeLockPoll.
 const (
 	probeLockTimeout = 2 * time.Second
 	probeLockPoll    = 5 * time.Millisecond
@@ -111,6 +111,6 @@ func tryLock(path string) (io.Closer, error) {
 
 type fileLock struct{ file *os.File }
 
-// Close unlocks the file first, because a child process that is being started shares the open file, and would
-// keep it locked for a moment.
+// Close unlocks the file before closing it, because a child process that is starting shares the open file and would
+// briefly keep it locked.
 func (l fileLock) Close() error { return errors.Join(disk.Unlock(l.file), l.file.Close()) }

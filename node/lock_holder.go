@@ -31,8 +31,9 @@ func Niceness() (nice int) {
 	return nice
 }
 
-// IgnoredSetting warns of a setting of this process that the node of a data dir cannot apply, or returns "". A process
-// cannot raise its priority again. Lesser differences than that of the program nice are usual, as for jobs of zsh.
+// IgnoredSetting returns a warning if the data folder's node runs at a much lower CPU priority than this process, or
+// "". A process cannot raise its priority again. Differences smaller than the nice command's default are common, as
+// with zsh background jobs, and are ignored.
 func IgnoredSetting(dataDir string) string {
 	h := readHolder(dataDir)
 	if h.Nice < max(Niceness(), 0)+10 {
@@ -42,13 +43,13 @@ func IgnoredSetting(dataDir string) string {
 		"%d); wait for it to finish, or choose another folder with --data-dir", h.PID, h.Nice)
 }
 
-// announceHolder describes this process in the lock file, which it must hold. Closing the result
-// removes the description and then closes lock.
+// announceHolder writes this process's details to the lock file, which it must hold. Closing the result clears them and
+// then closes lock.
 func announceHolder(dataDir, socket string, lock io.Closer) io.Closer {
 	machine, _ := os.Hostname()
 	text, _ := json.Marshal(holder{Machine: machine, PID: os.Getpid(), Socket: socket, Nice: Niceness()})
 	path := filepath.Join(dataDir, lockFile)
-	_ = os.WriteFile(path, text, 0o600) // a full disk must not keep a command from deleting transfers
+	_ = os.WriteFile(path, text, 0o600) // a full disk must not prevent a command from deleting transfers
 	return announced{path, lock}
 }
 
@@ -62,16 +63,16 @@ func (a announced) Close() error {
 	return a.lock.Close()
 }
 
-// readHolder returns the zero value if the holder has not described itself.
+// readHolder reads the lock holder's details. It returns the zero value if there are none.
 func readHolder(dataDir string) (h holder) {
 	if text, err := os.ReadFile(filepath.Join(dataDir, lockFile)); err == nil {
-		_ = json.Unmarshal(text, &h) // a description that is still being written is read again
+		_ = json.Unmarshal(text, &h) // a partially written file is read again later
 	}
 	return h
 }
 
-// trustedSocket returns the holder's socket, or an error if another user could have created it. A
-// command sends its secrets there, and the description may be that of a process that was killed.
+// trustedSocket returns the holder's socket, or an error if another user could have created it. Commands send their
+// secrets to the socket, and the lock file may be left over from a killed process.
 func (h holder) trustedSocket() (string, error) {
 	if h.Socket == "" {
 		return "", errors.New("lock file contains no socket path")
@@ -79,7 +80,7 @@ func (h holder) trustedSocket() (string, error) {
 	return h.Socket, checkPrivate(filepath.Dir(h.Socket))
 }
 
-// whyWaiting explains why a command cannot use the node of the holder.
+// whyWaiting explains why a command cannot use the holder's node.
 func (h holder) whyWaiting(dataDir string) string {
 	const otherFolder = "choose another folder with --data-dir"
 	switch machine, _ := os.Hostname(); {

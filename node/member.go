@@ -26,29 +26,29 @@ import (
 )
 
 const (
-	// holdTime is how long a node that returns after a crash is given no work, so that a flapping
-	// node does not move its shards each time. It doubles up to maxHoldTime each time that the process
-	// loses its lease again within steadyTime.
+	// holdTime is how long a node that rejoins after a crash gets no shards, so that a flapping node does not cause
+	// shard moves each time. It doubles, up to maxHoldTime, each time the process loses its lease again within
+	// steadyTime.
 	holdTime    = 5 * time.Second
 	maxHoldTime = 40 * time.Second
 	steadyTime  = 2 * time.Minute
-	// established is how long before this node another member must have started, to count as
-	// evidence that the cluster kept running without this node.
+	// established is how much earlier than this node another member must have started to show that the cluster kept
+	// running without this node.
 	established = 10 * time.Second
 	// wireVersion distinguishes incompatible versions of godwit. It increases with the record
 	// format, and also by one when requests are added that the previous version cannot serve.
 	wireVersion = record.Format + 1
-	// freePort replaces a default address that is in use. Other nodes find the port in the lease.
+	// freePort replaces a default address that is in use. Other nodes find the actual port in the lease.
 	freePort = "127.0.0.1:0"
 )
 
-// member represents this node in its cluster. It supplies the node's identity for gossip and for
-// messages between nodes, and tells the actors about the other members.
+// member represents this node in its cluster. It supplies the node's identity for gossip and for messages between
+// nodes, and notifies the actors of membership changes.
 type member struct {
 	node   *Node
 	server *peers.Server
 	client *peers.Client
-	// paths sends calls with client, and knows which of them fail.
+	// paths sends calls through client, and tracks which members are unreachable.
 	paths *reach.Members
 	// remoteAddr is where other nodes reach the server.
 	remoteAddr string
@@ -57,24 +57,23 @@ type member struct {
 
 	mu   sync.Mutex
 	self actors.Self
-	// admitted means that the node holds its lease and can be given work. held means that the node
-	// has rejoined the cluster and is given no work yet; see holdTime. leaving means that the node
-	// is about to stop.
+	// admitted is set once the node holds its lease and can be assigned shards. held is set while a node that rejoined
+	// the cluster gets no shards; see holdTime. leaving is set when the node is about to stop.
 	admitted, held, leaving bool
-	// holding is the incarnation for which the hold has begun. lastHold is the duration of the last
-	// hold, and holdEnd its end.
+	// holding is the incarnation for which the hold started. lastHold is the duration of the last hold, and holdEnd is
+	// when it ends.
 	holding  string
 	lastHold time.Duration
 	holdEnd  time.Time
 
-	// topology is the latest topology of gossip with the impairments of all members, kept for a system that
-	// starts later.
+	// topology is the latest gossip topology, extended with the members' impairments. It is kept for an actor system
+	// that starts later.
 	topology *actors.Topology
-	// gossiped is that topology as gossip has reported it.
+	// gossiped is the unmodified topology from gossip.
 	gossiped cluster.Topology
 
 	clusterID string
-	// running ends when the member is closed.
+	// running is canceled when the member is closed.
 	running context.Context
 	stop    context.CancelFunc
 	ending  sync.Once
@@ -83,7 +82,7 @@ type member struct {
 
 var _ actors.Peers = (*member)(nil)
 
-// openMember starts listening for other nodes. It returns nil for the node of a command, which has no peers.
+// openMember starts listening for other nodes. It returns nil for a command's node, which has no peers.
 func (n *Node) openMember(incarnation string) (*member, error) {
 	if n.role.foreground {
 		return nil, nil
@@ -107,8 +106,9 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 	return m, nil
 }
 
-// needsFreePort reports whether err means that a node without cluster settings found a default port in use. The
-// process at that port may be a node on the same state store, so this node must not run without a port.
+// needsFreePort reports whether err means that a node without cluster settings found a default port in use. The process
+// on that port may be a node with the same state store, so this node must pick another port instead of running without
+// one.
 func (n *Node) needsFreePort(err error) bool {
 	return n.cfg.Standalone() && errors.Is(err, syscall.EADDRINUSE)
 }
@@ -123,7 +123,7 @@ func withPort(configured string, listener net.Listener) string {
 	return net.JoinHostPort(host, strconv.Itoa(listener.Addr().(*net.TCPAddr).Port))
 }
 
-// handle responds to requests of other nodes.
+// handle responds to requests from other nodes.
 func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
 	switch kind {
 	case kindHello:
@@ -141,13 +141,13 @@ func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]
 	case kindUsed:
 		return m.onUsed()
 	case kindTeams:
-		_ = m.node.teams.Reload(ctx) // the node reads the record again when it needs it
+		_ = m.node.teams.Reload(ctx) // on failure, the record is read again when it is needed
 		return nil, nil
 	}
 	if system := m.system.Load(); system != nil {
 		return system.Serve(ctx, from, kind, body)
 	}
-	return nil, record.NotHere("") // it has not started
+	return nil, record.NotHere("") // the actor system has not started
 }
 
 // Call implements [actors.Peers].
@@ -171,14 +171,14 @@ func (m *member) exchange(ctx context.Context, to actors.Member, kind string, re
 	return proto.Unmarshal(body, res)
 }
 
-// SetLoad reports the load of this node to the others.
+// SetLoad reports this node's load to the other nodes.
 func (m *member) SetLoad(load placement.Load) {
 	if m.system.Load() != nil && m.gossip != nil {
 		m.gossip.SetLoad(load)
 	}
 }
 
-// Loads returns the loads that the members have reported.
+// Loads returns the loads reported by the members.
 func (m *member) Loads() map[string]placement.Load {
 	if m.system.Load() == nil || m.gossip == nil {
 		return nil
@@ -186,7 +186,7 @@ func (m *member) Loads() map[string]placement.Load {
 	return m.gossip.Loads()
 }
 
-// became records the node's new identity. It does not block.
+// became records the node's new identity and role. It does not block.
 func (m *member) became(self actors.Self) {
 	m.mu.Lock()
 	m.self = self
@@ -198,10 +198,10 @@ func (m *member) became(self actors.Self) {
 	m.node.tell()
 }
 
-// tell schedules an announcement to the other nodes.
+// tell schedules a broadcast of this node's metadata.
 func (n *Node) tell() { wake(n.announce) }
 
-// wake sends a signal, unless one is pending.
+// wake sends a signal on c without blocking.
 func wake(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -244,8 +244,8 @@ func (m *member) meta() cluster.Meta {
 	}
 }
 
-// join joins the cluster and verifies that the node belongs to it. The node has no lease yet, so a
-// refusal here disturbs no other node.
+// join joins the cluster and verifies that the node belongs to it. The node has no lease yet, so a rejection here does
+// not affect other nodes.
 func (m *member) join(ctx context.Context, clusterID string, self actors.Self) error {
 	m.clusterID = clusterID
 	m.self = self
@@ -303,8 +303,8 @@ func (m *member) startGossip(ctx context.Context, addr, contact string) (err err
 	return err
 }
 
-// checkCertificate returns an error if there are other members and they cannot call this node. A node that
-// is alone runs with any certificate, because its transfers do not depend on it.
+// checkCertificate returns an error if there are other members and they would reject this node's certificate. A single
+// node runs with any certificate, because its transfers do not depend on it.
 func (m *member) checkCertificate() error {
 	if m.node.cfg.TLSCA == "" || len(m.others()) == 0 {
 		return nil
@@ -330,7 +330,7 @@ func listenError(key string, err error) *config.Error {
 	}
 }
 
-// joinError names the setting in which a node conflicts with its cluster.
+// joinError converts a join failure to an error that names the conflicting setting.
 func joinError(err error) error {
 	var taken *cluster.NameTakenError
 	var foreign *cluster.ForeignError
@@ -354,7 +354,7 @@ func joinError(err error) error {
 	return fmt.Errorf("join cluster: %w", err)
 }
 
-// admit gives the system its topology, and lets the node be given work.
+// admit passes the topology to the actor system, and makes the node eligible for shards.
 func (m *member) admit(system *actors.System) {
 	if m.gossip == nil {
 		m.system.Store(system)
@@ -369,7 +369,7 @@ func (m *member) admit(system *actors.System) {
 	m.loops.Go(panics.Guard(m.running, func() { m.node.servers.Watch(m.running, m) }))
 	if m.topology != nil {
 		system.SetTopology(*m.topology)
-	} // otherwise the first one is about to come
+	} // otherwise the first topology arrives shortly
 	m.mu.Unlock()
 	m.node.tell()
 }
@@ -389,8 +389,8 @@ func (m *member) keepAnnouncing() {
 	}
 }
 
-// hold decides when a node that has rejoined may be given work again. If the cluster kept running
-// without the node, that is after holdTime. Otherwise it is immediately.
+// hold decides when a node that rejoined becomes eligible for shards again: after holdTime if the cluster kept running
+// without it, and otherwise immediately.
 func (m *member) hold() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -412,8 +412,7 @@ func (m *member) hold() {
 	}
 }
 
-// release lets the node be given work again, unless its incarnation has changed since the hold
-// began.
+// release makes the node eligible for shards again, unless its incarnation changed since the hold began.
 func (m *member) release(incarnation string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -438,7 +437,7 @@ func (m *member) missed() bool {
 	return false
 }
 
-// onTopology passes a new topology on.
+// onTopology handles a new topology from gossip.
 func (m *member) onTopology(t cluster.Topology) {
 	m.mu.Lock()
 	m.gossiped = t
@@ -451,7 +450,8 @@ func (m *member) onTopology(t cluster.Topology) {
 	m.publishTopology()
 }
 
-// publishTopology adds what this node knows of the members to the topology of gossip, and passes the result on.
+// publishTopology marks outdated and unreachable members in the gossip topology, and passes the result to the actor
+// system.
 func (m *member) publishTopology() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -473,7 +473,7 @@ func (m *member) publishTopology() {
 	}
 }
 
-// leave announces to the other nodes that this node is handing over its work.
+// leave announces to the other nodes that this node is handing off its jobs.
 func (m *member) leave() {
 	m.mu.Lock()
 	m.leaving = true
@@ -481,7 +481,7 @@ func (m *member) leave() {
 	m.node.tell()
 }
 
-// close leaves the cluster for good.
+// close leaves the cluster permanently.
 func (m *member) close(ctx context.Context) error {
 	var err error
 	m.ending.Do(func() {
@@ -499,7 +499,7 @@ func (m *member) close(ctx context.Context) error {
 	return err
 }
 
-// failed delivers any error from gossip that forces the node to stop.
+// failed returns a channel that receives any fatal gossip error.
 func (m *member) failed() <-chan error {
 	if m == nil || m.gossip == nil {
 		return nil
@@ -507,7 +507,7 @@ func (m *member) failed() <-chan error {
 	return m.gossip.Failed()
 }
 
-// apiURL returns the URL at which others reach the API.
+// apiURL returns the API's advertised URL.
 func (n *Node) apiURL() string {
 	scheme := "http://"
 	if n.cfg.TLSCert != "" {
@@ -516,8 +516,8 @@ func (n *Node) apiURL() string {
 	return scheme + n.cfg.AdvertisedAddr(n.Addr())
 }
 
-// finishJobs lets the running jobs of a service that cannot resume finish, for at most finishTimeout. Other nodes
-// take the rest meanwhile.
+// finishJobs waits up to finishTimeout for a service's non-resumable jobs to finish. Meanwhile, other nodes take over
+// the remaining jobs.
 func (n *Node) finishJobs(system *actors.System) {
 	ctx, cancel := context.WithTimeout(n.killed, finishTimeout)
 	defer cancel()
@@ -525,7 +525,7 @@ func (n *Node) finishJobs(system *actors.System) {
 	system.Finish(ctx)
 }
 
-// stopSystem hands over the node's work and leaves the cluster, even if ctx has ended.
+// stopSystem hands off the node's jobs and leaves the cluster, even if ctx is done.
 func (n *Node) stopSystem(ctx context.Context, system *actors.System) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), haltTimeout)
 	defer cancel()

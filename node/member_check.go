@@ -17,20 +17,19 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Two nodes that take over from each other must be able to read each other's secrets. A starting node
-// checks this with every member, and refuses to run if the check fails, because it would fail the transfers that
-// other nodes had begun.
+// Nodes that take over each other's jobs must be able to decrypt each other's secrets. A starting node checks this with
+// every member, and exits if the check fails, because it would otherwise fail the transfers that other nodes started.
 
 const (
 	kindHello = "hello"
-	// helloTimeout bounds the request to one member.
+	// helloTimeout is the timeout for a request to one member.
 	helloTimeout = 3 * time.Second
 	// markerPrefix is the name prefix of the marker files with which nodes check that they see the
 	// same folders.
 	markerPrefix = ".godwit-hello-"
 )
 
-// checkMembers sends a hello to every member. Its error describes what to change on this node.
+// checkMembers sends a Hello to every member to check compatibility. Its error describes what to change on this node.
 // Members that do not respond are skipped.
 func (m *member) checkMembers(ctx context.Context) error {
 	n := m.node
@@ -71,7 +70,7 @@ func cleaned(roots []string) []string {
 	return slices.Compact(out)
 }
 
-// onHello responds to a node that starts, or that compares its keys or its file roots.
+// onHello responds to a Hello, which a node sends at startup or to compare keys or file roots.
 func (n *Node) onHello(ctx context.Context, body []byte) ([]byte, error) {
 	var hello clusterpb.Hello
 	if err := proto.Unmarshal(body, &hello); err != nil {
@@ -86,7 +85,7 @@ func (n *Node) onHello(ctx context.Context, body []byte) ([]byte, error) {
 		return nil, fmt.Errorf("invalid marker name %q", hello.GetMarker())
 	}
 	if hello.GetRootsChanged() {
-		_ = n.roots.Load(ctx) // a node reads again as long as it has lost a root
+		_ = n.roots.Load(ctx) // on failure, the node retries for as long as a root is lost
 	}
 	res.RootSeverity = n.roots.Severity(hello.GetRoots())
 	for _, root := range cleaned(hello.GetRoots()) {

@@ -23,7 +23,7 @@ const (
 	kindUsed    = "used"
 )
 
-// ProbingPeers implements [reach.Cluster]. Their order is random.
+// ProbingPeers implements [reach.Cluster]. The peers are in random order.
 func (m *member) ProbingPeers() (names []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -62,7 +62,7 @@ func (m *member) ConnectFrom(ctx context.Context, peer string, to reach.Target) 
 	return m.callProbingPeer(ctx, peer, kindConnect, encodeTarget(to), &emptypb.Empty{})
 }
 
-// UsedBy implements [reach.Cluster]. A probing peer that does not respond names no server.
+// UsedBy implements [reach.Cluster]. It returns nil if the peer does not respond.
 func (m *member) UsedBy(ctx context.Context, peer string) (used []reach.Target) {
 	var res clusterpb.UsedResult
 	_ = m.callProbingPeer(ctx, peer, kindUsed, &emptypb.Empty{}, &res)
@@ -89,7 +89,7 @@ func (m *member) onConnect(ctx context.Context, body []byte) error {
 	return m.Connect(ctx, decodeTarget(&call))
 }
 
-// onUsed tells another member which servers this node uses.
+// onUsed responds with the servers that this node uses.
 func (m *member) onUsed() ([]byte, error) {
 	var res clusterpb.UsedResult
 	for _, to := range m.node.servers.Used() {

@@ -13,17 +13,17 @@ import (
 	"godwit/storage/backend"
 )
 
-// A copy of a state store has the cluster ID and the jobs of the original. A node on the copy would repeat those
-// jobs, or join the original cluster and stall it. A starting node therefore writes a probe record, and asks the
-// running nodes of its cluster to read it. A node that reads its store and finds no probe uses another store.
+// A copy of a state store has the same cluster ID and jobs as the original. A node on the copy would repeat those jobs,
+// or join the original cluster and stall it. A starting node therefore writes a probe record, and asks its cluster's
+// running nodes to read it. If a node can read its store but finds no probe, it uses a different store.
 //
-// A node that does not respond, or cannot read its store, proves nothing. That is why a real restore and a failover
-// of the database start.
+// A node that does not respond, or cannot read its store, is inconclusive. This allows startup after a real restore or
+// a database failover.
 
-// reachTimeout is the longest that the address of a former node delays a start.
+// reachTimeout limits how long an unreachable former node can delay startup.
 const reachTimeout = 2 * time.Second
 
-// checkLeaseHolders returns an error if the nodes that the leases name run on another state store.
+// checkLeaseHolders returns an error if the nodes listed in the leases run on a different state store.
 func (n *Node) checkLeaseHolders(ctx context.Context, clusterID string) error {
 	return n.awaitStore(ctx, func() error {
 		leases, err := statestore.AllMemberLeases(ctx, n.records)
@@ -32,14 +32,15 @@ func (n *Node) checkLeaseHolders(ctx context.Context, clusterID string) error {
 		}
 		var holders []actors.Member
 		for _, lease := range leases {
-			// Unlike the incarnation in the lease, the cluster ID also reaches a node that was restarted after the copy.
+			// Address the node by cluster ID, which, unlike the lease's incarnation, still works if it restarted after
+			// the copy was made.
 			holders = append(holders, actors.Member{Name: lease.GetNode(), Incarnation: clusterID, RemoteAddr: lease.GetRemoteAddr()})
 		}
 		return n.checkSameStore(ctx, holders)
 	})
 }
 
-// checkSameStore returns an error if one of the nodes uses another state store, and none uses that of this node.
+// checkSameStore returns an error if any of the nodes uses a different state store and none uses this node's.
 func (n *Node) checkSameStore(ctx context.Context, nodes []actors.Member) error {
 	if n.sharesStore.Load() || len(nodes) == 0 {
 		return nil
@@ -63,7 +64,7 @@ func (n *Node) checkSameStore(ctx context.Context, nodes []actors.Member) error 
 		case res.GetRevoked():
 			n.sharesStore.Store(true)
 			cancel()
-		case probe.Exists(asking): // a failover may have lost it
+		case probe.Exists(asking): // rules out a probe lost in a failover
 			failure.Store(new(copyError(other)))
 		}
 	})

@@ -15,18 +15,19 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// The leases in the state store have the gossip addresses of the nodes, so a node needs no seeds. It joins only
-// nodes that it has seen renew their leases. The address of a dead node may belong to another cluster by now,
-// and a node on a copy of a state store must not join the nodes of the original.
+// The leases in the state store contain the nodes' gossip addresses, so a node needs no seeds. It joins only nodes
+// whose leases it has seen renewed, because a dead node's address may belong to another cluster, and a node on a copy
+// of a state store must not join the original's nodes.
 //
-// A node that a firewall keeps from the others works as it would in a partition, but is not ready, so that a rollout
-// does not stop the next node. It waits only for nodes that have started before it, so that two never wait for each other.
+// A node that a firewall separates from the others behaves as in a partition, but is not ready, so that a rollout does
+// not proceed to stop the next node. It waits only for nodes that started before it, so that two nodes never wait for
+// each other.
 
-// apartInterval is the time between attempts to join the nodes that run.
+// apartInterval is the time between attempts to join the running nodes.
 const apartInterval = 10 * time.Second
 
-// findContact returns the gossip address of a node that runs, or "". A node that joins before it has a lease
-// is compared with the members, and can still exit without disturbing them.
+// findContact returns the gossip address of a running node, or "". Joining before taking a lease lets this node check
+// its compatibility with the members, and still exit without affecting them.
 func (m *member) findContact(ctx context.Context) (contact string) {
 	if len(m.node.cfg.Join) > 0 {
 		return ""
@@ -34,7 +35,7 @@ func (m *member) findContact(ctx context.Context) (contact string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var first sync.Once
-	leases, _ := m.unjoinedNodes(ctx) // findOthers looks again
+	leases, _ := m.unjoinedNodes(ctx) // findOthers retries later
 	panics.ForEach(ctx, len(leases), leases, func(_ int, lease *recordpb.Lease) {
 		if !m.node.holderIsGone(ctx, lease) && m.isHeld(ctx, lease) {
 			first.Do(func() { contact = lease.GetGossipAddr() })
@@ -44,10 +45,10 @@ func (m *member) findContact(ctx context.Context) (contact string) {
 	return contact
 }
 
-// findOthers joins all nodes that run, after this one has taken its lease. Of two nodes that start together, at
-// least the one that has written its lease last reads the lease of the other.
+// findOthers joins all running nodes, after this node took its lease. If two nodes start together, at least the one
+// that wrote its lease last sees the other's lease.
 func (m *member) findOthers(incarnation string) {
-	// Most nodes find no unjoined node, and are ready at once.
+	// Usually there is no node left to join, so this node is ready immediately.
 	if leases, err := m.unjoinedNodes(m.running); m.gossip == nil || (err == nil && len(leases) == 0) {
 		m.node.readiness.apart.Store(false)
 		return
@@ -61,8 +62,8 @@ func (m *member) findOthers(incarnation string) {
 	}))
 }
 
-// joinUnjoinedNodes reports whether it has joined all nodes that run. After a kill of all nodes, it
-// returns when their leases have expired.
+// joinUnjoinedNodes tries to join all running nodes, and reports whether it succeeded. If all nodes were killed, it
+// returns once their leases expire.
 func (m *member) joinUnjoinedNodes(incarnation string) bool {
 	leases, err := m.unjoinedNodes(m.running)
 	if err != nil {
@@ -96,8 +97,8 @@ func (m *member) unjoinedNodes(ctx context.Context) ([]*recordpb.Lease, error) {
 	}), err
 }
 
-// isHeld watches a lease until it is renewed or has expired, and reports whether it was renewed.
+// isHeld watches a lease until it is renewed or expires, and reports whether it was renewed.
 func (m *member) isHeld(ctx context.Context, lease *recordpb.Lease) bool {
-	held, _ := actors.LeaseIsHeld(ctx, m.node.records, lease) // it fails only if ctx ends
+	held, _ := actors.LeaseIsHeld(ctx, m.node.records, lease) // fails only if ctx is done
 	return held
 }

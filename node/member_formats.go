@@ -16,10 +16,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A node must be able to run every record of its cluster, and to work with every member. It works with
-// nodes of the last release.
+// A node must support the format of every record in its cluster, and be compatible with every member. It is compatible
+// with nodes of the previous release.
 
-// checkFormat returns an error if the state store has records that this version cannot run.
+// checkFormat returns an error if the state store has records in a format that this version does not support.
 func (n *Node) checkFormat(ctx context.Context) error {
 	if err := n.formats.Refresh(ctx); err != nil {
 		return backend.StoreError(err)
@@ -33,8 +33,8 @@ func (n *Node) checkFormat(ctx context.Context) error {
 	return nil
 }
 
-// isOutdated reports whether a node is older than the last release. 0.8.0 has the same record format as 0.9.0, so
-// only its version identifies it.
+// isOutdated reports whether a node is older than the previous release. 0.8.0 has the same record format as 0.9.0, so
+// it is identified by its version.
 func isOutdated(format uint32, version string) bool {
 	return format < record.LastReleaseFormat || strings.HasPrefix(version, "0.8.")
 }
@@ -49,9 +49,9 @@ func checkRelease(other actors.Member) error {
 		other.Name, other.Version, record.LastRelease)
 }
 
-// clusterFormat returns the format that this node asks of all members. A node that is too old and runs anyway,
-// because it started alone, therefore hands over its shards. A node that is still joining must not have that effect
-// on a cluster of such nodes. The caller holds m.mu.
+// clusterFormat returns the record format that this node requires of all members. An outdated node that is running
+// anyway, because it started alone, therefore hands off its shards. A node that is still joining must not have that
+// effect on a cluster of outdated nodes. The caller holds m.mu.
 func (m *member) clusterFormat() uint32 {
 	if !m.admitted {
 		return m.node.formats.Known()
@@ -59,11 +59,11 @@ func (m *member) clusterFormat() uint32 {
 	return max(m.node.formats.Known(), record.LastReleaseFormat)
 }
 
-// refuseOutdated returns the response to a hello that makes a starting node exit if it is older than the last
-// release, and otherwise nil.
+// refuseOutdated returns a Hello response that makes a starting node exit if it is older than the previous release.
+// Otherwise it returns nil.
 //
-// Those versions exit and print a member's text only for a secrets key that they lack, or, if they have no key
-// IDs, for a file root. The reason is therefore sent as a key ID or as a root.
+// Those versions exit and print text from a member only for a missing secrets key or, if they have no key IDs, for a
+// file root. The reason is therefore disguised as a key ID or a root.
 func (m *member) refuseOutdated(ctx context.Context, from string, body []byte) *clusterpb.HelloResult {
 	var hello clusterpb.Hello
 	if proto.Unmarshal(body, &hello) != nil || !isOutdated(hello.GetFormat(), m.versionOf(from)) {

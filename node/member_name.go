@@ -15,16 +15,16 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// checkName returns an error if a running process holds the lease of this node's name. lease may be nil.
+// checkName returns an error if a running process holds the lease for this node's name. lease may be nil.
 //
-// A starting node replaces that lease, and its holder then exits. Gossip also refuses a second node of one
-// name, but not if a firewall keeps the two apart.
+// A starting node replaces that lease, which makes its holder exit. Gossip also rejects a second node with the same
+// name, but not if a firewall separates the two.
 func (n *Node) checkName(ctx context.Context, lease *recordpb.Lease) error {
 	addr := lease.GetRemoteAddr()
 	if addr == "" || lease.GetReleased() || n.holderIsGone(ctx, lease) {
 		return nil
 	}
-	// A response is no proof that the process still renews the lease.
+	// A response does not prove that the process still renews the lease.
 	n.cfg.Logger.InfoContext(ctx, "checking whether a previous process with this node name is still running", slog.String("addr", addr))
 	held, err := actors.LeaseIsHeld(ctx, n.records, lease)
 	if held {
@@ -33,15 +33,15 @@ func (n *Node) checkName(ctx context.Context, lease *recordpb.Lease) error {
 	return err
 }
 
-// holderIsGone reports whether a call shows that the holder of a lease has ended. Watching the lease of a dead
-// process takes seconds, which would delay each restart after a crash.
+// holderIsGone calls a lease's holder and reports whether it has evidently exited. This avoids watching a dead
+// process's lease, which takes seconds and would delay each restart after a crash.
 func (n *Node) holderIsGone(ctx context.Context, lease *recordpb.Lease) bool {
 	_, err := n.askHolder(ctx, lease)
 	ownAddr := lease.GetRemoteAddr() == n.cfg.AdvertisedAddr(n.cfg.RemoteAddr)
 	return errors.Is(err, syscall.ECONNREFUSED) || (err != nil && ownAddr)
 }
 
-// askHolder sends a hello to the holder of a lease.
+// askHolder sends a Hello to a lease's holder.
 func (n *Node) askHolder(ctx context.Context, lease *recordpb.Lease) (*clusterpb.HelloResult, error) {
 	return n.sayHello(ctx, actors.Member{Incarnation: lease.GetIncarnation(), RemoteAddr: lease.GetRemoteAddr()})
 }

@@ -22,10 +22,10 @@ const (
 	settingCommands
 )
 
-// sharedSetting is something that all nodes should have in common. A node runs although its value differs.
+// sharedSetting is a setting that should be the same on all nodes. A mismatch only causes a warning.
 type sharedSetting struct {
 	warning, check string
-	// keys names the settings, and effect says what a difference causes.
+	// keys lists the configuration keys, and effect describes the consequence of a mismatch.
 	keys, effect string
 	// hash returns 0 if the member's value is unknown.
 	hash func(*actors.Member) uint32
@@ -44,10 +44,11 @@ func sharedSettings() []sharedSetting {
 	}
 }
 
-// compare returns the names of the members whose value differs from that of self, and how many have the same value.
+// compare returns the names of the members whose value differs from that of self, and the number of members with the
+// same value.
 func (s sharedSetting) compare(self *actors.Member, others []actors.Member) (different []string, same int) {
 	for _, other := range others {
-		// While the secrets key is being changed, equal values have different hashes.
+		// During a secrets key rotation, equal values have different hashes.
 		if other.Settings[settingKey] != self.Settings[settingKey] {
 			other.Settings = placement.Settings{}
 		}
@@ -66,8 +67,8 @@ func (s sharedSetting) differsFrom(nodes []string) error {
 	return fmt.Errorf("%s differ from those on %s (%s): use the same values on all nodes", s.keys, strings.Join(nodes, ", "), s.effect)
 }
 
-// settings returns the hashes that nodes compare. They depend on the secrets key, so that nobody who reads
-// them can test guesses of a token. The order of values does not matter.
+// settings returns the hashes that nodes compare. They are keyed with the secrets key, so they cannot be used to guess
+// a token offline. The order of values does not matter.
 func (n *Node) settings() placement.Settings {
 	key := n.sealer.SigningKeys()[0]
 	hash := func(values []string) uint32 {
@@ -83,11 +84,11 @@ func (n *Node) settings() placement.Settings {
 		}
 	}
 	var networks []string
-	prefixes, _ := config.ParsePrefixes(n.cfg.EgressAllow) // the configuration is valid
+	prefixes, _ := config.ParsePrefixes(n.cfg.EgressAllow) // already validated
 	for _, prefix := range prefixes {
 		networks = append(networks, prefix.String())
 	}
-	// The environment of a command and the URL of a channel may be meant for one machine.
+	// Omit command environments and channel URLs, which may be specific to a machine.
 	commands := slices.Collect(maps.Keys(n.cfg.Channels))
 	for name, command := range n.cfg.Commands {
 		commands = append(commands, fmt.Sprintf("%s %q", name, command.Argv))
@@ -100,8 +101,8 @@ func (n *Node) settings() placement.Settings {
 	}
 }
 
-// warnOfMembers warns of each setting that this node does not share with most members, and if no member takes
-// work. The caller holds m.mu.
+// warnOfMembers raises a warning for each setting in which this node differs from most members, and if all members are
+// drained or cordoned. The caller holds m.mu.
 func (m *member) warnOfMembers() {
 	n := m.node
 	self := m.gossiped.Member(n.cfg.Name)
@@ -116,7 +117,7 @@ func (m *member) warnOfMembers() {
 		}
 		n.warn(setting.warning, err)
 	}
-	// A node that is stopping also announces that it drains, so only the role of this one counts.
+	// A stopping node also announces that it is draining, so check this node's role instead of its gossip state.
 	excused := m.self.Role.Draining || m.self.Role.Cordoned
 	var err error
 	if excused && !slices.ContainsFunc(others, func(other actors.Member) bool { return !other.Draining && !other.Cordoned }) {

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// monotonic reads, in nanoseconds, a clock that all processes of a machine share and that cannot be
-// set.
+// monotonic returns the system-wide monotonic clock in nanoseconds. All processes on a machine share it, and it cannot
+// be set.
 func monotonic() int64 {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &t); err != nil {

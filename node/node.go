@@ -112,7 +112,7 @@ type Node struct {
 	sharesStore atomic.Bool
 	// records is nil until the actor system starts.
 	records storage.RecordStore
-	// storeClient holds records if the state store is remote.
+	// storeClient is the same value as records if the state store is remote, and otherwise nil.
 	storeClient atomic.Pointer[statestore.Client]
 	// rollbacks is nil in CLI commands.
 	rollbacks *record.Rollbacks
@@ -564,7 +564,7 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 			n.warnOfFormerCluster()
 			n.lastSeen.load(clusterID, n.cfg.Name)
 			n.teams.Remember(n.lastSeen.get().Revoked)
-			_ = n.rollbacks.Refresh(ctx) // the next status reads it again
+			_ = n.rollbacks.Refresh(ctx) // read again by the next status request
 			n.warnOfRollback()
 			err = n.teams.Open(ctx, n.remotes.Records)
 		}

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// PipePath is where a command sends the rest of an input whose start it has spooled. The query parameter "start" has
-// the URL of that start. The path is not part of the API, because the source exists only on the node that receives it.
+// PipePath is the route to which a command streams the rest of an input whose beginning it already spooled. The query
+// parameter "start" is the URL of that spooled part. The route is not part of the API, because the source exists only
+// on the node that receives it.
 const PipePath = "/attached/pipe"
 
 // pipeHeartbeat is how often the node checks whether the sender of a pipe is still connected.
@@ -24,13 +25,14 @@ func (n *Node) withPipes(next http.Handler) http.Handler {
 	})
 }
 
-// servePipe lets a transfer read the request body. It responds as soon as that transfer can be created, and keeps the
-// response open until the command disconnects. The chunked encoding tells the end of the input from a broken connection.
+// servePipe makes the request body available to a transfer. It responds as soon as that transfer can be created, and
+// keeps the response open until the command disconnects. Chunked encoding distinguishes the end of the input from a
+// broken connection.
 func (n *Node) servePipe(w http.ResponseWriter, r *http.Request) {
 	control := http.NewResponseController(w)
-	_ = control.EnableFullDuplex() // the socket has only HTTP/1 clients, for which this cannot fail
+	_ = control.EnableFullDuplex() // cannot fail: the socket has only HTTP/1 clients
 	w.Header().Set("Connection", "close")
-	// Once, because the transfer may call it after this handler has returned.
+	// Use OnceFunc, because the transfer may call interrupt after this handler returns.
 	interrupt := sync.OnceFunc(func() { _ = control.SetReadDeadline(time.Now()) })
 	defer interrupt()
 	remove, err := n.engine.AddPipe(r.URL.Query().Get("start"), r.Body, interrupt)
@@ -39,7 +41,7 @@ func (n *Node) servePipe(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer remove()
-	// While nothing reads the body, only a failed write reveals that the command is gone.
+	// While nothing reads the body, a failed write is the only way to detect that the command is gone.
 	for {
 		if _, err := w.Write([]byte("\n")); err != nil || control.Flush() != nil {
 			return

@@ -10,7 +10,7 @@ import (
 )
 
 // Preload builds the protobuf encoders that the first transfer needs, in the order of their use. Building them on
-// demand takes a tenth of the time of a small download, so a command calls Preload in the background while it starts.
+// demand takes a tenth of a small download's time, so a command calls Preload in the background during startup.
 func Preload() {
 	for _, m := range []proto.Message{
 		&pb.Network{}, &pb.Transfer{}, &pb.Endpoint{}, &recordpb.Cluster{}, &recordpb.Envelope{},

@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// accounts are the settings and the credentials of one process for the stores of [providers]. The zero value
-// stands for a command that is not running.
+// accounts holds one process's settings and credentials for the object stores in [providers]. The zero value represents
+// a command that is not running.
 type accounts struct {
 	environments map[string]*account.Environment
 	findToken    attach.TokenFinder
@@ -32,8 +32,8 @@ func ownAccounts() accounts {
 	return own
 }
 
-// credentialFiles returns the paths from which this process may read the credentials of object stores. Some may
-// be empty.
+// credentialFiles returns the paths from which this process may read object store credentials. Some entries may be
+// empty.
 func credentialFiles() []string {
 	home := config.HomeFolder(os.LookupEnv)
 	files := aws.SecretFiles(home)
@@ -62,7 +62,7 @@ func providerOf(scheme string) (_ account.Provider, found bool) {
 	return account.Provider{}, false
 }
 
-// registerProviders adds the stores of [providers] to the resolver of a namespace or a command.
+// registerProviders registers the object stores in [providers] with a namespace's or command's resolver.
 func (n *Node) registerProviders(r *backend.Resolver, ns string, reach network.Config, own accounts) {
 	r.Endpoints = map[string]string{}
 	for _, p := range providers {
@@ -82,7 +82,7 @@ func (n *Node) registerProviders(r *backend.Resolver, ns string, reach network.C
 	}
 }
 
-// SecretVariables returns those of some environment variables that the store with a scheme reads.
+// SecretVariables filters names to the environment variables that the store with the given scheme reads.
 func SecretVariables(scheme string, names []string) []string {
 	p, _ := providerOf(scheme)
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {

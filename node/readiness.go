@@ -14,14 +14,14 @@ var (
 	errStopping = errcode.Errorf(errcode.ShuttingDown, "node is stopping")
 )
 
-// readiness holds the reason why a node does not serve, or nil if it serves. A node goes from
-// starting to ready to stopping, never back, and may drain in between.
+// readiness tracks why a node is not ready, if it is not. A node goes from starting to ready to stopping, never back,
+// and may drain in between.
 type readiness struct {
 	reason   atomic.Pointer[errcode.Error]
 	draining atomic.Bool
-	// apart is set from the start until the node has met another one, or knows that it is the first.
+	// apart is set from startup until the node has joined another node or knows that it is the first.
 	apart atomic.Bool
-	// impaired is why callers should use another node, or nil.
+	// impaired is the reason why callers should use another node, or nil.
 	impaired atomic.Pointer[errcode.Error]
 	// became is closed when the node becomes ready.
 	became chan struct{}
@@ -39,7 +39,7 @@ func (r *readiness) ready() {
 	}
 }
 
-// started returns an error until the node has become ready for the first time.
+// started returns an error until the node becomes ready for the first time.
 func (r *readiness) started() error {
 	select {
 	case <-r.became:
@@ -51,7 +51,8 @@ func (r *readiness) started() error {
 
 func (r *readiness) drain(on bool) { r.draining.Store(on) }
 
-// impair sets the impairment for which the node gets no shards. With a shortage it still serves calls.
+// impair sets the impairment that excludes the node from shard placement. A node with only a resource shortage stays
+// ready.
 func (r *readiness) impair(i placement.Impairment) {
 	if i == "" || i == placement.Shortage {
 		r.impaired.Store(nil)
@@ -62,7 +63,7 @@ func (r *readiness) impair(i placement.Impairment) {
 
 func (r *readiness) stopping() { r.reason.Store(errStopping) }
 
-// check returns the reason, as an error for the API.
+// check returns an API error if the node is not ready.
 func (r *readiness) check() error {
 	if reason := r.reason.Load(); reason != nil {
 		return reason

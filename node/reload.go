@@ -15,9 +15,8 @@ import (
 	"godwit/node/secret"
 )
 
-// notifyHangup returns a channel of SIGHUPs, and a function that stops the notifications. The node
-// of a command does not catch the signal, and leaves it to the program: SIGHUP ends
-// godwit get, but not godwit serve.
+// notifyHangup returns a channel of SIGHUPs, and a function that stops the notifications. A command's node leaves the
+// signal to the program: SIGHUP terminates godwit get, but not godwit serve.
 func (n *Node) notifyHangup() (<-chan os.Signal, func()) {
 	hangup := make(chan os.Signal, 1)
 	if !n.role.foreground && n.cfg.Host == nil {
@@ -26,11 +25,10 @@ func (n *Node) notifyHangup() (<-chan os.Signal, func()) {
 	return hangup, func() { signal.Stop(hangup) }
 }
 
-// lookAgain is how often the node checks whether its files have changed, because no signal is sent
-// when mounted files change.
+// lookAgain is how often the node polls its files for changes, because no signal is sent when mounted files change.
 const lookAgain = time.Minute
 
-// reloadOn reloads at each signal and when a file has changed, until ctx ends.
+// reloadOn reloads on each signal and whenever a file changes, until ctx is done.
 func (n *Node) reloadOn(ctx context.Context, hangup <-chan os.Signal) error {
 	ticker := time.NewTicker(lookAgain)
 	defer ticker.Stop()
@@ -101,7 +99,7 @@ func (n *Node) Reload() error {
 	if err != nil {
 		err = fmt.Errorf("reload failed, keeping previous values for the affected settings: %w", err)
 	}
-	n.tell() // of other tokens or keys
+	n.tell() // the tokens or keys may have changed
 	n.metrics.Reloaded(err == nil)
 	n.warn(warnReload, err)
 	return err

@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// s3Config returns the settings of the S3 driver. A service treats the S3 endpoints that callers
-// name like web servers: its egress rules and its proxy apply to them.
+// s3Config returns the S3 driver's settings. A service treats caller-supplied S3 endpoints like web servers: its egress
+// rules and its proxy apply to them.
 func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Backend) s3backend.DriverConfig {
 	return s3backend.DriverConfig{
 		Store:      objects,
@@ -25,11 +25,11 @@ func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Back
 	}
 }
 
-// Remotes have no owner that would notice that one is unreadable, so every service reads them all: at its
-// start, every remoteCheckInterval, and every minute while one is unreadable.
+// remoteCheckInterval is how often a service reads all remotes, which have no owner to notice that they are unreadable.
+// It also reads them at startup, and every minute while any is unreadable.
 const remoteCheckInterval = time.Hour
 
-// checkRemotes reports the unreadable remotes to the metrics, until ctx ends.
+// checkRemotes reports unreadable remotes in the metrics until ctx is done.
 func (n *Node) checkRemotes(ctx context.Context) error {
 	ready := n.readiness.became
 	if n.role.foreground {
@@ -67,11 +67,11 @@ func (n *Node) checkRemotes(ctx context.Context) error {
 func (d *doctor) remotes(cfg config.Config, state config.StateStore, store *record.Store) {
 	n := &Node{cfg: cfg, state: state}
 	if n.openAccess(nil) != nil {
-		return // another finding reports the configuration
+		return // configuration errors are reported elsewhere
 	}
 	registry := auth.NewRegistry(auth.RegistryConfig{Logger: cfg.Logger})
 	defer registry.Close()
-	_ = registry.Open(d.ctx, store) // another finding reports the record; the default namespace remains
+	_ = registry.Open(d.ctx, store) // reported elsewhere; the default namespace is still checked
 	for _, settings := range registry.All() {
 		rules := n.access
 		if settings.Name != namespace.Default {

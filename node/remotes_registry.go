@@ -19,32 +19,32 @@ import (
 	"godwit/transfer/remote"
 )
 
-// remoteRefreshTimeout bounds the wait for the state store while an older copy is cached.
+// remoteRefreshTimeout limits the wait for the state store if an older copy is cached.
 const remoteRefreshTimeout = time.Second
 
-// remoteRegistry is safe for concurrent use. Its fields must be set before the first call. Its methods work in
-// the namespace of their context, with plain names.
+// remoteRegistry stores and caches remotes. It is safe for concurrent use, and its fields must be set before the first
+// call. Its methods take unqualified names and use the namespace of their context.
 type remoteRegistry struct {
 	Records *record.Store
 	// Check applies the access rules of a namespace to a remote.
 	Check func(ns string, r *remote.Remote) *errcode.Error
-	// Users returns the work that needs a remote; see [actors.System.UsersOfRemote].
+	// Users returns the jobs that use a remote; see [actors.System.UsersOfRemote].
 	Users func(ctx context.Context, name string) ([]string, error)
-	// CheckMove is asked before a remote is created, or gets another root, server or user.
+	// CheckMove is called before a remote is created, or before its root, server or user changes.
 	CheckMove func(ctx context.Context, r *remote.Remote) error
 
-	cache sync.Map // from qualified name to *entry
+	cache sync.Map // qualified name to *cachedRemote
 }
 
-// cachedRemote is the cached copy of a remote. The semaphore guards the other fields, and lets one caller
-// at a time read the record.
+// cachedRemote is a cache entry for a remote. The semaphore guards the other fields, and lets only one caller at a time
+// read the record.
 type cachedRemote struct {
 	*semaphore.Weighted
 	remote *remote.Remote
 	read   time.Time
 }
 
-// In returns the remotes of one namespace, regardless of the namespace of a context.
+// In returns the remotes of a fixed namespace, ignoring the context's namespace.
 func (g *remoteRegistry) In(ns string) backend.Remotes { return namespaceRemotes{g, ns} }
 
 type namespaceRemotes struct {
@@ -67,8 +67,8 @@ func (g *remoteRegistry) Cached(ctx context.Context, name string) (*remote.Remot
 	return g.find(ctx, name, time.Now().Add(-remote.MaxAge))
 }
 
-// Current implements [backend.Remotes]. While the state store is unavailable it returns the last
-// copy, so that running transfers continue.
+// Current implements [backend.Remotes]. While the state store is unavailable it returns the cached copy, so that
+// running transfers continue.
 func (g *remoteRegistry) Current(ctx context.Context, name string) (*remote.Remote, error) {
 	return g.find(ctx, name, time.Now())
 }
@@ -118,8 +118,7 @@ func (g *remoteRegistry) Get(ctx context.Context, name string) (remote.Remote, e
 	return g.Records.Remote(ctx, caller.Qualify(ctx, name))
 }
 
-// List returns remotes in the order of their names, after the given name. A damaged remote has only its name
-// and the error.
+// List returns remotes sorted by name, starting after the given name. A damaged remote has only its name and the error.
 func (g *remoteRegistry) List(ctx context.Context, after string, limit int) (page []remote.Remote, more bool, err error) {
 	names, err := g.Records.Remotes(ctx, caller.Namespace(ctx), caller.Qualify(ctx, after), limit+1)
 	if err != nil {
@@ -138,7 +137,7 @@ func (g *remoteRegistry) List(ctx context.Context, after string, limit int) (pag
 	return page, len(names) > limit, nil
 }
 
-// errSameRemote aborts a change that would leave the record the same.
+// errSameRemote aborts a change that would not modify the record.
 var errSameRemote = errors.New("remote already exists with the same settings")
 
 // Create creates a remote. It is idempotent by name.
@@ -169,7 +168,7 @@ func (g *remoteRegistry) Create(ctx context.Context, wanted remote.Remote) (remo
 		r.Updated = r.Created
 		r.CreatedBy = caller.Name(ctx)
 		r.CreatedByUser = caller.User(ctx)
-		return g.CheckMove(ctx, r) // syncs may be left from a removed remote of this name
+		return g.CheckMove(ctx, r) // syncs may remain from a deleted remote with this name
 	})
 	if errors.Is(err, errSameRemote) {
 		err = nil
@@ -241,7 +240,7 @@ func (g *remoteRegistry) Delete(ctx context.Context, name string, force bool) er
 	return g.Records.DeleteRemote(ctx, name)
 }
 
-// maxUsers is how many users of a remote an error names.
+// maxUsers is the maximum number of jobs listed in a remote.in_use error.
 const maxUsers = 10
 
 func (g *remoteRegistry) checkUnused(ctx context.Context, name string) error {

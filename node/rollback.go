@@ -12,11 +12,11 @@ import (
 	"godwit/storage/backend"
 )
 
-// recordRollbackTimeout is how long storing a rollback may delay the recovery. It allows for several new
-// connections, each of which may first wait for a dead primary.
+// recordRollbackTimeout limits how long recording a rollback may delay recovery. It allows for several new connections,
+// each of which may first wait for a dead primary.
 const recordRollbackTimeout = 30 * time.Second
 
-// onRollback reports that the record with a key has gone back in time, and restores lost revocations.
+// onRollback reports that the record with the given key was rolled back, and restores lost revocations.
 func (n *Node) onRollback(key string) {
 	n.cfg.Logger.Error("state store was rolled back, possibly by a failover or restore: jobs "+
 		"resume from older records, and recent requests may need to be resubmitted", slog.String("record", key))
@@ -27,10 +27,11 @@ func (n *Node) onRollback(key string) {
 	}
 }
 
-// recordRollback stores a rollback before the node loads its shards again, so that no group fires without a warning.
+// recordRollback stores a rollback before the node reloads its shards, so that no completion group fires without a
+// warning.
 func (n *Node) recordRollback(key string) {
-	// A lost lease dates the rollback, even if the node was idle or stopped. The loss of another record is noticed
-	// before the next write to it.
+	// If the lease was rolled back, its last renewal gives the time of the rollback, even if the node was idle or
+	// stopped. A rollback of any other record is detected before the next write to it.
 	lost := n.lastSeen.get().Renewed
 	if key != "nodes/"+n.cfg.Name || lost.IsZero() {
 		lost = time.Now()
@@ -52,8 +53,8 @@ func (n *Node) warnOfRollback() {
 	n.warn(warnRollback, err)
 }
 
-// restoreRevocations reconciles the revocations of all nodes after each rollback, until ctx ends. It also does so
-// at the start, because idle nodes may know revocations that the store has lost.
+// restoreRevocations reconciles all nodes' revocations after each rollback, until ctx is done. It also does so at
+// startup, because idle nodes may have revocations that the store lost.
 func (n *Node) restoreRevocations(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -73,9 +74,9 @@ func (n *Node) restoreRevocations(ctx context.Context) error {
 	}
 }
 
-// continueLease gives cfg an epoch that no earlier process of this node has had, and reports a state store that
-// has gone back in time while the node was stopped. A missing lease is not reported: an import removes leases.
-// It fails if another process holds the lease.
+// continueLease sets an epoch in cfg that no earlier process of this node used, and reports any state store rollback
+// that happened while the node was stopped. A missing lease is not reported, because an import removes leases. It fails
+// if another process holds the lease.
 func (n *Node) continueLease(ctx context.Context, cfg *actors.Config) error {
 	var lease *recordpb.Lease
 	var stored actors.LeasePosition

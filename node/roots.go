@@ -12,7 +12,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// reportRoots keeps the impairments of the node in line with its file roots.
+// reportRoots updates the node's impairments whenever the diagnosis of its file roots changes.
 func (n *Node) reportRoots(ctx context.Context, system *actors.System) {
 	n.roots.Report(ctx, func(v fileroot.Diagnosis) {
 		causes := map[placement.Impairment]string{v.Impairment: v.Cause}
@@ -21,7 +21,8 @@ func (n *Node) reportRoots(ctx context.Context, system *actors.System) {
 	})
 }
 
-// askEach sends a hello to some members. It returns their responses in the same order, with nil for each that is missing.
+// askEach sends a Hello to the given members. It returns their responses in the same order, with nil for those that did
+// not respond.
 func (m *member) askEach(ctx context.Context, others []actors.Member, hello *clusterpb.Hello) []*clusterpb.HelloResult {
 	hello.Format = record.NewestFormat
 	hello.Marker = cmp.Or(hello.GetMarker(), markerPrefix)

@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// scope is what the work of one namespace may use. It never changes; new settings make a new scope.
+// scope holds the rules and backends for one namespace's jobs. It is immutable; new settings create a new scope.
 type scope struct {
 	grant    grant
 	rules    auth.Rules
@@ -26,9 +26,9 @@ type scope struct {
 	webhooks *webhook.Client
 }
 
-// grant is the part of the settings from which a scope is made.
+// grant holds the namespace settings from which a scope is built.
 type grant struct {
-	// foreign are the roots of other namespaces. Only the default namespace needs them.
+	// foreign lists the roots of other namespaces. Only the default namespace needs them.
 	roots, foreign, commands []string
 	networks                 []netip.Prefix
 }
@@ -37,11 +37,11 @@ func (g grant) equal(o grant) bool {
 	return slices.Equal(g.roots, o.roots) && slices.Equal(g.foreign, o.foreign) && slices.Equal(g.commands, o.commands) && slices.Equal(g.networks, o.networks)
 }
 
-// scopes has the current scope of each namespace. It implements [actors.Scopes].
+// scopes holds each namespace's current scope. It implements [actors.Scopes].
 type scopes struct {
 	node *Node
-	// whole is the scope with all rights of the node. The default namespace uses it as long as no
-	// other namespace has roots.
+	// whole is the scope with the node's full permissions. The default namespace uses it as long as no other namespace
+	// has roots.
 	whole *scope
 
 	mu     sync.Mutex
@@ -74,7 +74,7 @@ func (s *scopes) of(ns string) *scope {
 	return s.byName[ns]
 }
 
-// open creates a scope. Only the default namespace gets the credentials of the node.
+// open creates a scope. Only the default namespace gets the node's credentials.
 func (s *scopes) open(ns string, g grant) *scope {
 	n := s.node
 	config := n.networkConfig()
@@ -100,21 +100,21 @@ func (s *scopes) open(ns string, g grant) *scope {
 		made.webhooks, err = webhook.New(config)
 	}
 	if err != nil {
-		panic(err) // the node has started with the same proxy
+		panic(err) // cannot fail: the node started with the same proxy
 	}
 	files := n.fileStore.Within(made.rules.Roots, g.foreign)
 	made.backends = n.newResolver(made.rules, routes, n.serviceSSH(), hub, n.objects, n.accounts, files)
 	return made
 }
 
-// serviceHub returns the settings of a service for the Hugging Face Hub.
+// serviceHub returns a service's settings for the Hugging Face Hub.
 func serviceHub() hf.Config {
 	hub := hf.FromEnvironment()
 	hub.Shared = true
 	return hub
 }
 
-// in returns the scope of the namespace of a context.
+// in returns the scope for the context's namespace.
 func (s *scopes) in(ctx context.Context) *scope { return s.of(caller.Namespace(ctx)) }
 
 // Access implements [actors.Scopes].
@@ -123,18 +123,18 @@ func (s *scopes) Access(ns string) actors.Access { return &s.of(ns).rules }
 // Backends implements [actors.Scopes].
 func (s *scopes) Backends(ns string) *backend.Resolver { return s.of(ns).backends }
 
-// Deliver sends a webhook within the networks of the namespace of ctx.
+// Deliver sends a webhook, applying the egress rules of the context's namespace.
 func (s *scopes) Deliver(ctx context.Context, d webhook.Delivery) (webhook.Answer, error) {
 	return s.in(ctx).webhooks.Deliver(ctx, d)
 }
 
-// Resolve asks a resolver within the networks of the namespace of ctx.
+// Resolve calls a resolver, applying the egress rules of the context's namespace.
 func (s *scopes) Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error) {
 	return s.in(ctx).webhooks.Resolve(ctx, question)
 }
 
-// whyWait returns why the namespace of a transfer does not let it run at present, or "". The transfer
-// waits instead of failing, because the settings may be changed back, or may not have reached this node.
+// whyWait returns why a transfer's namespace does not currently allow it to run, or "". The transfer waits instead of
+// failing, because the settings may be reverted, or may not have reached this node yet.
 func (s *scopes) whyWait(spec *request.Spec) string {
 	ns := namespace.Of(spec.ID)
 	if _, found := s.node.namespaces.Lookup(ns); !found {

@@ -16,7 +16,7 @@ import (
 	"godwit/node/config"
 )
 
-// Limits of the API's connections.
+// Timeouts for API connections.
 const (
 	readHeaderTimeout = 10 * time.Second
 	idleTimeout       = 2 * time.Minute
@@ -99,7 +99,7 @@ func (n *Node) openAPI() error {
 	return nil
 }
 
-// secretsOf reads the record, because other nodes show a transfer without its secrets.
+// secretsOf reads a transfer's secrets from its record, because other nodes return transfers without their secrets.
 func (n *Node) secretsOf(ctx context.Context, id string) api.TransferSecrets {
 	rec, err := n.remotes.Records.Read(ctx, id)
 	if err != nil {
@@ -122,13 +122,13 @@ func (n *Node) serve() error {
 	return fmt.Errorf("serve API: %w", err)
 }
 
-// closeAPI ends streams, waits for calls, and closes the remaining connections.
+// closeAPI terminates streams, waits for running calls, and closes the remaining connections.
 func (n *Node) closeAPI(ctx context.Context) {
 	close(n.closing)
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()
 	if n.server.Shutdown(ctx) != nil {
-		// Clients that did not leave in time lose their connection.
+		// Forcibly close the connections that are still open.
 		_ = n.server.Close()
 	}
 }

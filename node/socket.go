@@ -18,8 +18,8 @@ import (
 // on BSD and 108 on Linux, including the NUL.
 const maxSocketPath = 103
 
-// socketPath is where the node of a data dir listens: in the data dir or, when
-// that path is too long for a socket, in a private folder of its own.
+// socketPath returns the socket path for a data folder's node. The socket is in the data folder or, if that path is too
+// long, in a private temporary folder.
 func socketPath(dataDir string) (string, error) {
 	path := filepath.Join(dataDir, socketFile)
 	if len(path) <= maxSocketPath {
@@ -34,8 +34,8 @@ func socketPath(dataDir string) (string, error) {
 	return path, privateFolder(folder)
 }
 
-// privateFolder creates a folder that only the current user can use. An existing folder must
-// already be private to the user, because anyone can create names in a temporary folder.
+// privateFolder creates a folder that only the current user can access. An existing folder must already be private to
+// the user, because anyone can create entries in a temporary folder.
 func privateFolder(path string) error {
 	if err := os.Mkdir(path, 0o700); !errors.Is(err, fs.ErrExist) {
 		return err
@@ -67,7 +67,7 @@ func listenPrivate(path string) (net.Listener, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	l, err := privately.Listen(context.Background(), "unix", path) // nothing waits
+	l, err := privately.Listen(context.Background(), "unix", path) // does not block
 	if err != nil {
 		return nil, err
 	}

@@ -16,16 +16,16 @@ import (
 // storeCheckTimeout is how long the state store may take to respond to a check.
 const storeCheckTimeout = 2 * time.Second
 
-// storeCheck reads the state store when a caller asks about the node's health, because the lease of an idle
-// node takes up to 10 s to show an outage. Unlike the lease, a failed check moves no shards.
+// storeCheck reads the state store when a caller requests the node's health, because an idle node's lease takes up to
+// 10 s to reveal an outage. Unlike a failed lease renewal, a failed check does not move shards.
 type storeCheck struct {
 	*engine
 	node  *Node
 	reads singleflight.Group
 }
 
-// Nodes returns all members. For a request with the header Godwit-Check-Store, it marks this node as impaired if
-// it cannot read the store. The web page polls without that header, because stores bill each request.
+// Nodes returns all members. If the request has the Godwit-Check-Store header, it reports this node as degraded if it
+// cannot read the store. The web UI polls without that header, because stores charge for each request.
 func (c *storeCheck) Nodes(ctx context.Context) ([]actors.NodeStatus, error) {
 	if !wantsStoreCheck(ctx) {
 		return c.engine.Nodes(ctx)
@@ -53,8 +53,8 @@ func wantsStoreCheck(ctx context.Context) bool {
 	return ok && call.RequestHeader().Get("Godwit-Check-Store") != ""
 }
 
-// start begins a check, and returns a function that waits for its result. Concurrent checks share one read, from
-// which the node also learns of rollbacks that other nodes detected.
+// start starts a check, and returns a function that waits for its result. Concurrent checks share one read, which also
+// picks up rollbacks that other nodes detected.
 func (c *storeCheck) start() (readable func() bool) {
 	// A read from a hung mount ignores its context.
 	timeout := time.After(storeCheckTimeout)
@@ -64,7 +64,7 @@ func (c *storeCheck) start() (readable func() bool) {
 		return nil, c.node.rollbacks.Refresh(ctx)
 	})
 	return func() bool {
-		if len(read) > 0 { // the caller may have waited for something else until after the timeout
+		if len(read) > 0 { // prefer an available result if the timeout also expired
 			timeout = nil
 		}
 		select {
@@ -82,7 +82,8 @@ func (n *Node) storeError() string {
 	return cause
 }
 
-// warnOfStore warns while the state store is full. That does not impair the node, because its lease needs no new space.
+// warnOfStore raises a warning while the state store is full. The node is not marked as degraded, because its lease
+// needs no new space.
 func (n *Node) warnOfStore() {
 	var err error
 	switch kind, cause := n.storeClient.Load().LastFailure(); {

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// openStores opens the stores for results. The file store is omitted if no files are allowed.
+// openStores opens the object and file stores for results.
 func (n *Node) openStores() (err error) {
 	if n.state, err = config.ParseStateStore(n.cfg.StateStore); err != nil {
 		return err
@@ -25,13 +25,13 @@ func (n *Node) openStores() (err error) {
 			slog.String("to", budget.String()), slog.String("limit", n.cfg.Memory.Limit.String()))
 	}
 	n.buffers = backend.NewBufferPool(int64(n.cfg.Buffers()))
-	n.buffers.SetLargest(int64(n.cfg.MemoryBudget)) // a smaller budget must not make transfers with large parts fail
+	n.buffers.SetLargest(int64(n.cfg.MemoryBudget)) // a reduced budget must not make transfers with large parts fail
 	n.metrics.Use(n.cfg.Slots, n.buffers, append([]string{n.cfg.DataDir}, n.cfg.FileRoots...))
-	observed := n.state // the lease judges the connections for records
+	observed := n.state // only object connections are observed; the lease covers records
 	observed.S3.Observer = n.servers.Observer(namespace.Default)
 	open := observed.OpenObjects
 	if n.role.foreground {
-		open = openWaitingS3 // each command brings its own settings
+		open = openWaitingS3 // each command provides its own settings
 	}
 	if n.objects, err = open(n.buffers); err != nil {
 		return err
@@ -62,7 +62,7 @@ func (n *Node) openFiles() error {
 		return &config.Error{Key: "file-root", Message: "cannot open folder", Err: err}
 	}
 	if !n.role.foreground && len(roots) == 0 {
-		files = files.Within(nil, nil) // allows no file, but work waits in it for a root that other nodes have
+		files = files.Within(nil, nil) // allows no files, but lets jobs wait for roots that other nodes have
 	}
 	n.fileStore = files
 	return nil

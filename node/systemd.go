@@ -7,16 +7,16 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 )
 
-// notify sends a state to the service manager, if there is one. Errors are ignored, because no
-// caller could act on them. The state of a library is not that of its program, so it is not sent.
+// notify sends a state to the service manager, if there is one. Errors are ignored, because no caller could act on
+// them. A library sends nothing, because its state is not that of the host program.
 func (n *Node) notify(state string) {
 	if !n.role.library {
 		_, _ = daemon.SdNotify(false, state)
 	}
 }
 
-// watchdog notifies the service manager twice per watchdog interval that the actors respond, until
-// ctx ends. If the actors do not respond, it sends nothing and the manager restarts the process.
+// watchdog pings the service manager twice per watchdog interval, until ctx is done. If the actors do not respond, it
+// sends nothing and the manager restarts the process.
 func (n *Node) watchdog(ctx context.Context) error {
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil || interval <= 0 {

@@ -20,8 +20,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// taskActions are the targets of this node's background tasks: webhook receivers, and the commands
-// and channels of the configuration.
+// taskActions holds the targets of this node's background tasks: webhook receivers, and the configured commands and
+// channels.
 type taskActions struct {
 	node     *Node
 	commands *subprocess.Runner
@@ -29,7 +29,8 @@ type taskActions struct {
 	channels map[string]request.Webhook
 }
 
-// commandRunner runs commands. A simulated host may implement it, because virtual time stops during a real process.
+// commandRunner runs commands. A simulated host may implement it, because virtual time does not advance while a real
+// process runs.
 type commandRunner interface {
 	Run(context.Context, subprocess.Request) subprocess.Result
 }
@@ -52,8 +53,8 @@ func (o *taskActions) hasChannel(name string) bool {
 	return ok
 }
 
-// forTasks returns the actions in the form that the actors use. The argument cluster names the
-// source of events, and address is the API address in their links.
+// forTasks returns the actions in the form that the actors use. cluster identifies the source of events, and address is
+// the API address used in their links.
 func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 	finished := func(id string, at time.Time, c *actors.Completion, data []byte, err error) (webhook.Event, error) {
 		return webhook.Event{
@@ -98,7 +99,7 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 	}
 }
 
-// eventType returns the type of the event whose data a task has.
+// eventType returns the type of the event that a task carries.
 func eventType(t *task.State) webhook.EventType {
 	switch {
 	case t.Transfer != "":
@@ -122,7 +123,8 @@ func (o *taskActions) run(ctx context.Context, c actors.Command) actors.CommandR
 	return actors.CommandResult{Exit: r.Exit, HasExit: r.HasExit, Output: r.Output, Err: r.Err}
 }
 
-// missingCommand returns the error message for a command that this node lacks. It names the nodes that have the command.
+// missingCommand returns the error message for a command that is not configured on this node. It lists the nodes that
+// have the command.
 func (n *Node) missingCommand(ctx context.Context, command string) string {
 	others := n.member.others()
 	var nodes []string

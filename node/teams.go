@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	// kindTeams asks a node to read the record of teams again.
+	// kindTeams is the request that makes a node reload the teams record.
 	kindTeams = "teams"
-	// announceTimeout bounds that request.
+	// announceTimeout is the timeout for a kindTeams request.
 	announceTimeout = 3 * time.Second
 )
 
-// openTeams prepares the registry of namespaces and the issuers. The node of a command has neither.
+// openTeams creates the namespace registry and the OIDC issuers. A command's node has neither.
 func (n *Node) openTeams() (err error) {
 	if n.role.foreground {
 		return nil
@@ -62,8 +62,8 @@ func (n *Node) openAudit() (err error) {
 	return nil
 }
 
-// announceTeams makes all other members reread the record of teams, and returns an error if any
-// member has not confirmed. m may be nil.
+// announceTeams makes all other members reload the teams record, and returns an error if any member does not confirm. m
+// may be nil.
 func (m *member) announceTeams(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
@@ -86,7 +86,7 @@ func (m *member) announceTeams(ctx context.Context) error {
 	return failure
 }
 
-// teams checks the keys of the issuers, and whether namespaces and bindings fit the configuration.
+// teams checks the issuers' keys, and whether namespaces and bindings are consistent with the configuration.
 func (d *doctor) teams(cfg config.Config, records storage.RecordStore) {
 	const area = "teams"
 	set, err := auth.NewIssuers(cfg.Issuers, cfg.Logger)

@@ -14,8 +14,8 @@ import (
 	"godwit/node/health/shortage"
 )
 
-// A warning names something that an operator should fix. Unlike an impairment, it moves no work. The node
-// logs it, announces its name to the other nodes, and describes it in the response to a hello.
+// A warning identifies a problem that an operator should fix. Unlike an impairment, it does not move jobs. The node
+// logs it, broadcasts its name to the other nodes, and includes its description in Hello responses.
 const (
 	warnCertificate = "certificate"
 	warnReload      = "reload-failed"
@@ -41,19 +41,19 @@ func allWarnings() []string {
 }
 
 const (
-	// warningInterval is how often a node checks itself.
+	// warningInterval is how often a node checks for warning conditions.
 	warningInterval = 15 * time.Second
 	// minDataSpace is the free space below which a data folder counts as full.
 	minDataSpace config.ByteSize = 1 << 20
 )
 
-// warnings has the descriptions of a node's warnings by name. It is safe for concurrent use.
+// warnings holds the descriptions of a node's active warnings by name. It is safe for concurrent use.
 type warnings struct {
 	mu     sync.Mutex
 	byName map[string]string
 }
 
-// set stores a warning, or removes it if cause is nil. It reports whether that is a change.
+// set stores a warning, or removes it if cause is nil. It reports whether anything changed.
 func (w *warnings) set(name string, cause error) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -77,7 +77,7 @@ func (w *warnings) get() map[string]string {
 // names returns the names of the warnings, separated by spaces.
 func (w *warnings) names() string { return strings.Join(slices.Sorted(maps.Keys(w.get())), " ") }
 
-// warn raises a warning, or ends it if cause is nil.
+// warn raises a warning, or clears it if cause is nil.
 func (n *Node) warn(name string, cause error) {
 	if !n.warnings.set(name, cause) {
 		return
@@ -91,7 +91,7 @@ func (n *Node) warn(name string, cause error) {
 	n.cfg.Logger.Warn("node needs attention", slog.String("warning", name), slog.Any("error", cause))
 }
 
-// watchWarnings checks what can go wrong without a reload, until ctx ends.
+// watchWarnings periodically checks the warning conditions that can arise without a reload, until ctx is done.
 func (n *Node) watchWarnings(ctx context.Context) error {
 	ticker := time.NewTicker(warningInterval)
 	defer ticker.Stop()
@@ -120,14 +120,14 @@ func (n *Node) warnOfCertificate() {
 	}
 }
 
-// warnOfHistory warns if the node has nearly the most ended transfers that fit into its memory. Further ones
-// take their memory from the buffers. Otherwise the next large copies would get the node killed.
+// warnOfHistory warns if the number of finished transfers is close to what fits in memory. Memory for any excess is
+// taken from the buffer pool, or the next large transfers would get the node OOM-killed.
 func (n *Node) warnOfHistory(ctx context.Context, most int) {
 	ctx, cancel := context.WithTimeout(ctx, warningInterval)
 	defer cancel()
 	crowding, err := n.engine.FitRetention(ctx, most)
 	if err != nil {
-		return // the next check decides
+		return // try again at the next check
 	}
 	n.buffers.SetReserve(min(int64(crowding.Surplus)*int64(config.MemoryPerEnded), n.buffers.Budget()/2))
 	if fitting := crowding.Fitting; fitting > 0 && fitting < n.cfg.Retention { // otherwise the node is deleting expired records
@@ -138,7 +138,7 @@ func (n *Node) warnOfHistory(ctx context.Context, most int) {
 	n.warn(warnHistory, err)
 }
 
-// checkDataSpace returns an error if the disk of the data folder is known to be full.
+// checkDataSpace returns an error if the data folder's disk is known to be full.
 func checkDataSpace(cfg config.Config) error {
 	freeSpace := shortage.FreeSpace
 	if cfg.Host != nil {

@@ -60,7 +60,7 @@ func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.Bul
 	return connect.NewResponse(out), nil
 }
 
-// job translates a request, or refuses it.
+// job validates a request and converts it to a bulkJob.
 func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bulkJob, err error) {
 	job, known := bulkActions[req.GetAction()]
 	switch {

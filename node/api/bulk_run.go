@@ -24,11 +24,10 @@ type bulkEngine interface {
 }
 
 const (
-	// page is how many transfers are selected at a time, and parallel is how many are changed
-	// concurrently.
+	// page is the number of transfers listed at a time. parallel is the number changed concurrently.
 	page     = 1000
 	parallel = 16
-	// maxIDs and maxRefused limit how many ids and how many errors an [bulkOutcome] lists.
+	// maxIDs and maxRefused limit the number of ids and errors in a [bulkOutcome].
 	maxIDs     = 1000
 	maxRefused = 100
 )
@@ -41,7 +40,7 @@ type bulkJob struct {
 	// Query selects transfers if there are no IDs.
 	Query actors.Query
 	IDs   []string
-	// DryRun changes nothing.
+	// DryRun selects the transfers without changing them.
 	DryRun bool
 }
 
@@ -51,13 +50,13 @@ type bulkOutcome struct {
 	Matched int
 	IDs     []string
 	Changed int
-	// Kept counts the transfers that were not deleted because the task of their completion group needs them.
+	// Kept counts the transfers that were not deleted because their completion group's task needs them.
 	Kept int
 	// Refused holds the first errors, keyed by transfer id.
 	Refused map[string]*errcode.Error
 }
 
-// runBulk executes a job. It returns an error if the job ended early.
+// runBulk executes a job. It returns an error if the job was aborted.
 func runBulk(ctx context.Context, t bulkEngine, job bulkJob) (bulkOutcome, error) {
 	r := &bulkRun{transfers: t, job: job, out: bulkOutcome{Refused: map[string]*errcode.Error{}}}
 	work := r.selected
@@ -76,8 +75,8 @@ type bulkRun struct {
 	out       bulkOutcome
 }
 
-// selected iterates over the list in order of creation, so that changed transfers do not shift the
-// start of the next page, and transfers created in the meantime are skipped.
+// selected changes the transfers that match the query. It lists them by creation time, so that changes do not shift
+// page boundaries and transfers created in the meantime are skipped.
 func (r *bulkRun) selected(ctx context.Context) error {
 	began := time.Now()
 	q := r.job.Query
@@ -132,7 +131,7 @@ func (r *bulkRun) each(ctx context.Context, ids []string, do func(ctx context.Co
 	return group.Wait()
 }
 
-// named checks the status of a transfer that was named by id, and changes the transfer.
+// named changes a transfer that was selected by id, if its status allows it.
 func (r *bulkRun) named(ctx context.Context, id string) error {
 	view, err := r.transfers.Get(ctx, id)
 	if err == nil && !slices.Contains(r.job.Statuses, view.State.Phase.Status()) {
@@ -163,7 +162,7 @@ func (r *bulkRun) change(ctx context.Context, id string) error {
 	return nil
 }
 
-// refused records why a transfer was not changed. The job continues unless the caller is gone.
+// refused records why a transfer was not changed. The job continues unless the caller disconnected.
 func (r *bulkRun) refused(id string, err error) error {
 	var known *errcode.Error
 	if !errors.As(err, &known) {

@@ -21,16 +21,16 @@ import (
 	"godwit/transfer/request"
 )
 
-// Cluster is the API's interface to the system that knows the nodes. Its errors are like those of
-// an [Engine]; an unknown node name gives node.not_found.
+// Cluster is the API's interface for managing nodes. Its errors are like those of [Engine]; an unknown node name
+// returns node.not_found.
 type Cluster interface {
-	// Nodes returns all members with their work, ordered by name, followed by the former members.
+	// Nodes returns the status and load of all members, sorted by name, followed by the former members.
 	Nodes(ctx context.Context) ([]actors.NodeStatus, error)
-	// Drain makes a node hand over all its work, and waits until that is done. If ctx ends first,
-	// the wait ends but the drain continues. Drain may be called again.
+	// Drain makes a node hand off all its jobs, and waits until it finishes. If ctx is done first, Drain returns but
+	// the drain continues. Drain may be called again.
 	Drain(ctx context.Context, name string) (actors.NodeStatus, error)
-	// Cordon stops new work from being assigned to a node. If cordoned is false, it lifts the
-	// cordon and ends any drain.
+	// Cordon stops new jobs from being assigned to a node. If cordoned is false, it lifts the cordon and cancels any
+	// drain.
 	Cordon(ctx context.Context, name string, cordoned bool) (actors.NodeStatus, error)
 	// RemoveNode removes a dead node from the result of Nodes.
 	RemoveNode(ctx context.Context, name string) error
@@ -66,8 +66,8 @@ func (s *service) GetNode(ctx context.Context, req *connect.Request[pb.GetNodeRe
 	return nodes.call(ctx, req.Msg.GetName(), s.member)
 }
 
-// DrainNode responds when a node has handed over all its work. If the serving node stops in the
-// meantime, it sends the caller to another node, which continues the wait.
+// DrainNode responds once a node has handed off all its jobs. If the serving node stops in the meantime, the caller is
+// told to retry on another node, which continues waiting.
 func (s *service) DrainNode(ctx context.Context, req *connect.Request[pb.DrainNodeRequest]) (*connect.Response[pb.Node], error) {
 	ctx, cancel := s.untilClosing(ctx)
 	defer cancel()
@@ -108,7 +108,7 @@ func checkNodeName(name string) *errcode.Error {
 		"node name must contain only letters, digits, dots, hyphens and underscores and start with a letter or digit")
 }
 
-// members returns all nodes. The role monitor may see them, but not the ids of their work.
+// members returns all nodes. Callers with the monitor role may see the nodes, but not the ids of their jobs.
 func (s *service) members(ctx context.Context) ([]actors.NodeStatus, error) {
 	members, err := s.cluster.Nodes(ctx)
 	if apigate.AccessOf(ctx).CheckAllNamespaces() != nil {

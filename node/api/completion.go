@@ -20,7 +20,7 @@ var _ godwitv1connect.CompletionServiceHandler = (*service)(nil)
 
 var completions = ownedKind(checkCompletionID, func(c actors.Completion) string { return c.State.Spec.ID }, translate.ToCompletion)
 
-// maxAdded bounds how many transfers one call adds to a completion group.
+// maxAdded is the maximum number of transfers that one call can add to a completion group.
 const maxAdded = 10000
 
 func (s *service) CreateCompletionGroup(ctx context.Context, req *connect.Request[pb.CreateCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
@@ -61,8 +61,8 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 	withoutSecret.Secret = ""
 	unsigned.Task = &withoutSecret
 	if again {
-		// First try without the new secret, so that a webhook with the same URL keeps the secret
-		// that its receiver knows.
+		// First try without the new secret, so that a webhook with the same URL keeps the secret that its receiver
+		// already has.
 		found, isNew, err := create(ctx, unsigned)
 		if !errors.Is(err, &errcode.Error{Code: errcode.CompletionNotFound}) {
 			*made = ""

@@ -15,10 +15,10 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// ContentPath is where the content of a transfer is read, and that of a stream is sent.
+// ContentPath is the route for reading a transfer's content and for uploading a stream's content.
 const ContentPath = "/v1/transfers/{id}/content"
 
-// maxTimeout bounds how long a request may wait for a transfer that is paused.
+// maxTimeout is the longest time that a request may wait for a paused transfer.
 const maxTimeout = 10 * time.Minute
 
 // serveContent responds to GET and HEAD with the content of a download or ranges of it, even while
@@ -42,7 +42,7 @@ func (s *service) serveContent(w http.ResponseWriter, r *http.Request) {
 	serveRanges(w, r, content, open, func(err error) { s.refuseContent(ctx, w, r, id, err) })
 }
 
-// describe checks a request and returns a description of the content.
+// describe validates a request and returns the content's metadata and the requested timeout.
 func (s *service) describe(ctx context.Context, r *http.Request, id string) (c actors.Content, timeout time.Duration, err error) {
 	if wait := r.URL.Query().Get("wait"); wait != "" {
 		if timeout, err = time.ParseDuration(wait); err != nil || timeout < 0 || timeout > maxTimeout {
@@ -58,15 +58,15 @@ func (s *service) refuseContent(ctx context.Context, w http.ResponseWriter, r *h
 	var known *errcode.Error
 	if !errors.As(stopped(ctx, err), &known) {
 		if ctx.Err() != nil {
-			return // nobody is there any more
+			return // the client disconnected
 		}
-		_ = s.failure(ctx, "content", err) // logs it
+		_ = s.failure(ctx, "content", err) // logs the error
 		known = errcode.Errorf(errcode.Internal, "internal error; see the node's log")
 	}
 	status := known.Code.Info().HTTP
 	wrongSize := known.Code == errcode.SizeShort || known.Code == errcode.SizeExceeded
 	if r.Method == http.MethodPut && (wrongSize || known.Code == errcode.Mismatch || known == errBodyCut) {
-		status = http.StatusBadRequest // the caller is the source, so the fault is not that of a server
+		status = http.StatusBadRequest // the caller is the source, so this is a client error
 	}
 	if known.Code == errcode.NoResult {
 		if view, err := s.engine.Get(ctx, id); err == nil && view.State.Phase == transfer.PhaseCanceled {

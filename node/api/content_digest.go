@@ -16,15 +16,15 @@ import (
 // digestAlgorithms are the algorithms of Content-Digest (RFC 9530) that are verified.
 var digestAlgorithms = map[string]func() hash.Hash{"md5": md5.New, "sha-256": sha256.New, "sha-512": sha512.New}
 
-// sentDigest is a digest that a request declares for its body, with the hash of what has arrived.
+// sentDigest holds the digest that a request declares for its body, and the running hash of the bytes received.
 type sentDigest struct {
 	hash.Hash
 	header string
 	want   []byte
 }
 
-// sentDigests returns the digests in the headers Content-MD5 and Content-Digest, by algorithm. It refuses a header
-// that cannot be verified, because its sender relies on it.
+// sentDigests returns the digests in the Content-MD5 and Content-Digest headers, by algorithm. It rejects a header that
+// cannot be verified, because the sender relies on the check.
 func sentDigests(h http.Header) (map[string]sentDigest, *errcode.Error) {
 	digests := map[string]sentDigest{}
 	add := func(header, algorithm, encoded string) *errcode.Error {
@@ -61,7 +61,7 @@ func sentDigests(h http.Header) (map[string]sentDigest, *errcode.Error) {
 	return digests, nil
 }
 
-// verify returns an error unless the body, which has ended, has the digest.
+// verify returns an error if the body does not match the digest. Call it after the whole body was read.
 func (d sentDigest) verify() error {
 	if bytes.Equal(d.Sum(nil), d.want) {
 		return nil

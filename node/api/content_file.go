@@ -20,15 +20,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// filePath is where a link to a file in a place leads. The route takes only signed requests, so that a
-// foreign page cannot make the node contact a server.
+// filePath is the route for signed links to files. It accepts only signed requests, so that an untrusted web page
+// cannot make the node contact a server.
 const filePath = "/v1/content"
 
-// fileSubject identifies a file as a namespace names it.
+// fileSubject returns the signed text that identifies a file within a namespace.
 func fileSubject(ns, name string) string { return fmt.Sprintf("link to a file\n%q\n%q", ns, name) }
 
-// fileTarget checks that the file exists, because a browser does not show why a download has failed. It does
-// not open the file, which some servers deliver only once.
+// fileTarget returns the link target for a file. It checks that the file exists, because browsers do not show why a
+// download failed. It does not open the file, because some servers deliver a file only once.
 func (s *service) fileTarget(ctx context.Context, req *pb.LinkContentRequest) (linkTarget, error) {
 	if req.GetId() != "" {
 		return linkTarget{}, errcode.Invalid(errcode.Field, "url", "id and url are mutually exclusive")
@@ -89,8 +89,8 @@ func (s *service) serveFile(w http.ResponseWriter, r *http.Request) {
 	serveRanges(w, r, actors.Content{Size: content.UnknownSize, Name: path.Base(at.Path())}, open, refuse)
 }
 
-// confirmedBody holds back its last bytes until it has ended without an error. A backend may report only after the
-// last byte that the file has changed, and a client that had the whole length would not see that failure.
+// confirmedBody withholds its last bytes until the underlying reader returns EOF. A backend may report a changed file
+// only after the last byte, and a client that already received the full length would not notice the failure.
 type confirmedBody struct {
 	io.ReadCloser
 	left int64

@@ -25,8 +25,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Lifetimes of a link to content. Media players send a new request at every seek, so the default is
-// longer than any film.
+// The default and maximum lifetimes of a content link. Media players send a new request on every seek, so the default
+// is longer than any film.
 const (
 	usualLink   = 24 * time.Hour
 	longestLink = 7 * 24 * time.Hour
@@ -51,7 +51,7 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 	return connect.NewResponse(s.signLink(ctx, target, ttl)), nil
 }
 
-// linkTarget is what a link leads to.
+// linkTarget is the resource that a content link points to.
 type linkTarget struct {
 	path  string
 	query url.Values
@@ -69,8 +69,8 @@ func (s *service) transferTarget(ctx context.Context, req *pb.LinkContentRequest
 	return linkTarget{path: path, query: url.Values{}, subject: subject}, err
 }
 
-// transferSubject identifies a transfer, given by its qualified id. A later transfer with the same id has
-// another subject.
+// transferSubject returns the signed text that identifies a transfer, given its qualified id. A later transfer with the
+// same id has a different subject.
 func (s *service) transferSubject(ctx context.Context, id string) (string, error) {
 	view, err := s.engine.Get(ctx, id)
 	if err != nil {
@@ -79,7 +79,7 @@ func (s *service) transferSubject(ctx context.Context, id string) (string, error
 	return fmt.Sprintf("link to content\n%s\n%d", id, view.State.Created.UnixNano()), nil
 }
 
-// requestSubject returns the subject of what a request in a namespace would read.
+// requestSubject returns the link subject for the transfer or file that r requests in the namespace ns.
 func (s *service) requestSubject(r *http.Request, ns string) (string, error) {
 	if id := r.PathValue("id"); id != "" {
 		return s.transferSubject(r.Context(), namespace.Qualify(ns, id))
@@ -90,7 +90,8 @@ func (s *service) requestSubject(r *http.Request, ns string) (string, error) {
 func (s *service) signLink(ctx context.Context, target linkTarget, ttl time.Duration) *pb.LinkContentResponse {
 	access := apigate.AccessOf(ctx)
 	expires := time.Now().Add(ttl).Truncate(time.Second)
-	// The expiry of a stored token ends its owner's access. That of an OIDC token only requires a renewal.
+	// Cap the link's lifetime at the expiry of a stored token, which ends its owner's access. An expired OIDC token is
+	// merely renewed.
 	if !access.Expires.IsZero() && !access.OIDC {
 		expires = time.Unix(min(expires.Unix(), access.Expires.Unix()), 0)
 	}
@@ -118,24 +119,23 @@ func signature(key []byte, subject, expires string) string {
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
-// needsSigner begins the parameter "expires" of a link that is valid only with the parameter "signer".
-// The signature covers it, so nobody can remove it. Earlier versions read it as a leading zero, and so
-// accept the link during an upgrade.
+// needsSigner is prefixed to the "expires" parameter of links that require the "signer" parameter. The signature covers
+// the prefix, so it cannot be removed. Earlier versions parse it as a leading zero, so they accept the link during an
+// upgrade.
 const needsSigner = "0"
 
-// signer binds the link with a signature to the grant of a token, without revealing either. Unless expires
-// is 0, downloads are cut off at that Unix time; only version 0.8.0 and earlier set it.
+// signer returns the "signer" parameter, which binds a signed link to a token's grant without revealing the token or
+// the grant. Unless expires is 0, downloads are cut off at that Unix time; only version 0.8.0 and earlier set it.
 func signer(key []byte, signature string, grant auth.Grant, expires int64) string {
 	m := hmac.New(sha256.New, key)
 	fmt.Fprintf(m, "signer of a link\n%s\n%d\n%d", signature, grant.Source, expires)
 	return fmt.Sprintf("%d.%s", expires, base64.RawURLEncoding.EncodeToString(m.Sum(nil)[:16]))
 }
 
-// hasSignature reports whether a request uses a link. Such a request reaches content only if the link is valid.
+// hasSignature reports whether a request uses a signed link. Such a request is served only if the link is valid.
 func hasSignature(r *http.Request) bool { return r.URL.Query().Has("signature") }
 
-// signed passes requests with a valid link to the handler content, and requests without a signature to
-// the guard.
+// signed serves content to requests with a valid link. Requests without a signature must pass the guard instead.
 func (s *service) signed(guard apigate.Guard, content http.Handler) http.Handler {
 	withToken := guard.Authenticate(guard.Authorize(apigate.Content, content))
 	withLink := s.onlySigned(guard, content)
@@ -148,7 +148,7 @@ func (s *service) signed(guard apigate.Guard, content http.Handler) http.Handler
 	})
 }
 
-// onlySigned passes requests with a valid link to the handler content, and refuses all others.
+// onlySigned serves content to requests with a valid link and rejects all others.
 func (s *service) onlySigned(guard apigate.Guard, content http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		link, valid := s.readLink(r)
@@ -160,12 +160,12 @@ func (s *service) onlySigned(guard apigate.Guard, content http.Handler) http.Han
 	})
 }
 
-// readLink returns the link of a request, and whether its signature is valid and has not expired.
+// readLink parses the request's link and reports whether it is correctly signed and not expired.
 func (s *service) readLink(r *http.Request) (link apigate.SignedLink, valid bool) {
 	query := r.URL.Query()
 	link.Namespace = cmp.Or(query.Get("namespace"), namespace.Default)
 	expires := query.Get("expires")
-	until, _ := strconv.ParseInt(expires, 10, 64) // 0 has passed
+	until, _ := strconv.ParseInt(expires, 10, 64) // a parse error yields 0, which counts as expired
 	subject, err := s.requestSubject(r, link.Namespace)
 	if err != nil || namespace.CheckName(link.Namespace) != nil || time.Now().Unix() >= until {
 		return link, false

@@ -13,9 +13,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Streams serves the transfers whose content a client sends. Its errors are like those of [Engine].
+// Streams handles transfers whose content is sent by the client. Its errors are like those of [Engine].
 type Streams interface {
-	// NewSpoolURL returns the source for a new stream.
+	// NewSpoolURL returns the source URL for a new stream.
 	NewSpoolURL(ctx context.Context) (string, *errcode.Error)
 	// Supply stores the content of a stream and starts its transfer. The size is in bytes, or -1.
 	Supply(ctx context.Context, id string, r io.Reader, size int64) (*record.View, error)
@@ -39,7 +39,7 @@ func (s *service) putContent(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(response)
 }
 
-// supply gives the body of a request to a transfer, and returns that transfer as JSON.
+// supply stores the request body as a transfer's content, and returns the transfer as JSON.
 func (s *service) supply(w http.ResponseWriter, r *http.Request, id string) ([]byte, error) {
 	if r.ContentLength > maxSpooled {
 		return nil, errSpoolLimit()
@@ -60,10 +60,10 @@ func (s *service) supply(w http.ResponseWriter, r *http.Request, id string) ([]b
 	return translate.JSONCodec("json").Marshal(translate.ToMessage(view))
 }
 
-// errBodyCut does not wrap its cause, because callers of io.ReadFull take io.ErrUnexpectedEOF for the end.
+// errBodyCut does not wrap its cause, because callers of io.ReadFull treat io.ErrUnexpectedEOF as the end of the data.
 var errBodyCut = errcode.Errorf(errcode.Reset, "request body was truncated or timed out; send the content again")
 
-// sentContent bounds and verifies the body of a request, and remembers why it is unusable.
+// sentContent limits the size of a request body and verifies its digests. It keeps the first error.
 type sentContent struct {
 	body    io.Reader
 	digests map[string]sentDigest

@@ -34,7 +34,7 @@ func serveRanges(w http.ResponseWriter, r *http.Request, content actors.Content,
 		http.ServeContent(out, r, "", time.Time{}, source)
 	}
 	if source.err != nil && out.begun {
-		panic(http.ErrAbortHandler) // what was sent is not the whole of what was promised
+		panic(http.ErrAbortHandler) // the response is incomplete
 	}
 }
 
@@ -46,7 +46,7 @@ func setBrowserPolicy(header http.Header, signed bool) {
 	if signed {
 		embedders = "cross-origin"
 	}
-	// The player in a browser's tab requests the file again, which fails if the tab has no origin.
+	// A browser's media player requests the file again, which fails if the sandboxed tab has no origin.
 	if signed && isPlayable(header.Get("Content-Type")) {
 		sandbox += " allow-same-origin"
 	}
@@ -62,8 +62,7 @@ func isPlayable(contentType string) bool {
 	return (kind == "audio" || kind == "video" || name == "application/ogg") && !strings.HasSuffix(name, "+xml")
 }
 
-// mediaType returns a media type that is valid in a header, or the generic type for bytes if there
-// is none.
+// mediaType returns the normalized media type, or application/octet-stream if it is missing or invalid.
 func mediaType(given string) string {
 	if name, parameters, err := mime.ParseMediaType(given); err == nil && strings.Contains(name, "/") {
 		return mime.FormatMediaType(name, parameters)
@@ -71,12 +70,12 @@ func mediaType(given string) string {
 	return "application/octet-stream"
 }
 
-// serveStream responds with the whole of a content of unknown size.
+// serveStream sends content of unknown size in full, without range support.
 func serveStream(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Accept-Ranges", "none")
 	w.WriteHeader(http.StatusOK)
 	if r.Method != http.MethodHead {
-		_, _ = io.Copy(w, w.(*contentWriter).body) // the body keeps its error
+		_, _ = io.Copy(w, w.(*contentWriter).body) // the body records any read error
 	}
 }
 
@@ -85,7 +84,7 @@ type contentBody struct {
 	open      func(offset int64) (io.ReadCloser, error)
 	size, pos int64
 	stream    io.ReadCloser
-	// ahead holds the bytes that were read ahead. err is the error that ended the content.
+	// ahead holds the bytes that were read ahead. err is the last read error other than EOF.
 	ahead []byte
 	err   error
 }
@@ -141,9 +140,9 @@ func (b *contentBody) read(p []byte) (n int, err error) {
 	return n, err
 }
 
-// wait returns when a byte is available, the content has ended, or the content cannot be read.
+// wait blocks until a byte is available, EOF is reached, or a read fails.
 func (b *contentBody) wait() error {
-	first := make([]byte, 32<<10) // what ServeContent reads at a time
+	first := make([]byte, 32<<10) // the read size of ServeContent
 	n, err := b.read(first)
 	b.ahead = first[:n]
 	b.pos -= int64(n)
@@ -153,23 +152,21 @@ func (b *contentBody) wait() error {
 	return err
 }
 
-// contentWriter is a response that begins only when the first byte is available, so that an earlier error
-// can be sent as an error response. Each write is flushed immediately, because the next write may
-// take long.
+// contentWriter delays the response header until the first byte is available, so that an earlier error can be sent as
+// an error response. Each write is flushed immediately, because the next one may be a long time away.
 type contentWriter struct {
 	http.ResponseWriter
 	body   *contentBody
 	head   bool
 	refuse func(error)
-	// begun reports that the header of the content was sent, refused that an error was sent
-	// instead.
+	// begun is set if the content's header was sent. refused is set if an error was sent instead.
 	begun, refused bool
 }
 
 // WriteHeader implements [http.ResponseWriter].
 func (a *contentWriter) WriteHeader(status int) {
 	var err error
-	parts := strings.HasPrefix(a.Header().Get("Content-Type"), "multipart/") // each begins elsewhere
+	parts := strings.HasPrefix(a.Header().Get("Content-Type"), "multipart/") // each part starts at a different offset
 	switch {
 	case status == http.StatusRequestedRangeNotSatisfiable:
 		err = errcode.FieldErrorf(errcode.Offset, "Range", "invalid range for content of %d bytes", a.body.size)

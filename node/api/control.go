@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxReason bounds the reason for a cancellation, in bytes.
+// maxReason is the maximum length of a cancellation reason in bytes.
 const maxReason = 1024
 
 func (s *service) StartTransfer(ctx context.Context, req *connect.Request[pb.StartTransferRequest]) (*connect.Response[pb.Transfer], error) {
@@ -95,8 +95,8 @@ func (s *service) checkNewURL(ctx context.Context, id, url string) error {
 	return translate.RejectRedactedURL(url, now.State.Spec.Server().URL())
 }
 
-// join adds a transfer to a completion group. It runs after all other changes, because the group
-// may refuse.
+// join adds a transfer to a completion group. It runs after all other changes, because the group may reject the
+// transfer.
 func (s *service) join(ctx context.Context, id, group string) (*connect.Response[pb.Transfer], error) {
 	if e := request.CheckCompletionID(group, "completionGroup"); e != nil {
 		return nil, e

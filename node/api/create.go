@@ -56,14 +56,15 @@ func (s *service) create(ctx context.Context, w *wanted, start, replace bool) (*
 	if err != nil || !view.NotJoined || w.deferJoin {
 		return view, err
 	}
-	// A command of 0.8.0 cannot defer the join, and cancels an unfinished transfer if its source has changed.
+	// Version 0.8.0 of the CLI cannot defer the join, and cancels an unfinished transfer if its source changed.
 	if w.HasDerivedID() && !view.State.Phase.Terminal() {
 		return view, nil
 	}
 	return view, s.sets.AddMember(ctx, w.CompletionGroup, w.ID)
 }
 
-// createOrFind creates a transfer, or returns the one with its id unless the result of that one is gone or has changed.
+// createOrFind creates a transfer, or returns the existing transfer with the same id unless its result is missing or
+// was modified.
 func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bool) (view *record.View, err error) {
 	if w.autoName && !w.ReplaceOtherURL {
 		unlock := s.engine.LockName(w.Destination.Qualified())
@@ -77,21 +78,24 @@ func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bo
 	} else {
 		view, _, err = s.engine.Create(ctx, w.Spec, start)
 	}
-	// A command that derives an id requires stronger proof, and chooses the next id itself.
+	// The CLI, which derives its ids, verifies the result more strictly and chooses the next id itself.
 	if err != nil || view.State.Phase != transfer.PhaseCompleted || w.HasDerivedID() {
 		return view, err
 	}
-	// A consumer may take a small file before a call whose response was lost is repeated. That call has succeeded.
+	// The transfer finished after the first attempt of this call, whose response was lost. Report success even if a
+	// consumer already removed the file.
 	if view.State.Finished.After(w.firstSent) {
 		return view, nil
 	}
-	// A program takes the files of the members that it acknowledges, and repeats its whole group at each start.
+	// An application removes the files of the group members that it acknowledges, and resubmits the whole group at each
+	// start, so skip the result check.
 	if w.CompletionGroup != "" && w.OfApplication() && !view.State.Acknowledged.IsZero() {
 		return view, nil
 	}
 	err = s.engine.CheckResult(ctx, w.Spec, view, w.readUntil)
-	// A download ends while its application is closed, and the user takes the file. A refusal would stop that application
-	// at each start, before it could acknowledge the transfer. A member stays, because its group has counted it.
+	// A download may finish while its application is closed, and the user may then move the file. An error would stop
+	// the application at each start, before it could acknowledge the transfer, so recreate the download. Members of a
+	// completion group are kept, because the group already counted them.
 	isSingleDownload := w.Direction != request.Upload && w.CompletionGroup == ""
 	if errcode.Has(err, errcode.IDConflict) && w.OfApplication() && isSingleDownload {
 		if _, err = s.engine.Command(ctx, w.ID, transfer.Purge{Named: true}, ""); err == nil {
@@ -101,11 +105,12 @@ func (s *service) createOrFind(ctx context.Context, w *wanted, start, replace bo
 	return view, err
 }
 
-// maxResultRead is how long a create call reads earlier results. It is half of the Go client's default timeout.
+// maxResultRead is how long a create call may spend reading earlier results. It is half of the Go client's default
+// timeout.
 const maxResultRead = 15 * time.Second
 
-// retryAgeHeader has the milliseconds since a client began the first attempt of a call. retryAgeMargin is added
-// for the time that the last attempt has spent on its way.
+// retryAgeHeader carries the milliseconds since the client's first attempt of a call. retryAgeMargin is added to allow
+// for the latency of the current attempt.
 const (
 	retryAgeHeader = "Godwit-Retry-Age"
 	retryAgeMargin = 2 * time.Second
@@ -120,24 +125,24 @@ func firstSent(header http.Header) time.Time {
 	return time.Now().Add(-time.Duration(age)*time.Millisecond - retryAgeMargin)
 }
 
-// wanted is a transfer that is to be created.
+// wanted is a request to create one transfer.
 type wanted struct {
 	request.Spec
-	// generated has the secrets that the request has left to the node.
+	// generated holds the secrets that the node generated because the request omitted them.
 	generated TransferSecrets
-	// brief allows a brief message unless the transfer has ended.
+	// brief allows a brief response message unless the transfer is finished.
 	brief bool
-	// deferJoin means that the client adds an existing transfer to its completion group.
+	// deferJoin leaves it to the client to add an existing transfer to its completion group.
 	deferJoin bool
-	// queueIfUnavailable means that an unavailable bucket does not fail the call.
+	// queueIfUnavailable queues the transfer instead of failing the call if a bucket is unavailable.
 	queueIfUnavailable bool
 	// firstSent is when the client first sent the request.
 	firstSent time.Time
-	// readUntil is when the call stops reading an earlier result.
+	// readUntil is the deadline for reading an earlier result.
 	readUntil time.Time
-	// nameUntil is when the call stops waiting for a file name from the source.
+	// nameUntil is the deadline for getting a file name from the source.
 	nameUntil time.Time
-	// autoName means that the name of the file comes from its source. folder is zero unless the node chooses that name.
+	// autoName is set if the file name comes from the source. folder is zero unless the node chooses the name.
 	autoName bool
 	folder   place.Place
 }
@@ -192,8 +197,8 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	return w, nil
 }
 
-// queuesIfUnavailable returns the field queue_if_unavailable, or its default. A derived ID comes from a command, which
-// repeats the call itself.
+// queuesIfUnavailable returns the queue_if_unavailable field or its default. The default is false for derived IDs,
+// because they come from the CLI, which retries the call itself.
 func queuesIfUnavailable(t *pb.Transfer) bool {
 	if t.QueueIfUnavailable != nil {
 		return t.GetQueueIfUnavailable()
@@ -201,7 +206,7 @@ func queuesIfUnavailable(t *pb.Transfer) bool {
 	return t.GetRetries() > 0 && !request.IsDerivedID(t.GetId())
 }
 
-// setDefaultRetryFor gives the node's patience to a transfer or template that does not say how long to try.
+// setDefaultRetryFor applies the node's default retry duration to a transfer or template that has no retry settings.
 func (s *service) setDefaultRetryFor(t *pb.Transfer) {
 	if s.retryFor > 0 && t != nil && t.Retries == nil && t.GetRetryFor() == nil {
 		t.RetryFor = durationpb.New(s.retryFor)
@@ -248,7 +253,7 @@ func (w *wanted) show(view *record.View) *pb.Transfer {
 	return t
 }
 
-// mayBeStale reports whether t has the result of an earlier request, whose source may have changed since.
+// mayBeStale reports whether t is the result of an earlier request, so that its source may have changed since.
 func (w *wanted) mayBeStale(t *transfer.State) bool {
 	if t.Phase != transfer.PhaseCompleted || w.HasChecksum() || w.RemoveSource {
 		return false

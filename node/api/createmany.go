@@ -22,13 +22,13 @@ import (
 )
 
 const (
-	// maxCreated is how many transfers one call creates.
+	// maxCreated is the maximum number of transfers that one call can create.
 	maxCreated = 1000
-	// parallelCreates is how many transfers are recorded concurrently, so that their writes share
-	// disk syncs. Each takes a large stack, and a local disk has less latency to hide.
+	// parallelCreates is the number of transfers recorded concurrently, so that their writes share disk syncs. The
+	// limit for a local disk is lower, because each goroutine needs a large stack and there is less latency to hide.
 	parallelCreates      = 256
 	parallelLocalCreates = 64
-	// parallelNames is how many names of files are requested at a time.
+	// parallelNames is the number of concurrent file name lookups.
 	parallelNames = 16
 )
 
@@ -66,8 +66,8 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 	return connect.NewResponse(&pb.CreateTransfersResponse{Results: results}), nil
 }
 
-// createWorkers returns how many of the transfers without a result are created at a time. Transfers that wait for
-// each other start in the order of their creation, which must then be that of the call.
+// createWorkers returns how many of the remaining transfers to create concurrently. Transfers that run sequentially
+// start in creation order, so they are created one at a time to preserve the request's order.
 func (s *service) createWorkers(ctx context.Context, all []*wanted, results []*pb.CreateTransferResult) int {
 	seen := map[string]bool{}
 	for i, w := range all {
@@ -101,7 +101,7 @@ func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.Cre
 	return refused(ctx, translate.WithField(e, "transfer.")), nil
 }
 
-// needsOtherNode reports whether the cause of an error is this node, and not the transfer.
+// needsOtherNode reports whether an error is caused by this node rather than by the transfer.
 func needsOtherNode(e *errcode.Error) bool {
 	return e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner || errors.As(e, new(diagnosis.Error))
 }
@@ -140,8 +140,7 @@ func (s *service) allWanted(ctx context.Context, req *pb.CreateTransfersRequest,
 	return all, results, nil
 }
 
-// refuseKnown refuses the downloads whose destination is or was the destination of another
-// transfer.
+// refuseKnown rejects downloads whose destination is or was used by another transfer.
 func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.CreateTransferResult) error {
 	writers := map[string][]string{} // ids of transfers by destination
 	query := actors.Query{Namespace: caller.Namespace(ctx), Direction: request.Download, Limit: maxPage, Brief: true}

@@ -32,22 +32,22 @@ type Engine interface {
 	Summary(ctx context.Context) (actors.Summary, error)
 	// Inspect requests information about the source of a download.
 	Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (actors.Inspected, error)
-	// AskName returns the name that the server of the source gives to its file, or "" if there is none.
+	// AskName returns the file name that the source server suggests, or "" if there is none.
 	AskName(ctx context.Context, spec request.Spec) (string, error)
-	// LockName locks a destination while it is checked and taken.
+	// LockName locks a destination name while it is checked and claimed.
 	LockName(destination string) (unlock func())
-	// CheckName fails with name.collision if the destination of spec is the file of another source.
+	// CheckName fails with name.collision if the destination of spec holds a file from a different source.
 	CheckName(ctx context.Context, spec request.Spec) error
-	// FindResult finds the completed transfer whose result is current.
+	// FindResult finds a completed transfer for spec whose result is up to date.
 	FindResult(ctx context.Context, spec request.Spec, adopt bool) (actors.FoundResult, error)
-	// FindIntact finds the completed download with the id of spec if its result is intact, without asking the source.
+	// FindIntact finds the completed download with spec's id if its result is intact. It does not contact the source.
 	FindIntact(ctx context.Context, spec request.Spec) (actors.FoundResult, error)
-	// CheckResult fails with id.conflict if the result of a completed transfer, which spec repeats, is gone or has changed.
+	// CheckResult fails with id.conflict if spec repeats a completed transfer whose result is missing or was modified.
 	// It stops reading the result at readUntil, unless that is zero.
 	CheckResult(ctx context.Context, spec request.Spec, done *record.View, readUntil time.Time) error
 	// Explain returns a transfer, together with sentences that explain why it is not running.
 	Explain(ctx context.Context, id string) (*record.View, []string, error)
-	// Describe describes the content of a download. It waits for the source's response.
+	// Describe returns the metadata of a download's content. It waits for the source's response.
 	Describe(ctx context.Context, id string, timeout time.Duration) (actors.Content, error)
 	// Read streams the result. If the result is still being written, Read follows it to its end.
 	Read(ctx context.Context, id string, r actors.ReadOptions) (io.ReadCloser, error)
@@ -55,15 +55,14 @@ type Engine interface {
 	Watch(ids []string) Watch
 }
 
-// Sets is the API's interface to the system for groups and tasks. Specs are normalized. Lists are
-// ordered by name and start after the given name. Errors are like those of Engine. Pausing,
-// resuming and moving are changes of a group.
+// Sets is the API's interface for groups and tasks. Specs must be normalized. Lists are sorted by name and start after
+// the given name. Errors are like those of Engine. ChangeGroup also handles pausing, resuming and moving.
 type Sets interface {
 	// CreateCompletion is idempotent by id; the bool reports whether the group is new. If the
 	// webhook in spec has no secret, it matches an existing group with any secret. If no such group
 	// exists, the call fails with completion.not_found instead of creating one.
 	CreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
-	// RecreateCompletion is like CreateCompletion, but replaces a group that has ended.
+	// RecreateCompletion is like CreateCompletion, but replaces a finished group.
 	RecreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
 	CompletionResult(ctx context.Context, id string) (actors.Completion, error)
 	Completions(ctx context.Context, after string, limit int) (page []actors.Completion, more bool, err error)
@@ -91,8 +90,7 @@ type Sets interface {
 
 // Watch delivers the latest state of transfers as it changes.
 type Watch interface {
-	// SkipQueued allows the watch to omit the first state of transfers that wait for their first
-	// slot.
+	// SkipQueued allows the watch to omit the initial state of transfers that are waiting for their first slot.
 	SkipQueued()
 	// Next waits for a change. It returns io.EOF when all named transfers are terminal.
 	Next(ctx context.Context) (*record.View, error)

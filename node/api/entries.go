@@ -21,15 +21,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A response has at most maxBatchEntries entries, and about maxBatchBytes of paths. An entry waits
-// at most maxBatchDelay for others.
+// A response holds at most maxBatchEntries entries and about maxBatchBytes of paths. A partial batch is sent after
+// maxBatchDelay.
 const (
 	maxBatchEntries = 500
 	maxBatchBytes   = 256 << 10
 	maxBatchDelay   = 20 * time.Millisecond
 )
 
-// Places returns the backends of a caller, which apply its access rules.
+// Places returns a backend resolver that applies the caller's access rules.
 type Places func(ctx context.Context) *backend.Resolver
 
 func (s *service) ListEntries(ctx context.Context, req *connect.Request[pb.ListEntriesRequest], stream *connect.ServerStream[pb.ListEntriesResponse]) error {
@@ -43,7 +43,7 @@ func (s *service) ListEntries(ctx context.Context, req *connect.Request[pb.ListE
 	return inBatches(ctx, list, func(batch []*pb.Entry) error { return out.send(&pb.ListEntriesResponse{Entries: batch}) })
 }
 
-// inBatches sends the entries that list produces.
+// inBatches calls list and sends the entries that it produces in batches.
 func inBatches(ctx context.Context, list func(context.Context, func(*pb.Entry) error) error, send func([]*pb.Entry) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -119,7 +119,7 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 	}
 	backends := s.places(ctx)
 	opts.Skip = backends.Hidden(at.URL())
-	if opts.FollowLinks { // a link may lead to the node's own files
+	if opts.FollowLinks { // a symlink may point to the node's own files
 		opts.Skip = filetree.HiddenIn(backends, filetree.AsFolder(at).URL(), true)
 		opts.Unfollowed = filetree.RefusedIn(backends, filetree.AsFolder(at).URL())
 	}
@@ -158,7 +158,7 @@ func identify(ctx context.Context, backends *backend.Resolver, at backend.Locati
 	return send(entry)
 }
 
-// resolveAllowed returns the backend of a location, unless the access rules refuse the location.
+// resolveAllowed returns the backend for a location, or an error if the access rules deny it.
 func resolveAllowed(backends *backend.Resolver, at backend.Location) (backend.Backend, error) {
 	if backends.Rules != nil {
 		if e := backends.Rules(at.URL()); e != nil {
@@ -168,7 +168,7 @@ func resolveAllowed(backends *backend.Resolver, at backend.Location) (backend.Ba
 	return backends.Resolve(at)
 }
 
-// locate returns the location of a file or folder in a field of a request.
+// locate resolves a request's endpoint field to the location of a file or folder.
 func (s *service) locate(ctx context.Context, m *pb.Endpoint, write bool, field string) (backend.Location, *errcode.Error) {
 	m, e := s.resolveRemote(ctx, m, write, field+".url")
 	if e != nil {

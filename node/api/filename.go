@@ -13,13 +13,13 @@ import (
 	"godwit/transfer/request"
 )
 
-// A transfer into a folder is validated with the name in the URL of its source. It gets its final name afterwards,
-// because that may take a request to the source.
+// A transfer into a folder is first validated with the file name from its source URL. The final name is chosen
+// afterwards, because that may require a request to the source.
 
 // maxNameWait is how long a create call waits for file names from its sources. The transfers of a batch share it.
 const maxNameWait = 5 * time.Second
 
-// nameAfterSource adds the name of the source to a destination that is a folder. It leaves invalid URLs to
+// nameAfterSource appends the source's file name if the destination is a folder. It leaves invalid URLs to
 // [request.Normalize].
 func (w *wanted) nameAfterSource(spec *request.Spec) {
 	folder, badFolder := place.Parse(spec.Destination.URL(), "")
@@ -50,11 +50,11 @@ func (s *service) chooseName(ctx context.Context, w *wanted) *errcode.Error {
 	return e
 }
 
-// needsName reports whether the request leaves the file name to the source.
+// needsName reports whether the file name must be taken from the source.
 func (w *wanted) needsName() bool { return !w.folder.IsZero() || w.NameLater }
 
-// reuseName gives a repeated request the current file name of its transfer, and reports whether it did. The source is
-// not asked again, because it may now offer another name, or none.
+// reuseName gives a repeated request the file name of its existing transfer, and reports whether it did. The source is
+// not queried again, because it may offer a different name, or none.
 func (s *service) reuseName(ctx context.Context, w *wanted) (found bool, e *errcode.Error) {
 	view, err := s.engine.Get(ctx, w.ID)
 	if errcode.Has(err, errcode.NotFound) {
@@ -63,7 +63,7 @@ func (s *service) reuseName(ctx context.Context, w *wanted) (found bool, e *errc
 		return false, backend.AsError(err)
 	}
 	existing := &view.State
-	// A command that derives its ID relies on id.conflict to move on from a transfer that has stopped.
+	// With a derived ID, the CLI relies on id.conflict to skip a stopped transfer and try the next ID.
 	stopped := existing.Phase.Terminal() || existing.Phase == transfer.PhasePaused || existing.Phase == transfer.PhaseIdle
 	if w.HasDerivedID() && w.folder.IsZero() && stopped {
 		return false, nil
@@ -103,7 +103,8 @@ func (s *service) nameOf(ctx context.Context, w *wanted) (string, *errcode.Error
 // sourceMayRecover reports whether a lookup failed with a temporary error that another node would get too.
 func sourceMayRecover(e *errcode.Error) bool { return e.Code.Retryable() && !needsOtherNode(e) }
 
-// checkName refuses a transfer whose name is that of another source, unless the call only repeats an earlier one.
+// checkName rejects a transfer whose destination name is used by a different source, unless the call repeats an earlier
+// one.
 func (s *service) checkName(ctx context.Context, w *wanted, replace bool) error {
 	err := s.engine.CheckName(ctx, w.Spec)
 	if err != nil && !replace {

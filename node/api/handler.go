@@ -22,10 +22,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// MaxHeader bounds the header of a request, in bytes.
+// MaxHeader is the maximum size of a request's header in bytes.
 const MaxHeader = 64 << 10
 
-// Config says what a handler serves.
+// Config configures the API handler.
 type Config struct {
 	Engine  Engine
 	Cluster Cluster
@@ -33,39 +33,36 @@ type Config struct {
 	Spooler Spooler
 	Streams Streams
 	Places  Places
-	// RootsRespond returns an error if a look at the file roots would hang. It may be nil.
+	// RootsRespond returns an error if accessing the file roots would hang. It may be nil.
 	RootsRespond func(context.Context) error
 	// Roots returns the file roots of a namespace. It is required with Teams.
 	Roots func(namespace string) []string
 	// ClusterID returns the id of the node's cluster. It may be nil.
 	ClusterID func() string
-	// Remotes is nil for a node that has none.
+	// Remotes is nil if the node does not support remotes.
 	Remotes Remotes
-	// Syncs is nil for a node that has none.
+	// Syncs is nil if the node does not support syncs.
 	Syncs Syncs
-	// Warm keeps warm sets; nil for a node that has none.
+	// Warm is nil if the node does not support warm sets.
 	Warm WarmSets
 	// Commands and Channels report whether this node's configuration has a task command or a
 	// notification channel with the given name. A nil function means that there are none. The
 	// channel "log" always exists.
 	Commands, Channels func(name string) bool
-	// Tokens are required of clients; nil disables authentication.
+	// Tokens are the bearer tokens from the token file. Nil disables authentication.
 	Tokens *auth.FileTokens
-	// Teams has namespaces and further tokens; nil for a node that has none. Issuers verify OIDC tokens.
+	// Teams holds namespaces and stored tokens, and may be nil. Issuers verify OIDC tokens.
 	Teams   *auth.Registry
 	Issuers auth.Issuers
 	// Audit may be nil.
 	Audit *audit.Log
-	// Certificates means that clients must also present a certificate. The server has already
-	// verified any presented certificate.
+	// Certificates requires clients to also present a certificate. The TLS server verifies it before the handler runs.
 	Certificates bool
-	// LoopbackHosts accepts only requests whose Host names this machine. It
-	// defends an API without tokens against web pages that rebind their name
-	// to a loopback address.
+	// LoopbackHosts accepts only requests whose Host header is a loopback name or address. It protects an API without
+	// tokens against DNS rebinding.
 	LoopbackHosts bool
-	// SigningKeys returns the keys that authenticate page tokens and links, and WebhookKeys those from
-	// which webhook secrets are generated. The first ones are used for new values. The nodes of a cluster
-	// share them.
+	// SigningKeys returns the keys that sign page tokens and links. WebhookKeys returns the keys from which webhook
+	// secrets are derived. New values use the first key. All nodes in a cluster share these keys.
 	SigningKeys, WebhookKeys func() [][]byte
 	// SecretsOf returns the secrets of a recorded transfer. It is called only
 	// if there are several WebhookKeys.
@@ -74,7 +71,7 @@ type Config struct {
 	// the node cannot serve; that error is shown to users.
 	Started func() error
 	Ready   func() error
-	// Closing ends streams when it is closed, so that the server can stop.
+	// Closing is closed to terminate all streams, so that the server can stop.
 	Closing <-chan struct{}
 	// Metrics serves /metrics; nil omits the route.
 	Metrics http.Handler
@@ -83,24 +80,24 @@ type Config struct {
 	// Called, if not nil, is called after every API call with the method, the error code ("" on
 	// success) and the duration.
 	Called func(method, code string, took time.Duration)
-	// StoreError returns why a recent request to the state store failed, or "". If it is nil, the errors of an
-	// outage are returned unchanged.
+	// StoreError returns why a recent state store request failed, or "". If it is nil, errors during a store outage are
+	// returned unchanged.
 	StoreError func() string
-	// Traces makes the record of a transfer include the trace in which the transfer was created.
+	// Traces stores the trace context of the create call in each transfer's record.
 	Traces bool
-	// RetryFor is the patience of transfers and syncs that specify neither their own nor their retries.
+	// RetryFor is the default retry duration for transfers and syncs that specify neither a duration nor a retry count.
 	RetryFor time.Duration
 	// Slots is how many transfers this node runs at a time.
 	Slots int
-	// LocalState means that the state store is on a disk of this node.
+	// LocalState is set if the state store is on this node's local disk.
 	LocalState bool
 	// TempDir is the folder in which large requests are buffered; "" is the system's temporary folder.
 	TempDir string
 	// Attach enables [AttachPath].
 	Attach bool
-	// NoService means that the node runs for a command or a program, and refuses the calls that need a service.
+	// NoService is set if the node is embedded in a command or a program. It then rejects calls that need a service.
 	NoService bool
-	// ServiceRuns, if not nil, reports whether a service runs on the data folder of this node.
+	// ServiceRuns, if not nil, reports whether a service is running on this node's data folder.
 	ServiceRuns func() bool
 	Logger      *slog.Logger
 }
@@ -157,8 +154,8 @@ func New(cfg Config) http.Handler {
 	return apigate.ResetIfCut(apigate.LingerIfUnread(audited))
 }
 
-// minCompressed is the size in bytes from which a message is compressed for a client that accepts it. Each
-// message of a stream is compressed separately, which costs more than it saves for a short one.
+// minCompressed is the minimum size in bytes at which messages are compressed. Each stream message is compressed
+// separately, which does not pay off for short ones.
 const minCompressed = 1 << 10
 
 // routes returns the handler for authenticated requests, and the names of its services. Every route
@@ -235,8 +232,8 @@ func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []stri
 	return closed, services
 }
 
-// refuseServiceCalls refuses what the node of a command or a program cannot do. Its links would lead
-// nowhere, because it opens no port, and no other node would take the work that it gives up.
+// refuseServiceCalls rejects the calls that an embedded node cannot serve. It opens no port, so content links would not
+// work, and there is no other node to take over its jobs.
 func refuseServiceCalls(mux *http.ServeMux) {
 	for path, subject := range map[string]string{
 		godwitv1connect.TransferServiceLinkContentProcedure: "creating a content link",

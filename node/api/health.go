@@ -37,8 +37,8 @@ const (
 	healthTimeout    = 10 * time.Second
 )
 
-// grpcHealth reports readiness by the health checking protocol of gRPC. It has no Watch, which would let
-// callers without credentials keep streams open.
+// grpcHealth reports readiness through the gRPC health checking protocol. It does not implement Watch, which would let
+// unauthenticated callers keep streams open.
 type grpcHealth struct {
 	ready    func() error
 	services []string

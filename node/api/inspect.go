@@ -30,7 +30,7 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 		// Only a real transfer needs an id and a destination, so placeholders suffice.
 		asked.Id = "inspected"
 		asked.Destination = &pb.Endpoint{Url: "file:///inspected"}
-		asked.ObjectHeaders = nil // they belong to the destination
+		asked.ObjectHeaders = nil // these apply only to the destination
 	}
 	if e := s.resolveRemotes(ctx, asked, "transfer."); e != nil {
 		return nil, e
@@ -81,7 +81,7 @@ func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindRe
 	} else {
 		found, err = s.engine.FindResult(ctx, w.Spec, req.Msg.GetAdopt())
 	}
-	// The files of two URLs may have the same name, size and date.
+	// Without an ETag, files from two different URLs may match in name, size and date.
 	lacksTag := found.Current != nil && found.Current.State.Gen.Validator.ETag == ""
 	if lacksTag && w.autoName && s.engine.CheckName(ctx, w.Spec) != nil {
 		found.Current = nil

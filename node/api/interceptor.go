@@ -47,7 +47,8 @@ func (i interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) con
 	}
 }
 
-// WrapStreamingClient implements [connect.Interceptor]; a server has no clients.
+// WrapStreamingClient implements [connect.Interceptor]. It does nothing, because the interceptor is only used by
+// servers.
 func (i interceptor) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
 	return next
 }
@@ -70,7 +71,7 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 	err = stopped(ctx, err)
 	err = s.ownedByService(err)
 	if fault, ok := errors.AsType[diagnosis.Error](err); ok {
-		err = errcode.Errorf(errcode.ShuttingDown, "%s", fault) // clients try another node only after this code
+		err = errcode.Errorf(errcode.ShuttingDown, "%s", fault) // only this code makes clients try another node
 		apigate.EndConnection(ctx)
 	}
 	event := audit.From(ctx)
@@ -93,8 +94,8 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 	return out
 }
 
-// ownedByService makes the error for a record of another owner permanent if that owner is a running
-// service, which never releases it. The error stays temporary after a crash, because the lease expires.
+// ownedByService converts a not-owner error to a permanent error if the owner is a running service, which never
+// releases the record. After a crash the error stays temporary, because the lease expires.
 func (s *service) ownedByService(err error) error {
 	if s.serviceRuns == nil || !errcode.Has(err, errcode.NotOwner) || !s.serviceRuns() {
 		return err

@@ -14,8 +14,9 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// fillers has the first filler of each stream that is kept open: a message that tells its reader nothing new.
-// WatchTransfers has none: a node that listens for peers repeats the states every few seconds, and the Go client reconnects.
+// fillers holds the initial keep-alive message for each streaming method that needs one. These messages carry no new
+// information. WatchTransfers has none, because a node that listens for peers resends the states every few seconds, and
+// the Go client reconnects.
 var fillers = map[string]proto.Message{
 	godwitv1connect.PlaceServiceListEntriesProcedure:     &pb.ListEntriesResponse{},
 	godwitv1connect.PlaceServiceComparePlacesProcedure:   &pb.ComparePlacesResponse{},
@@ -26,7 +27,7 @@ var fillers = map[string]proto.Message{
 	godwitv1connect.TransferServiceReadTransferProcedure: &pb.ReadTransferResponse{},
 }
 
-// keptAlive serves a stream so that a proxy neither holds back its messages nor closes it while it is quiet.
+// keptAlive serves a stream so that proxies neither buffer its messages nor close it while it is idle.
 func keptAlive(ctx context.Context, conn connect.StreamingHandlerConn, next connect.StreamingHandlerFunc) (err error) {
 	conn.ResponseHeader().Set(rest.BufferingHeader, "no")
 	filler, fills := fillers[conn.Spec().Procedure]
@@ -43,10 +44,10 @@ func keptAlive(ctx context.Context, conn connect.StreamingHandlerConn, next conn
 	return next(ctx, filled)
 }
 
-// filledConn is a stream that sends its filler while it is quiet.
+// filledConn is a stream that sends keep-alive messages while it is idle.
 type filledConn struct {
 	connect.StreamingHandlerConn
-	// busy is full while a goroutine uses the stream or the fields below.
+	// busy is a mutex that guards the stream and the fields below.
 	busy   chan struct{}
 	filler proto.Message
 	quiet  bool
@@ -57,7 +58,7 @@ func (c *filledConn) Send(message any) error {
 	c.busy <- struct{}{}
 	defer func() { <-c.busy }()
 	c.quiet = false
-	// Readers keep the last state and the last counts, which an empty filler would erase.
+	// Clients keep the last state and counts, which an empty keep-alive message would erase.
 	switch m := message.(type) {
 	case *pb.Sync:
 		c.filler = m
@@ -69,7 +70,7 @@ func (c *filledConn) Send(message any) error {
 	return c.StreamingHandlerConn.Send(message)
 }
 
-// fill sends the filler after each interval without a message, until ctx ends or the stream breaks.
+// fill sends a keep-alive message after each idle interval, until ctx is done or a send fails.
 func (c *filledConn) fill(ctx context.Context) (err error) {
 	ticker := time.NewTicker(rest.KeepAliveInterval)
 	defer ticker.Stop()

@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Page sizes of lists, in entries.
+// The default and maximum number of entries in a page.
 const (
 	defaultPage = 100
 	maxPage     = 1000
@@ -49,7 +49,7 @@ func (s *service) ListTransfers(ctx context.Context, req *connect.Request[pb.Lis
 	return connect.NewResponse(out), nil
 }
 
-// query translates a request, or refuses it.
+// query validates a list request and converts it to a query.
 func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (actors.Query, error) {
 	limit, e := pageSize(req)
 	if e != nil {
@@ -124,7 +124,7 @@ func kinds(req *pb.ListTransfersRequest) (out []string, _ *errcode.Error) {
 	return out, nil
 }
 
-// searchText removes the query of a web address, which is never searched.
+// searchText strips the query string from an HTTP URL, because query strings are never searched.
 func searchText(text string) string {
 	if text = strings.TrimSpace(text); place.SchemeOf(text).TakesHTTPOptions() {
 		text, _, _ = strings.Cut(text, "?")
@@ -141,7 +141,7 @@ var orders = map[string]actors.Order{
 	"id":         actors.ByID,
 }
 
-// splitOrder returns the field that order_by names, in lower case and without underscores, and its direction.
+// splitOrder splits an order_by value into its direction and its field name, in lower case and without underscores.
 func splitOrder(orderBy string) (field string, descending bool) {
 	field, descending = strings.CutSuffix(strings.TrimSpace(orderBy), " desc")
 	return strings.ToLower(strings.ReplaceAll(strings.TrimSpace(field), "_", "")), descending

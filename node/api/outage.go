@@ -10,11 +10,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// unknownOutcome matches the part of a message that applies only to writes. The node that owns a record may run
-// another version, and only its message arrives here.
+// unknownOutcome matches the part of an error message that applies only to writes. Text matching is needed because the
+// node that owns a record may run another version, and only its message arrives here.
 var unknownOutcome = lazyregexp.New(` and may or may not have taken effect|; check \w+ current state to see whether the request took effect`)
 
-// explainOutage adds the last error of the state store to the error of a call that got no response.
+// explainOutage adds the state store's last error to the error of a call that got no response.
 func (i interceptor) explainOutage(spec connect.Spec, err error) error {
 	e, ok := errors.AsType[*errcode.Error](err)
 	if !ok || i.storeError == nil || (e.Code != errcode.StoreUnavailable && e.Code != errcode.ShuttingDown) {

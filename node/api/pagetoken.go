@@ -18,13 +18,12 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// pageTokens converts the position where a page ended to an opaque token and back. A token is
-// authenticated and bound to its list, filters included, so that a client can neither forge a token
-// nor use it with a different list.
+// pageTokens converts list positions to opaque page tokens and back. A token is authenticated and bound to its list and
+// filters, so a client can neither forge it nor use it with a different list.
 //
-// The layout before Base64 is the position, then macSize bytes of HMAC-SHA256.
+// Before Base64 encoding, a token is the position followed by macSize bytes of HMAC-SHA256.
 type pageTokens struct {
-	// keys returns the keys that are accepted, of which the first signs. scope is appended to each.
+	// keys returns the accepted keys; the first is used for signing. scope is appended to each key.
 	keys  func() [][]byte
 	scope string
 }
@@ -41,7 +40,7 @@ func (p pageTokens) in(ctx context.Context) pageTokens {
 	return pageTokens{keys: p.keys, scope: p.scope + namespace.Prefix(caller.Namespace(ctx))}
 }
 
-// listRequest asks for a page of a list. All its other fields are filters.
+// listRequest is a request for a page of a list. All its other fields are filters.
 type listRequest interface {
 	proto.Message
 	GetPageSize() int32
@@ -60,7 +59,7 @@ func pageSize(req listRequest) (int, *errcode.Error) {
 	}
 }
 
-// encode returns the token for the page after c: 8 bytes of its key, big endian, and
+// encode returns the token for the page after c. The position is the cursor's key as 8 big-endian bytes, followed by
 // the id.
 func (p pageTokens) encode(c actors.Cursor, req *pb.ListTransfersRequest) string {
 	position := binary.BigEndian.AppendUint64(nil, uint64(c.Key))
@@ -82,7 +81,7 @@ func (p pageTokens) decode(req *pb.ListTransfersRequest) (actors.Cursor, error) 
 	return actors.Cursor{Key: int64(binary.BigEndian.Uint64(position)), ID: string(position[keySize:])}, nil
 }
 
-// seal returns the token for the position where a page of a list ended.
+// seal returns the page token for a list position.
 func (p pageTokens) seal(position []byte, req listRequest) string {
 	return base64.RawURLEncoding.EncodeToString(append(position, p.mac(p.keys()[0], position, req)...))
 }
@@ -97,8 +96,8 @@ func (p pageTokens) open(req listRequest) ([]byte, *errcode.Error) {
 		return nil, badToken()
 	}
 	raw, err := base64.RawURLEncoding.DecodeString(token)
-	// The decoder ignores line ends and spare bits, so several texts decode alike. Only the text
-	// that was issued is a valid token.
+	// The decoder ignores newlines and trailing bits, so several strings decode to the same bytes. Accept only the
+	// string that was issued.
 	if err != nil || len(raw) <= macSize || base64.RawURLEncoding.EncodeToString(raw) != token {
 		return nil, badToken()
 	}

@@ -67,8 +67,8 @@ func (s *service) DeleteRemote(ctx context.Context, req *connect.Request[pb.Dele
 	})
 }
 
-// resolveRemotes replaces a source or destination of the form NAME:PATH by its URL and account.
-// Parent is the path of the transfer in the request, for errors. The transfer may be nil.
+// resolveRemotes replaces a source or destination of the form NAME:PATH with its URL and account. parent is the
+// transfer's field path in the request, for errors. The transfer may be nil.
 func (s *service) resolveRemotes(ctx context.Context, t *pb.Transfer, parent string) (e *errcode.Error) {
 	if t == nil {
 		return nil
@@ -80,7 +80,7 @@ func (s *service) resolveRemotes(ctx context.Context, t *pb.Transfer, parent str
 	return e
 }
 
-// variables restores the braces that the expansion of NAME:PATH has escaped.
+// variables restores the braces that were escaped when NAME:PATH was expanded.
 var variables = strings.NewReplacer("%7B", "{", "%7D", "}")
 
 // resolveTemplate is resolveRemotes for the template of a task, whose paths may have variables.
@@ -97,14 +97,14 @@ func (s *service) resolveTemplate(ctx context.Context, t *pb.Transfer) *errcode.
 	return e
 }
 
-// resolveRemote returns an endpoint with the URL and the account that its remote gives it, or the
-// endpoint itself if it names no remote.
+// resolveRemote returns the endpoint with its remote's URL and account filled in. An endpoint without a remote is
+// returned unchanged.
 func (s *service) resolveRemote(ctx context.Context, m *pb.Endpoint, write bool, field string) (*pb.Endpoint, *errcode.Error) {
 	if e := remote.RefuseSignature(m.GetUrl(), field); e != nil {
 		return nil, e
 	}
 	if s.mounts != nil && place.SchemeOf(m.GetUrl()).IsLocal() {
-		if err := s.mounts(ctx); err != nil { // the access rules would hang in a frozen root
+		if err := s.mounts(ctx); err != nil { // the access checks would hang on an unresponsive file root
 			return nil, backend.AsError(err)
 		}
 	}
@@ -131,7 +131,7 @@ func (s *service) resolveRemote(ctx context.Context, m *pb.Endpoint, write bool,
 	case e == nil:
 		return resolved, nil
 	case e.Code == errcode.RemoteNotFound && short:
-		return m, nil // it is refused like any other invalid URL
+		return m, nil // rejected later as an invalid URL
 	}
 	named := *e
 	named.Field = field

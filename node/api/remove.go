@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxRemovals bounds the entries of one call of RemoveEntries.
+// maxRemovals is the maximum number of entries in one RemoveEntries call.
 const maxRemovals = 1000
 
 func (s *service) PlanRemoval(ctx context.Context, req *connect.Request[pb.PlanRemovalRequest], stream *connect.ServerStream[pb.PlanRemovalResponse]) error {
@@ -63,7 +63,7 @@ func (s *service) RemoveEntries(ctx context.Context, req *connect.Request[pb.Rem
 	}
 	failures, err := remove.Entries(ctx, s.places(ctx), at, spec, planned)
 	event := audit.From(ctx)
-	event.AddDetail("url", place.RedactLocation(at.URL())) // as resolved, not as the caller has spelled it
+	event.AddDetail("url", place.RedactLocation(at.URL())) // log the resolved URL, not the caller's spelling
 	removed := 0
 	for i, failure := range failures {
 		if failure != nil {
@@ -75,7 +75,7 @@ func (s *service) RemoveEntries(ctx context.Context, req *connect.Request[pb.Rem
 		event.AddTarget(planned[i].Path)
 	}
 	event.AddDetail("removed", strconv.Itoa(removed))
-	if err != nil && removed == 0 { // otherwise the caller has to learn what is gone
+	if err != nil && removed == 0 { // otherwise the response must list what was removed
 		return nil, err
 	}
 	return connect.NewResponse(&pb.RemoveEntriesResponse{Entries: entries}), nil

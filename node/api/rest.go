@@ -11,8 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// plain returns the handler of the GET routes, which forwards to calls, the handler of all API
-// calls.
+// plain returns the handler for the REST GET routes. It forwards requests to calls, the handler for all API methods.
 func (s *service) plain(calls http.Handler, guard apigate.Guard, syncs Syncs) http.Handler {
 	var streams rest.Syncs
 	if syncs != nil {

@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// retriedRequest is a request that lists or compares places.
+// retriedRequest is a request that lists or compares locations and has retry settings.
 type retriedRequest interface {
 	GetRetries() int32
 	GetRetryUnavailable() bool
@@ -34,15 +34,15 @@ func retryPolicy(req retriedRequest, announce func(*pb.RetryWait) error) (retry.
 	if announce != nil {
 		policy.Waiting = func(cause error, delay time.Duration) {
 			wait := &pb.RetryWait{Cause: translate.ErrorMessage(backend.AsError(cause)), Delay: durationpb.New(delay)}
-			_ = announce(wait) // a broken stream ends the context
+			_ = announce(wait) // a broken stream cancels the context
 		}
 	}
 	return policy, request.CheckRetries(policy.Retries)
 }
 
-// sharedStream is a stream that several goroutines write, some of which may outlast the call.
+// sharedStream is a stream with several writing goroutines, some of which may outlive the call.
 type sharedStream[Response any] struct {
-	// idle holds the stream while nobody writes it.
+	// idle holds the stream while no goroutine is writing to it.
 	idle chan *connect.ServerStream[Response]
 }
 

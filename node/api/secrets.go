@@ -18,12 +18,12 @@ type webhookSecrets struct {
 	ofTransfer func(ctx context.Context, id string) TransferSecrets
 }
 
-// TransferSecrets sign the requests to the resolver and to the webhook of a transfer. Each may be "".
+// TransferSecrets are the secrets that sign requests to a transfer's resolver and webhook. Either may be "".
 type TransferSecrets struct{ Resolver, Webhook string }
 
-// generate derives a secret from name, in which any id must be qualified with its namespace. recorded
-// returns the secret that the webhook has already, or "". If an earlier key has generated that secret, it is
-// kept, because the receiver knows no other.
+// generate derives a secret from name. Any id in name must be qualified with its namespace. recorded returns the
+// webhook's existing secret, or "". If that secret was derived from an older key, it is kept, because the receiver
+// still uses it.
 func (w webhookSecrets) generate(name string, recorded func() string) string {
 	var secrets []string
 	for _, key := range w.keys() {

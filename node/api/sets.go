@@ -11,11 +11,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxExamined bounds how many entries one call examines to fill a filtered page. If the bound is
-// reached, the page is short and has a token.
+// maxExamined is the maximum number of entries that one call examines to fill a filtered page. If the limit is reached,
+// the call returns a short page with a next-page token.
 const maxExamined = 10000
 
-// kind is a kind of named resource: nodes, groups, completion groups or tasks.
+// kind describes a type of named resource, such as nodes, groups, completion groups or tasks.
 type kind[T, M any] struct {
 	// check rejects an invalid name.
 	check func(name string) *errcode.Error
@@ -62,8 +62,7 @@ func (k owned[T, M]) remove(ctx context.Context, name string, do func(context.Co
 // fetcher returns entries ordered by name, starting after the given name.
 type fetcher[T any] func(ctx context.Context, after string, limit int) (page []T, more bool, err error)
 
-// page returns the page that a request asks for. Next is the token of the following page, or empty
-// at the end.
+// page returns the requested page. next is the token for the following page, or empty on the last page.
 func (k kind[T, M]) page(ctx context.Context, tokens pageTokens, req listRequest, fetch fetcher[T], keep func(T) bool) (page []*M, next string, err error) {
 	limit, e := pageSize(req)
 	if e != nil {

@@ -14,9 +14,9 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Searching and ordering lists of syncs and groups.
+// This file implements searching and sorting for lists of syncs and groups.
 
-// orderedRequest asks for a page of a list that has an order and a search.
+// orderedRequest is a list request that supports sorting and searching.
 type orderedRequest interface {
 	listRequest
 	GetOrderBy() string
@@ -25,9 +25,9 @@ type orderedRequest interface {
 
 // ordering describes how a kind of resource is ordered and searched.
 type ordering[T any] struct {
-	// nameField is the field that has the name: "name" or "id".
+	// nameField is the field that holds the resource's name: "name" or "id".
 	nameField string
-	// created and finished return the sort keys. finished is nil for a kind that does not end.
+	// created and finished return the sort keys. finished is nil for resources that have no finish time.
 	created, finished func(T) time.Time
 	// text returns the text that a search matches.
 	text func(T) string
@@ -61,7 +61,8 @@ var (
 	}
 )
 
-// timeOf returns the function for the time that a request orders by. It orders by name if all times are equal.
+// timeOf returns the function that extracts the sort time for a field. For the name field it returns a constant time,
+// so that entries sort by name.
 func (o ordering[T]) timeOf(field string) (func(T) time.Time, *errcode.Error) {
 	switch {
 	case field == o.nameField:
@@ -78,7 +79,7 @@ func (o ordering[T]) timeOf(field string) (func(T) time.Time, *errcode.Error) {
 	return nil, errcode.Invalid(errcode.Filter, "orderBy", `must be %s, optionally followed by " desc"`, fields)
 }
 
-// orderedPage is like [kind.page], with the search and the order of the request.
+// orderedPage is like [kind.page], but applies the request's search and sort order.
 func (k kind[T, M]) orderedPage(
 	ctx context.Context, tokens pageTokens, req orderedRequest, by ordering[T], fetch fetcher[T], keep func(T) bool,
 ) (page []*M, next string, err error) {
@@ -94,7 +95,7 @@ func (k kind[T, M]) orderedPage(
 	if e != nil {
 		return nil, "", e
 	}
-	// Paging goes by names, so each entry gets a name that sorts as the entry should.
+	// Pagination is based on names, so prefix each name with the entry's sort key.
 	sorted := k
 	sorted.name = func(entry T) string { return sortKey(timeOf(entry)) + k.name(entry) }
 	compare := func(a, b string) int {
@@ -132,7 +133,7 @@ func (k kind[T, M]) all(ctx context.Context, fetch fetcher[T], keep func(T) bool
 	}
 }
 
-// sortKey returns a text of fixed length that sorts as t does. The zero time comes first.
+// sortKey returns a fixed-length string that sorts in the same order as t. The zero time sorts first.
 func sortKey(t time.Time) string {
 	var nanoseconds int64
 	if !t.IsZero() {

@@ -13,12 +13,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxSpooled bounds the content that one call spools, in bytes.
+// maxSpooled is the maximum number of bytes that one call can spool.
 const maxSpooled = 1 << 40
 
-// Spooler stores content for future uploads. Spool reads r to its end and returns the source under
-// which the content is stored, and its size in bytes. Its errors are like those of [Engine]; an
-// error from r is wrapped.
+// Spooler stores content for later upload. Spool reads r until EOF and returns the source URL of the stored content and
+// its size in bytes. Its errors are like those of [Engine]; an error from r is wrapped.
 type Spooler interface {
 	Spool(ctx context.Context, r io.Reader) (url string, size int64, err error)
 }
@@ -37,7 +36,7 @@ type spooled struct {
 	stream *connect.ClientStream[pb.SpoolSourceRequest]
 	rest   []byte
 	size   int64
-	// err is why the content is incomplete.
+	// err is the error that interrupted the content.
 	err error
 }
 

@@ -25,53 +25,53 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// A watch polls its sync at growing intervals, from the first of these durations to the last, so
-// that the end of a short run on another node is reported without delay.
+// A watch polls its sync with a backoff from firstSyncPoll to lastSyncPoll, so that the end of a short run on another
+// node is reported promptly.
 const (
 	firstSyncPoll = 5 * time.Millisecond
 	lastSyncPoll  = 100 * time.Millisecond
 )
 
-// Syncs keeps syncs. Its errors are those of an [Engine]; an unknown name is sync.not_found.
+// Syncs manages syncs. Its errors are like those of [Engine]; an unknown name returns sync.not_found.
 type Syncs interface {
-	// Create takes a normalized spec, and applies the access rules; see CreateSyncRequest.
+	// Create creates a sync from a normalized spec and applies the access rules; see CreateSyncRequest.
 	Create(ctx context.Context, spec *plan.Spec, replace, run bool) (*syncs.State, error)
-	// Name returns the plain name for the work of a normalized spec; see NameSyncRequest.
+	// Name returns the unqualified sync name for a normalized spec; see NameSyncRequest.
 	Name(ctx context.Context, spec *plan.Spec, command string) (string, error)
 	// CreateBound and RunBound request a run that is bound to a preview; see SyncPreview.
 	CreateBound(ctx context.Context, spec *plan.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error)
 	RunBound(ctx context.Context, name string, preview syncs.PreviewID) (*syncs.State, error)
-	// RunFailed requests a run of the files that have failed in the last run. The preview may be nil.
+	// RunFailed requests a run of the files that failed in the last run. The preview may be nil.
 	RunFailed(ctx context.Context, name string, dryRun bool, preview *syncs.PreviewID) (*syncs.State, error)
 	// Update replaces the settings with the result of change, which may be called several times.
 	Update(ctx context.Context, name string, change func(*plan.Spec) (*plan.Spec, error)) (*syncs.State, error)
 	Get(ctx context.Context, name string) (*syncs.State, error)
-	// NextEnd returns a channel that is closed when the next run of any sync ends on this node.
+	// NextEnd returns a channel that is closed the next time any sync run finishes on this node.
 	NextEnd() <-chan struct{}
 	List(ctx context.Context, after string, limit int) (page []*syncs.State, more bool, err error)
 	Run(ctx context.Context, name string, dryRun bool, files ...string) (*syncs.State, error)
 	Pause(ctx context.Context, name string) (*syncs.State, error)
 	Resume(ctx context.Context, name string) (*syncs.State, error)
-	// Repeat is Run with keep_order, and Continue is Resume with followed.
+	// Repeat is Run with the keep_order option. Continue is Resume with the followed option.
 	Repeat(ctx context.Context, name string) (*syncs.State, error)
 	Continue(ctx context.Context, name string) (*syncs.State, error)
 	Cancel(ctx context.Context, name string) (*syncs.State, error)
 	// Approve fails unless run is 0 or the number of the last run.
 	Approve(ctx context.Context, name string, run int64) (*syncs.State, error)
-	// ApproveOnly is like Approve, but no run follows.
+	// ApproveOnly is like Approve, but does not start another run afterwards.
 	ApproveOnly(ctx context.Context, name string, run int64) (*syncs.State, error)
-	// Acknowledge covers the whole sync if run is 0; see AcknowledgeSyncRequest.
+	// Acknowledge acknowledges a run, or the whole sync if run is 0; see AcknowledgeSyncRequest.
 	Acknowledge(ctx context.Context, name string, run int64) (*syncs.State, error)
 	Delete(ctx context.Context, name string) error
-	// Report yields the entries of a run page by page, either all entries or only the entries with
-	// the given outcomes. See [syncs.State.Reported] for the number.
+	// Report yields a run's entries page by page. If only is not empty, it yields just the entries with those outcomes.
+	// See [syncs.State.Reported] for the meaning of number.
 	Report(ctx context.Context, name string, number int64, only []plan.Outcome) iter.Seq2[[]plan.Entry, error]
 	// Changes is like Report; see ListSyncEntriesRequest.only_changes.
 	Changes(ctx context.Context, name string, number int64, after string, only []plan.Outcome) iter.Seq2[[]plan.Entry, error]
 	// Verify yields each entry of the index as Unchanged, as Failed with the difference, or as Skipped
 	// if its content cannot be checked.
 	Verify(ctx context.Context, name string, content bool) iter.Seq2[[]plan.Entry, error]
-	// SyncLimits returns the quotas and limits that hold back the files of a sync.
+	// SyncLimits returns the quotas and limits that are delaying a sync's files.
 	SyncLimits(ctx context.Context, name string) []string
 	// Failures groups the failures of the last run by code.
 	Failures(ctx context.Context, s *syncs.State) ([]plan.Failure, error)
@@ -86,8 +86,7 @@ type syncService struct {
 var _ godwitv1connect.SyncServiceHandler = syncService{}
 
 var (
-	// syncKind responds with the current or last run of a sync. startedSync responds with the run
-	// that the call has requested.
+	// syncKind responds with a sync's current or last run. startedSync responds with the run that the call requested.
 	syncKind = ownedKind(plan.CheckName, func(s *syncs.State) string { return s.Spec.Name }, func(s *syncs.State) *pb.Sync {
 		return translate.ToSync(s, s.Current())
 	})
@@ -159,7 +158,8 @@ func (s syncService) resolveSync(ctx context.Context, m *pb.Sync) (e *errcode.Er
 	return e
 }
 
-// resolveBeside resolves the URL of a folder that belongs to the remote of an end. The URL may be "".
+// resolveBeside resolves the URL of a backup or archive folder, which must use the same remote as end. The URL may be
+// "".
 func (s syncService) resolveBeside(ctx context.Context, url string, end *pb.Endpoint, field, both string) (string, *errcode.Error) {
 	if url == "" {
 		return "", nil
@@ -178,7 +178,7 @@ func (s syncService) get(ctx context.Context, name string) (*syncs.State, error)
 	return s.syncs.Get(ctx, caller.Qualify(ctx, name))
 }
 
-// detailed returns the message for a run, with the failed files if the run has ended.
+// detailed returns the message for a run. If the run is finished, the message includes its failures.
 func (s syncService) detailed(ctx context.Context, state *syncs.State, run *syncs.Run) *pb.Sync {
 	m := translate.ToSync(state, run)
 	if m.GetCounts().GetFailed()+m.GetUnlistedFolders() == 0 || !run.Status.Ended() {
@@ -187,7 +187,7 @@ func (s syncService) detailed(ctx context.Context, state *syncs.State, run *sync
 	ofRun := *state
 	ofRun.Runs = []syncs.Run{*run}
 	failures, err := s.syncs.Failures(ctx, &ofRun)
-	if err != nil { // the counts still say that files have failed
+	if err != nil { // the counts still show the failures
 		s.log.WarnContext(ctx, "failed to read sync report", slog.String("sync", m.GetName()), slog.Any("error", err))
 	}
 	m.Failures = translate.ToSyncFailures(caller.Namespace(ctx), failures)
@@ -308,7 +308,7 @@ func (s syncService) FollowRun(ctx context.Context, req *pb.WatchSyncRequest, se
 		if err != nil {
 			return err
 		}
-		state.Inherited = syncs.Concerns{} // whoever follows a run gets the result of that run
+		state.Inherited = syncs.Concerns{} // report only this run's result, not concerns from earlier runs
 		run := state.Numbered(number)
 		if m := s.detailed(ctx, state, run); !proto.Equal(m, last) {
 			if err := send(m); err != nil {
@@ -340,7 +340,7 @@ func (s syncService) Report(ctx context.Context, req *pb.ListSyncEntriesRequest,
 		if !translate.Named(outcome) {
 			return errcode.Invalid(errcode.Filter, "outcomes", "unknown outcome")
 		}
-		only = append(only, plan.Outcome(outcome)) // the numbers are the same
+		only = append(only, plan.Outcome(outcome)) // both enums use the same numbers
 	}
 	if e := plan.CheckName(req.GetName()); e != nil {
 		return e

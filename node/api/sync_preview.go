@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file chooses between a run that names its preview and one that does not.
+// This file dispatches create and run requests, depending on whether they refer to a preview.
 
 func (s syncService) create(ctx context.Context, spec *plan.Spec, req *pb.CreateSyncRequest) (*syncs.State, error) {
 	if req.GetPreview() == nil {
@@ -46,7 +46,8 @@ func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncReques
 	return s.syncs.RunBound(ctx, name, preview)
 }
 
-// previewOf returns the preview that a request names. The argument whole is set if it asks for a real run without a list of files.
+// previewOf validates a request's preview and returns its ID. whole must be true, meaning that the request is for a
+// real run without a file list.
 func previewOf(ctx context.Context, m *pb.SyncPreview, whole bool) (syncs.PreviewID, *errcode.Error) {
 	if e := plan.CheckName(m.GetName()); e != nil {
 		return syncs.PreviewID{}, errcode.Invalid(e.Code, "preview.name", "%s", e.Message)

@@ -44,9 +44,9 @@ func (s syncService) UpdateSync(ctx context.Context, req *connect.Request[pb.Upd
 	return res, nil
 }
 
-// updated returns the settings after a change, which passes the same checks as a new sync.
+// updated applies an update to the old settings. The result must pass the same checks as a new sync.
 func (s syncService) updated(ctx context.Context, old *plan.Spec, req *pb.UpdateSyncRequest) (*plan.Spec, error) {
-	// On a service, a colleague could get the stored logins by naming a proxy.
+	// A service does not allow this, because another user could steal the stored credentials by setting a proxy.
 	if slices.Equal(req.GetUpdateMask().GetPaths(), []string{"proxy_variables"}) && s.noService {
 		return translate.WithProxyVariables(old, req.GetSync().GetTemplate().GetNetwork())
 	}
@@ -59,7 +59,7 @@ func (s syncService) updated(ctx context.Context, old *plan.Spec, req *pb.Update
 		return nil, e
 	}
 	source := spec.Template.Source.URL()
-	if old.RemoveSource { // the sync was accepted as a move, possibly from the folder behind a link
+	if old.RemoveSource { // already accepted as a move, possibly from a symlinked folder
 		source += "."
 	}
 	return &spec, syncio.CheckNewSync(ctx, s.places(ctx), &spec, source)
@@ -70,7 +70,7 @@ func needsSecret(req *pb.UpdateSyncRequest) bool {
 	return hook != nil && hook.GetSecret() == "" && slices.Contains(req.GetUpdateMask().GetPaths(), "webhook")
 }
 
-// signWebhook gives a new webhook the secret of the old one, or else generates and returns a secret.
+// signWebhook copies the old webhook's secret to the new one. If there is none, it generates and returns a secret.
 func (s syncService) signWebhook(ctx context.Context, old, spec *plan.Spec) (generated string) {
 	if old.Task != nil && old.Task.Secret != "" {
 		spec.Task.Secret = old.Task.Secret

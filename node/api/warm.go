@@ -12,15 +12,14 @@ import (
 	"godwit/transfer/warm"
 )
 
-// WarmSets is the API's interface to the system that keeps warm sets. Its errors are like those of
-// an [Engine]; an unknown name gives warm.not_found.
+// WarmSets manages warm sets. Its errors are like those of [Engine]; an unknown name returns warm.not_found.
 type WarmSets interface {
 	// CreateWarmSet is idempotent by name. Unlike the other methods, it takes a plain (unqualified)
 	// name. If the set's webhook has no secret, it gets secret; used reports whether that happened.
 	CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error)
 	WarmSet(ctx context.Context, name string) (warm.State, error)
 	WarmSets(ctx context.Context, after string, limit int) (page []warm.State, more bool, err error)
-	// WarmLimits returns the quotas and limits that hold back the downloads of a set.
+	// WarmLimits returns the quotas and limits that are delaying a set's downloads.
 	WarmLimits(ctx context.Context, set *warm.State) []string
 	// RunWarmSet begins a run.
 	RunWarmSet(ctx context.Context, name string) (warm.State, error)

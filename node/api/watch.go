@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxWatched bounds how many transfers one watch may name.
+// maxWatched is the maximum number of transfer ids in one watch.
 const maxWatched = 10000
 
 // WatchTransfers streams transfers as they change, until all that were named
@@ -32,8 +32,8 @@ func (s *service) Follow(ctx context.Context, ids []string, send func(*pb.WatchT
 	return s.follow(ctx, &pb.WatchTransfersRequest{Ids: ids}, func(res *pb.WatchTransfersResponse, _ bool) error { return send(res) })
 }
 
-// follow sends the changes of the watched transfers. It sends nil first, so that the client learns
-// immediately that it is connected. The argument more of send means that another change follows at once.
+// follow sends the changes of the watched transfers. It sends nil first, to confirm the connection to the client
+// immediately. send is called with more set if another change follows immediately.
 func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, send func(res *pb.WatchTransfersResponse, more bool) error) error {
 	ids, e := watched(ctx, req.GetIds())
 	if e != nil {
@@ -71,7 +71,7 @@ func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, sen
 	}
 }
 
-// watched checks and qualifies the ids that a call names.
+// watched validates and qualifies the transfer ids in a request.
 func watched(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 	if len(ids) > maxWatched {
 		return nil, &errcode.Error{Code: errcode.Filter, Field: "ids", Message: "cannot watch more than 10000 transfers per request"}
@@ -79,11 +79,10 @@ func watched(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 	return transferIDs(ctx, ids)
 }
 
-// errClosing is the cause with which a stream's context ends when the node stops.
+// errClosing is the cancellation cause of a stream's context when the node stops.
 var errClosing = errcode.Errorf(errcode.ShuttingDown, "node is shutting down; retry the request")
 
-// untilClosing derives a context that also ends, with errClosing as cause,
-// when the node stops.
+// untilClosing derives a context that is canceled with the cause errClosing when the node stops.
 func (s *service) untilClosing(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	panics.Go(ctx, func() {
@@ -96,8 +95,8 @@ func (s *service) untilClosing(ctx context.Context) (context.Context, context.Ca
 	return ctx, func() { cancel(nil) }
 }
 
-// stopped replaces the error of a call that ended because the node stops or the caller has lost its
-// rights.
+// stopped replaces err with the real cause if the call was canceled because the node is stopping or the caller lost
+// access.
 func stopped(ctx context.Context, err error) error {
 	if errors.Is(context.Cause(ctx), errClosing) {
 		return errClosing

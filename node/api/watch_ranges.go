@@ -7,8 +7,8 @@ import (
 // changes tracks the progress of each transfer of one watch, to find the new ranges.
 type changes map[string]*pb.Progress
 
-// since returns the ranges stored since a transfer was last seen, and whether the transfer has
-// restarted in the meantime. Ended transfers are forgotten.
+// since returns the ranges stored since the transfer was last seen, and whether it restarted in the meantime. Finished
+// transfers are removed from c.
 func (c changes) since(t *pb.Transfer) (added []*pb.Range, restarted bool) {
 	before := c[t.GetId()]
 	now := t.GetProgress()

@@ -3,6 +3,6 @@ package background
 import "golang.org/x/sys/unix"
 
 func bootID() string {
-	id, _ := unix.Sysctl("kern.bootsessionuuid") // without it, stopped work waits for "godwit background"
+	id, _ := unix.Sysctl("kern.bootsessionuuid") // without it, stopped jobs wait for "godwit background"
 	return id
 }

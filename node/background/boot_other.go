@@ -2,5 +2,5 @@
 
 package background
 
-// bootID returns a text that changes with each boot, or "" if the system has none.
+// bootID returns an ID that changes with each boot, or "" if the system has none.
 func bootID() string { return firstLine("/proc/sys/kernel/random/boot_id") }

@@ -6,12 +6,13 @@ import (
 	"godwit/node/secret"
 )
 
-// cookiesName is the name under which the cookies of tickets are sealed.
+// cookiesName is the name used to encrypt the cookies in tickets.
 const cookiesName = "background/cookies"
 
-// sealCookies adds the cookies of a command to its ticket. The record of a download has only those for its own URL, so
-// after a crash a redirect to another host would otherwise lead to a login page (TestCookiesSurviveACrash). The path
-// of the cookie file would not do, because a script removes that file when its command has returned.
+// sealCookies encrypts a command's cookies and adds them to its ticket. A download's record has only the cookies for
+// its own URL, so after a crash a redirect to another host would otherwise lead to a login page
+// (TestCookiesSurviveACrash). Storing the cookie file's path would not work, because scripts remove that file after the
+// command returns.
 func (f Folder) sealCookies(t *Ticket, c node.Cookies) error {
 	if count, _ := new(cookies.Jar).Load(string(c.File)); count == 0 {
 		return nil
@@ -24,7 +25,7 @@ func (f Folder) sealCookies(t *Ticket, c node.Cookies) error {
 	return err
 }
 
-// openCookies decrypts the cookies of a ticket. If the key is lost, [Ticket.Lacks] says so.
+// openCookies decrypts a ticket's cookies. If the key is lost, [Ticket.Lacks] reports it.
 func (f Folder) openCookies(t *Ticket) {
 	if t.SealedCookies == nil {
 		return

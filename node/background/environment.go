@@ -13,18 +13,19 @@ import (
 	"godwit/storage/backend/hf"
 )
 
-// Environment is what a worker needs to resume the work of a command after a reboot. It holds no secret.
+// Environment holds the settings that a worker needs to resume a command's jobs after a reboot. It contains no secrets.
 type Environment struct {
 	// Machine is the id of the machine, or "" if it has none. Several machines may share a home folder.
 	Machine string      `json:"machine,omitempty"`
 	Umask   fs.FileMode `json:"umask"`
-	// Group is the primary group, or 0 in the ticket of an earlier release.
+	// Group is the primary group ID, or 0 in tickets from earlier releases.
 	Group int `json:"group,omitempty"`
-	// Variables has the settings among the environment variables.
+	// Variables holds the environment variables that are settings.
 	Variables map[string]string `json:"variables,omitempty"`
-	// Secrets has a short hash of each variable with a secret. It tells whether a later command has the same.
+	// Secrets holds a short hash of each secret variable, to check whether a later command has the same value.
 	Secrets map[string]string `json:"secrets,omitempty"`
-	// Slots limits the work of the worker. MemoryBudget is for the node, if the worker runs it. Zero selects the default.
+	// Slots limits the worker's concurrent transfers. MemoryBudget applies to the node, if the worker hosts it. Zero
+	// selects the default.
 	Slots        int   `json:"slots,omitempty"`
 	MemoryBudget int64 `json:"memoryBudget,omitempty"`
 }
@@ -32,13 +33,13 @@ type Environment struct {
 // Variables are the environment variables of a process, by name.
 type Variables map[string]string
 
-// OwnVariables returns the variables of this process, with absolute paths.
+// OwnVariables returns this process's environment variables, with paths made absolute.
 func OwnVariables() Variables {
 	all := Variables{}
 	for _, variable := range os.Environ() {
 		name, value, _ := strings.Cut(variable, "=")
 		if slices.Contains(variablesOf("Hub", storedPath), name) {
-			value = hf.ExpandPath(value) // a worker lacks the variables that the path refers to
+			value = hf.ExpandPath(value) // a worker may not have the variables used in the path
 		}
 		if classOf(name) == storedPath || name == "SSH_AUTH_SOCK" {
 			value = absolute(value)
@@ -48,7 +49,8 @@ func OwnVariables() Variables {
 	return all
 }
 
-// absolute takes a path or a list of paths. A tilde stays, because some readers of variables expand it.
+// absolute makes a path or a list of paths absolute. Paths that start with a tilde are left alone, because some
+// programs expand it themselves.
 func absolute(list string) string {
 	paths := filepath.SplitList(list)
 	for i, path := range paths {
@@ -59,7 +61,7 @@ func absolute(list string) string {
 	return strings.Join(paths, string(filepath.ListSeparator))
 }
 
-// list returns the variables as package exec takes them, sorted.
+// list returns the variables as sorted NAME=VALUE strings for package exec.
 func (v Variables) list() []string {
 	var all []string
 	for name, value := range v {
@@ -69,7 +71,7 @@ func (v Variables) list() []string {
 	return all
 }
 
-// only returns the variables whose names pass a test.
+// only returns the variables whose names satisfy keep.
 func (v Variables) only(keep func(name string) bool) Variables {
 	kept := Variables{}
 	for name, value := range v {
@@ -80,19 +82,19 @@ func (v Variables) only(keep func(name string) bool) Variables {
 	return kept
 }
 
-// isSetting reports whether the variable with a name decides where work connects, or with which credentials.
+// isSetting reports whether the named variable affects where jobs connect or which credentials they use.
 func isSetting(name string) bool {
 	return slices.Contains([]class{stored, storedPath, hashed}, classOf(name))
 }
 
-// isSecret reports whether the value of a setting must not be stored. That includes a URL with a login, which
-// for a proxy may lack its scheme.
+// isSecret reports whether a setting's value must not be stored. That includes URLs with credentials, and proxy URLs
+// may omit the scheme.
 func isSecret(name, value string) bool {
 	isURL := slices.Contains(variablesOf(proxySetting, stored), name) || strings.Contains(value, "://")
 	return classOf(name) == hashed || (isURL && strings.Contains(value, "@"))
 }
 
-// environmentOf returns the Environment of this process if it had these variables.
+// environmentOf returns this process's Environment, using the given variables.
 func environmentOf(v Variables) Environment {
 	e := Environment{Machine: machineID(), Umask: file.Umask(), Variables: map[string]string{}, Secrets: map[string]string{}}
 	e.Group = os.Getegid()
@@ -110,9 +112,9 @@ func environmentOf(v Variables) Environment {
 
 func secretHash(name, value string) string { return digest(name, value)[:10] }
 
-// restore returns the variables for a worker that a process with other variables starts. The settings are those of
-// the ticket. A secret is passed on only if it is the same as the ticket's: keys for another account would fail
-// the work, or deliver its files to that account.
+// restore returns the variables for a new worker, given the current variables of the process that starts it. Settings
+// come from the ticket. A secret is passed on only if it matches the ticket's hash, because another account's keys
+// would make the jobs fail or deliver their files to that account.
 func (e Environment) restore(now Variables) Variables {
 	restored := now.only(func(name string) bool {
 		return !isSetting(name) || e.Secrets[name] == secretHash(name, now[name])
@@ -121,7 +123,8 @@ func (e Environment) restore(now Variables) Variables {
 	return restored
 }
 
-// machineID is not the host name, because a laptop may get its name from the network.
+// machineID returns the machine's ID. It does not use the host name, because a laptop may get its name from the
+// network.
 func machineID() string { return firstLine("/etc/machine-id") }
 
 func firstLine(path string) string {

@@ -18,19 +18,19 @@ const (
 	ticketsFolder = "tickets"
 	startLock     = "start.lock"
 	groupsLock    = "groups.lock"
-	// These follow the key of a worker.
+	// These suffixes are appended to a worker's key.
 	workerSuffix = ".lock"
 	usersSuffix  = ".users"
 )
 
-// A process that needs the start lock tries every lockPoll, for at most lockTimeout. The lock is held longest by
-// a worker that records its work before it exits.
+// A process polls for the start lock, beginning at intervals of lockPoll, for at most lockTimeout. The lock is held
+// longest by a worker that saves its jobs before it exits.
 const (
 	lockPoll    = 2 * time.Millisecond
 	lockTimeout = time.Minute
 )
 
-// Folder is the background work of a data folder.
+// Folder provides access to a data folder's tickets, worker locks and log.
 type Folder struct {
 	// DataDir is an absolute path.
 	DataDir string
@@ -44,7 +44,7 @@ func (f Folder) ticketPath(name Name) string { return f.path(ticketsFolder, name
 
 func (f Folder) thenPath(name Name) string { return f.path(name.ID + ".then") }
 
-// create makes the folder, so that it survives a loss of power.
+// create creates the folder and syncs it to disk, so that it survives a power loss.
 func (f Folder) create() error {
 	if _, err := os.Stat(f.path(ticketsFolder)); err == nil {
 		return nil
@@ -67,11 +67,10 @@ func (f Folder) names() ([]Name, error) {
 	return names, unlessMissing(err)
 }
 
-// Followed returns the tickets that a worker follows at present. It skips those that it cannot read, and
-// returns their errors.
+// Followed returns the tickets that belong to a running worker. It skips unreadable tickets and returns their errors.
 func (f Folder) Followed() ([]*Ticket, error) { return f.tickets(true) }
 
-// Idle is like [Folder.Followed] for all other tickets.
+// Idle is like [Folder.Followed], but returns the tickets without a running worker.
 func (f Folder) Idle() ([]*Ticket, error) { return f.tickets(false) }
 
 // All returns all tickets that can be read.
@@ -79,7 +78,7 @@ func (f Folder) All() []*Ticket {
 	return f.readIf(func(Name) bool { return true })
 }
 
-// ByTransfer returns a ticket for each transfer that has one. It leaves out the tickets that are [Failed].
+// ByTransfer returns the tickets indexed by transfer ID. It omits [Failed] tickets.
 func (f Folder) ByTransfer() map[string]*Ticket {
 	tickets := map[string]*Ticket{}
 	for _, t := range f.readIf(func(name Name) bool { return name.Owner != Failed }) {
@@ -90,7 +89,7 @@ func (f Folder) ByTransfer() map[string]*Ticket {
 	return tickets
 }
 
-// FailureOf tells how the shell command of a completion group has failed, or returns "".
+// FailureOf describes how a completion group's shell command failed. It returns "" if it did not fail.
 func (f Folder) FailureOf(group string) string {
 	failed := f.readIf(func(name Name) bool { return name.Owner == Failed && name.request() == digest(group) })
 	if len(failed) == 0 {
@@ -99,7 +98,7 @@ func (f Folder) FailureOf(group string) string {
 	return failed[0].Problem
 }
 
-// readIf returns the tickets whose names pass a test. It skips those that it cannot read, which Resume reports.
+// readIf returns the tickets whose names satisfy passes. It skips unreadable tickets, which Resume reports.
 func (f Folder) readIf(passes func(Name) bool) (found []*Ticket) {
 	names, _ := f.names()
 	for _, name := range names {
@@ -133,7 +132,8 @@ func (f Folder) tickets(followed bool) ([]*Ticket, error) {
 	return found, failed
 }
 
-// workerRunning probes the lock of a worker with a shared lock, which other probes do not take for a worker.
+// workerRunning reports whether a worker holds its lock. It probes with a shared lock, so that concurrent probes do not
+// mistake each other for a worker.
 func (f Folder) workerRunning(key string) bool {
 	lock, err := os.Open(f.path(key + workerSuffix))
 	if err != nil {
@@ -155,9 +155,9 @@ func (f Folder) hasUsers(key string) bool {
 	return err == nil && !free
 }
 
-// forget removes the lock files of a worker that has ended. The caller holds the start lock.
+// forget removes the lock files of a worker that exited. The caller holds the start lock.
 func (f Folder) forget(key string) {
-	// Files that stay are empty, and do no harm.
+	// Ignore errors, because leftover files are harmless.
 	_ = os.Remove(f.path(key + workerSuffix))
 	if !f.hasUsers(key) {
 		_ = os.Remove(f.path(key + usersSuffix))
@@ -167,8 +167,8 @@ func (f Folder) forget(key string) {
 // lockStart waits for the start lock.
 func (f Folder) lockStart(ctx context.Context) (*os.File, error) { return f.lock(ctx, startLock) }
 
-// LockGroups waits for the lock under which the ticket of a completion group is written, and under which a worker
-// decides that a group has ended.
+// LockGroups acquires the groups lock. It is held while a completion group's ticket is written, and while a worker
+// checks whether a group has finished.
 func (f Folder) LockGroups(ctx context.Context) (unlock func(), err error) {
 	lock, err := f.lock(ctx, groupsLock)
 	return func() { release(lock) }, err
@@ -181,7 +181,7 @@ func (f Folder) lock(ctx context.Context, name string) (*os.File, error) {
 	return awaitLock(ctx, f.path(name))
 }
 
-// awaitLock creates a file if necessary, and waits until it has its exclusive lock.
+// awaitLock creates a file if necessary, and waits for an exclusive lock on it.
 func awaitLock(ctx context.Context, path string) (*os.File, error) {
 	lock, err := openLock(path)
 	if err != nil {
@@ -205,10 +205,10 @@ func openLock(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 }
 
-// release unlocks a file before it closes it, because a child process that is being started shares the open
-// file, and would keep it locked for a moment.
+// release unlocks a file before closing it, because a child process that is starting shares the open file and would
+// briefly keep it locked.
 func release(lock *os.File) {
-	// Nothing was written, and the end of the process releases the lock in any case.
+	// Ignore errors: nothing was written, and the lock is released when the process exits.
 	_ = disk.Unlock(lock)
 	_ = lock.Close()
 }

@@ -13,14 +13,14 @@ import (
 	"godwit/storage/disk"
 )
 
-// ErrInit reports that this process is the first of its container, whose end ends all other processes.
+// ErrInit is returned if this process is PID 1 in a container, where its exit kills all other processes.
 var ErrInit = errors.New("cannot start a background process when running as PID 1")
 
-// spareRoom is how many bytes the data folder must have room for.
+// spareRoom is the free space in bytes that the data folder must have.
 const spareRoom = 64 << 10
 
-// Handover gives the work of this process to the worker with the same settings. That worker does not exit before
-// the Handover is closed. It is safe for concurrent use.
+// Handover hands this process's jobs to the worker with the same settings. That worker does not exit until the Handover
+// is closed. It is safe for concurrent use.
 type Handover struct {
 	folder    Folder
 	launcher  Launcher
@@ -29,22 +29,23 @@ type Handover struct {
 	users     *os.File
 
 	mu sync.Mutex // guards started
-	// started is the last worker that this process has started, or nil.
+	// started is the last worker that this process started, or nil.
 	started *Process
 }
 
-// Request describes a process that hands over its work.
+// Request describes a process that hands its jobs to a worker.
 type Request struct {
 	Launcher
-	// Config is how the process would attach to the node.
+	// Config is the process's configuration for attaching to the node.
 	Config node.EmbedConfig
-	// Variables are those of the worker.
+	// Variables is the worker's environment.
 	Variables Variables
-	// RunsShell reports that a ticket will have a shell command.
+	// RunsShell is set if a ticket will have a shell command.
 	RunsShell bool
 }
 
-// OpenHandover prepares a handover. It fails if the work could not continue, before anything is recorded.
+// OpenHandover prepares a handover. If the jobs could not continue in the background, it fails before anything is
+// recorded.
 func OpenHandover(ctx context.Context, r Request) (*Handover, error) {
 	if os.Getpid() == 1 {
 		return nil, ErrInit
@@ -66,13 +67,13 @@ func OpenHandover(ctx context.Context, r Request) (*Handover, error) {
 	if h.users, err = openLock(h.folder.path(h.setup.Key + usersSuffix)); err != nil {
 		return nil, err
 	}
-	if _, err := disk.TryRLock(h.users); err != nil { // the exclusive lock is taken only under the start lock
+	if _, err := disk.TryRLock(h.users); err != nil { // cannot conflict: the exclusive lock is taken only under the start lock
 		return nil, errors.Join(err, h.users.Close())
 	}
 	return h, nil
 }
 
-// setup returns the settings of the worker, without its key.
+// setup returns the worker's settings, without its key.
 func (r Request) setup() setup {
 	s := setup{Environment: environmentOf(r.Variables), Cookies: r.Config.Cookies}
 	s.Environment.Slots = r.Config.Slots
@@ -80,15 +81,15 @@ func (r Request) setup() setup {
 	return s
 }
 
-// key returns a name that is the same for all processes that can share a worker. A worker reads its settings once,
-// so a command with a new profile, a corrected .netrc file or a new version of godwit must get another.
+// key returns a hash that is the same for all processes that can share a worker. A worker reads its settings only once,
+// so a command with a new profile, a changed .netrc file or a new godwit version needs a different worker.
 func (r Request) key() (string, error) {
 	settings, err := r.Config.Settings()
 	if err != nil {
 		return "", err
 	}
 	variables := r.Variables.only(func(name string) bool {
-		if r.RunsShell { // a shell command may read any variable, and must not get that of another command
+		if r.RunsShell { // a shell command may read any variable, so all must match
 			return !slices.Contains([]string{"PWD", "OLDPWD", "SHLVL", "_"}, name)
 		}
 		return isSetting(name) || classOf(name) == ofLogin
@@ -97,7 +98,7 @@ func (r Request) key() (string, error) {
 	return digest(machineID(), versionOf(r.Program), versionOf(r.Config.Netrc), settings, variables.list(), limits), nil
 }
 
-// versionOf returns a text that changes when a file does.
+// versionOf returns a string that changes whenever the file changes.
 func versionOf(path string) string {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() {
@@ -118,16 +119,16 @@ func (f Folder) checkSpace() error {
 	return probe.Close()
 }
 
-// Attach starts the worker unless it runs, and connects to the node of the data folder. That node never runs in this
-// process, and does the work of this process with the credentials of the worker.
+// Attach starts the worker if necessary, and connects to the data folder's node. The node never runs in this process,
+// and it runs this process's jobs with the worker's credentials.
 func (h *Handover) Attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
 	cfg.HandsOverTo = h.setup.Key
 	cfg.LeaveToBackgroundWorker = func(ctx context.Context) (bool, error) { return true, h.ensureWorker(ctx) }
 	return node.Attach(ctx, cfg)
 }
 
-// ensureWorker starts the worker unless it runs. If a worker that it has started has failed, it returns that failure
-// instead, once. Otherwise a damaged data folder would make it start workers without end.
+// ensureWorker starts the worker if it is not running. If the previous worker that it started failed, it returns that
+// error once instead. Otherwise a damaged data folder would make it start workers endlessly.
 func (h *Handover) ensureWorker(ctx context.Context) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -135,7 +136,7 @@ func (h *Handover) ensureWorker(ctx context.Context) error {
 		return nil
 	}
 	if last := h.started; last != nil {
-		<-last.exited // its lock is free
+		<-last.exited // it already released its lock
 		h.started = nil
 		if err := last.Err(); err != nil {
 			return err
@@ -152,7 +153,7 @@ func (h *Handover) ensureWorker(ctx context.Context) error {
 	return err
 }
 
-// Work collects the work for one ticket.
+// Work collects the transfers and sync runs for one ticket.
 type Work struct {
 	Ticket
 	// HasSecret reports whether a remote has its own credentials. It is required.
@@ -161,13 +162,13 @@ type Work struct {
 	demand demand
 }
 
-// AddTransfer adds the transfer with an id. Only the places of t matter.
+// AddTransfer adds the transfer with the given id. Only the endpoints of t are used.
 func (w *Work) AddTransfer(id string, t *pb.Transfer) {
 	w.Transfers = append(w.Transfers, id)
 	w.addPlaces(t)
 }
 
-// AddSync adds the run of m.
+// AddSync adds the sync run that m describes.
 func (w *Work) AddSync(m *pb.Sync, kind RunKind) {
 	w.Syncs = append(w.Syncs, SyncRun{Name: m.GetName(), Run: m.GetRun(), RunKind: kind})
 	w.addPlaces(m.GetTemplate())
@@ -179,15 +180,15 @@ func (w *Work) addPlaces(t *pb.Transfer) {
 	}
 }
 
-// Empty reports whether no work was added.
+// Empty reports whether no transfers or syncs were added.
 func (w *Work) Empty() bool { return len(w.Transfers)+len(w.Syncs) == 0 }
 
-// Commit writes the ticket for some work, which then continues whatever happens to this process.
+// Commit writes the ticket for w. The jobs then continue even if this process exits.
 func (h *Handover) Commit(ctx context.Context, w *Work) error {
 	if err := h.writeTicket(ctx, w); err != nil {
 		return err
 	}
-	// The worker may have been killed since it has last responded.
+	// The worker may have been killed since its last response.
 	if err := h.ensureWorker(ctx); err != nil {
 		return errors.Join(err, h.folder.Remove(w.Name))
 	}
@@ -206,8 +207,9 @@ func (h *Handover) writeTicket(ctx context.Context, w *Work) error {
 	return h.folder.write(t)
 }
 
-// removeEarlier removes the tickets that the same command has written before, so that its shell command runs once.
-// The new ticket has a name of its own, because a worker that is just finishing an earlier one removes that.
+// removeEarlier removes the tickets from earlier invocations of the same command, so that its shell command runs only
+// once. The new ticket needs a different name, because a worker that is just finishing an earlier ticket deletes that
+// file.
 func (f Folder) removeEarlier(latest Name) {
 	start, err := f.lockStart(context.Background())
 	if err != nil {
@@ -215,7 +217,7 @@ func (f Folder) removeEarlier(latest Name) {
 	}
 	defer release(start)
 	names, _ := f.names()
-	// Of two equal commands at the same time, the second must not remove the ticket that has replaced its own.
+	// If two identical commands run concurrently, the second must not remove the ticket that replaced its own.
 	if !slices.ContainsFunc(names, func(name Name) bool { return name.ID == latest.ID }) {
 		return
 	}
@@ -226,5 +228,5 @@ func (f Folder) removeEarlier(latest Name) {
 	}
 }
 
-// Close lets the worker exit when its work has ended.
+// Close allows the worker to exit when its jobs finish.
 func (h *Handover) Close() { release(h.users) }

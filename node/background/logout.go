@@ -15,14 +15,14 @@ var cgroupFile = "/proc/self/cgroup" // tests replace it
 
 var loginCgroup = lazyregexp.New(`/user-(\d+)\.slice/(user@|session-)`)
 
-// login says where systemd keeps a process of a user: in a login session, or below the user's own manager, as with the
-// terminals of a desktop and the login unit. It is zero for any other process.
+// login describes where systemd placed a user's process: in a login session, or under the user's service manager, like
+// desktop terminals and the login unit. It is zero for any other process.
 type login struct {
 	uid     string
 	managed bool
 }
 
-// readLogin takes a file with the cgroup of a process. The lock of a worker is such a file.
+// readLogin parses a file that contains a process's cgroup, such as a worker's lock file.
 func readLogin(path string) login {
 	cgroup, _ := os.ReadFile(path) // only Linux has cgroups
 	if m := loginCgroup().FindStringSubmatch(string(cgroup)); m != nil {
@@ -31,9 +31,9 @@ func readLogin(path string) login {
 	return login{}
 }
 
-// outlastLogout returns the words to put before the command line of a worker, and the cgroup that the worker gets.
-// A worker that would end with its session or its terminal moves to a scope of the user's manager. It does so even
-// if that manager ends at logout too, because lingering then saves the worker whenever the user enables it.
+// outlastLogout returns the prefix for a worker's command line, and the cgroup that the worker will run in. A worker
+// that would be killed with its session or terminal is moved to a scope of the user's service manager. This is done
+// even if that manager also stops at logout, so that enabling lingering later still protects the worker.
 func outlastLogout(ctx context.Context, supervised bool) (words []string, cgroup []byte) {
 	if l := readLogin(cgroupFile); !supervised && (l.managed || l.isKilled(ctx)) {
 		words = []string{"systemd-run", "--user", "--scope", "--quiet", "--collect", "--"}
@@ -45,9 +45,9 @@ func outlastLogout(ctx context.Context, supervised bool) (words []string, cgroup
 	return nil, cgroup
 }
 
-// WarnOfLogout calls warn if the user's last logout would end a worker.
+// WarnOfLogout calls warn if a worker would be killed when the user's last session ends.
 func (f Folder) WarnOfLogout(ctx context.Context, warn func(string)) {
-	files, _ := os.ReadDir(f.path()) // the folder is missing until work is sent to the background
+	files, _ := os.ReadDir(f.path()) // the folder does not exist before the first background job
 	for _, file := range files {
 		key, isLock := strings.CutSuffix(file.Name(), workerSuffix)
 		if isLock && f.workerRunning(key) && readLogin(f.path(file.Name())).endsAtLogout(ctx) {
@@ -61,12 +61,14 @@ func (l login) endsAtLogout(ctx context.Context) bool {
 	return l.isKilled(ctx) || (l.managed && askLogind(ctx, "/user/_"+l.uid, "User", "Linger") == "b false")
 }
 
-// isKilled reports whether systemd kills what this session leaves. By default it spares the sessions of root.
+// isKilled reports whether systemd kills this session's remaining processes at logout. By default, root's sessions are
+// exempt.
 func (l login) isKilled(ctx context.Context) bool {
 	return l.uid != "" && l.uid != "0" && !l.managed && askLogind(ctx, "", "Manager", "KillUserProcesses") == "b true"
 }
 
-// hasEnded reports whether the user has logged out. No answer counts as a logout, which ends busctl too.
+// hasEnded reports whether the user has logged out. A missing response counts as a logout, because logging out also
+// kills busctl.
 func (l login) hasEnded(ctx context.Context) bool {
 	return l.uid != "" && slices.Contains([]string{`s "closing"`, ""}, askLogind(ctx, "/user/_"+l.uid, "User", "State"))
 }
@@ -78,7 +80,7 @@ func askLogind(ctx context.Context, object, kind, property string) string {
 	return strings.TrimSpace(string(answer))
 }
 
-// askSystemd runs a program of systemd, and gives up soon if that hangs.
+// askSystemd runs a systemd tool with a short timeout.
 func askSystemd(ctx context.Context, words ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()

@@ -17,22 +17,22 @@ import (
 	"godwit/transfer/place"
 )
 
-// agentTimeout bounds the request for the keys of an ssh agent.
+// agentTimeout is the timeout for listing an ssh agent's keys.
 const agentTimeout = 2 * time.Second
 
-// Needs are the credentials of some work that may be gone when it resumes. They are checked first, because work that
-// is resumed without them fails.
+// Needs lists the credentials that a ticket's jobs use and that may be unavailable later. They are checked before
+// resuming, because the jobs would fail without them.
 type Needs struct {
-	// Variables are the names of the variables with secrets.
+	// Variables are the names of the secret environment variables.
 	Variables []string `json:"variables,omitempty"`
-	// AgentKeys are the fingerprints of the keys that only the ssh agent had. The work may use any of them.
+	// AgentKeys are the fingerprints of the keys that were only in the ssh agent. The jobs may use any of them.
 	AgentKeys []string `json:"agentKeys,omitempty"`
-	// AWSProfiles are the profiles that provide credentials. "" stands for the choice of the environment.
+	// AWSProfiles are the profiles that provide credentials. "" means the profile selected by the environment.
 	AWSProfiles []string `json:"awsProfiles,omitempty"`
 }
 
-// RemotesWithSecret returns a value for [Work.HasSecret]. A remote that get cannot find counts as one without a secret,
-// so that its work waits rather than fails. The result is not safe for concurrent use.
+// RemotesWithSecret returns a function for [Work.HasSecret]. A remote that get cannot find is treated as having no
+// secret, so that its jobs wait instead of failing. The function is not safe for concurrent use.
 func RemotesWithSecret(ctx context.Context, get func(context.Context, string) (*pb.Remote, error)) func(string) bool {
 	known := map[string]bool{}
 	return func(name string) bool {
@@ -44,18 +44,18 @@ func RemotesWithSecret(ctx context.Context, get func(context.Context, string) (*
 	}
 }
 
-// demand collects what the places of some work take from the environment.
+// demand collects the credentials that a ticket's endpoints may take from the environment.
 type demand struct {
 	variables map[string]bool
 	agent     bool
 	profiles  []string
 }
 
-// add takes a source, a mirror or a destination. The argument hasSecret tells whether a remote has its own.
+// add records the needs of a source, mirror or destination. hasSecret reports whether a remote has its own credentials.
 func (d *demand) add(end *pb.Endpoint, hasSecret func(remote string) bool) {
 	scheme := place.SchemeOf(end.GetUrl())
 	if !scheme.UsesOwnIdentity() && !scheme.Repositories {
-		return // the record has the login and the proxy
+		return // the record stores the credentials and the proxy
 	}
 	if scheme.HasBuckets() {
 		d.addVariables(variablesOf(proxySetting, stored))
@@ -93,7 +93,7 @@ func (d *demand) addVariables(names []string) {
 	}
 }
 
-// needs returns what of the demand an environment has met with secrets.
+// needs returns the demanded credentials that the environment actually provides.
 func (d *demand) needs(ctx context.Context, e Environment, v Variables) Needs {
 	n := Needs{AWSProfiles: d.profiles}
 	for _, name := range slices.Sorted(maps.Keys(e.Secrets)) {
@@ -107,7 +107,8 @@ func (d *demand) needs(ctx context.Context, e Environment, v Variables) Needs {
 	return n
 }
 
-// keysOnlyInAgent returns the fingerprints of the agent's keys, except those that a key file without a passphrase has too.
+// keysOnlyInAgent returns the fingerprints of the agent's keys, except those that are also in a key file without a
+// passphrase.
 func keysOnlyInAgent(ctx context.Context, v Variables) (fingerprints []string) {
 	settings := node.UserSSH(v.lookup)
 	var inFiles []string
@@ -140,8 +141,8 @@ func (v Variables) lookup(name string) (string, bool) {
 	return value, found
 }
 
-// Lacks describes the credentials of a ticket that this process cannot pass on to a worker, or that the last worker
-// could not get. It returns "" if there are none.
+// Lacks describes the ticket's credentials that this process cannot pass to a worker, or that the last worker could not
+// obtain. It returns "" if none are missing.
 func (t *Ticket) Lacks(ctx context.Context) string {
 	lacks := t.lacks(ctx, OwnVariables())
 	if lacks == "" && t.Owner == Waiting {
@@ -166,7 +167,7 @@ func (t *Ticket) lacks(ctx context.Context, now Variables) string {
 	return ""
 }
 
-// LostCredentials describes the credentials of a ticket that this process cannot get now, or returns "".
+// LostCredentials describes the ticket's credentials that this process cannot currently obtain, or returns "".
 func (t *Ticket) LostCredentials(ctx context.Context) string {
 	if lacks := t.lacks(ctx, OwnVariables()); lacks != "" {
 		return lacks
@@ -177,8 +178,8 @@ func (t *Ticket) LostCredentials(ctx context.Context) string {
 	return ""
 }
 
-// checkAWS asks the AWS settings of this process for the credentials of a ticket. It fails if only the user can
-// provide them, for example by logging in again.
+// checkAWS tries to load the ticket's AWS credentials with this process's settings. It returns an error if user action
+// is required, such as logging in again.
 func (t *Ticket) checkAWS(ctx context.Context) error {
 	if len(t.Needs.AWSProfiles) == 0 {
 		return nil
@@ -188,7 +189,7 @@ func (t *Ticket) checkAWS(ctx context.Context) error {
 		return err
 	}
 	for _, profile := range t.Needs.AWSProfiles {
-		// Without an endpoint, the role of the machine is not asked. No login of a user could restore that.
+		// Omitting the endpoint skips the machine's instance role, which a user login could not restore anyway.
 		_, err := aws.Find(ctx, aws.Server{Region: settings.Region, Profile: profile})
 		if failure, ok := errors.AsType[*aws.CredentialsError](err); ok && !failure.Temporary {
 			return err

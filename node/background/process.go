@@ -16,30 +16,30 @@ import (
 	"godwit/storage/disk"
 )
 
-// WorkerFlag makes the command "godwit background" a worker.
+// WorkerFlag is the flag that makes "godwit background" run as a worker.
 const WorkerFlag = "keeper"
 
-// workerLockFD is the descriptor at which a worker finds its lock.
+// workerLockFD is the file descriptor on which a worker inherits its lock.
 const workerLockFD = 3
 
-// setup is what a worker reads from its standard input.
+// setup is the configuration that a worker reads from standard input.
 type setup struct {
 	Key         string
 	Environment Environment
 	Cookies     node.Cookies
-	// Revived reports that the command that wrote the tickets has not started this worker.
+	// Revived is set if the worker was started to resume tickets, not by the command that wrote them.
 	Revived bool
 }
 
-// Launcher says how workers are started.
+// Launcher configures how workers are started.
 type Launcher struct {
-	// Program is the path of a godwit program.
+	// Program is the path of the godwit executable.
 	Program string
-	// Supervised reports that the calling process waits for its workers, so they need not outlast its login.
+	// Supervised is set if the calling process waits for its workers, so they need not survive a logout.
 	Supervised bool
 }
 
-// Process is a worker that this process has started.
+// Process is a worker started by this process.
 type Process struct {
 	cmd    *exec.Cmd
 	exited chan struct{}
@@ -57,7 +57,7 @@ func (p *Process) Running() bool {
 	}
 }
 
-// Err returns the error with which the worker has exited. A worker that runs or was killed has none.
+// Err returns the worker's exit error. It returns nil if the worker is still running or was killed.
 func (p *Process) Err() error {
 	if p.Running() {
 		return nil
@@ -65,34 +65,35 @@ func (p *Process) Err() error {
 	return p.failure
 }
 
-// Stop asks the worker to stop its work, and waits until it has exited.
+// Stop sends SIGTERM to the worker and waits for it to exit.
 func (p *Process) Stop() {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have exited
 	<-p.exited
 }
 
-// start starts a worker. The caller holds the start lock, and has seen that no worker with this key runs.
+// start starts a worker. The caller must hold the start lock and have checked that no worker with this key is running.
 //
-// The worker inherits its lock. If it took the lock itself, other commands would start more workers meanwhile.
+// The worker inherits its lock. If it acquired the lock itself, other commands could start more workers in the
+// meantime.
 func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*Process, error) {
 	lock, err := openLock(f.path(s.Key + workerSuffix))
 	if err != nil {
 		return nil, err
 	}
 	defer lock.Close()
-	if err := disk.Lock(lock); err != nil { // it waits only for probes
+	if err := disk.Lock(lock); err != nil { // blocks only briefly, during a probe
 		return nil, err
 	}
 	words, cgroup := outlastLogout(ctx, l.Supervised)
 	words = append(words, l.Program, "background", "--"+WorkerFlag, "--data-dir", f.DataDir)
-	_ = os.WriteFile(lock.Name(), cgroup, 0o600) // only a warning is lost
+	_ = os.WriteFile(lock.Name(), cgroup, 0o600) // only needed for the logout warning
 	output, err := f.openLog()
 	if err != nil {
 		return nil, err
 	}
 	defer output.Close()
 	cmd := exec.Command(words[0], words[1:]...)
-	cmd.Dir = "/" // any other folder could not be unmounted
+	cmd.Dir = "/" // avoid blocking an unmount
 	cmd.Env = v.list()
 	cmd.Stdout = output
 	cmd.Stderr = output
@@ -106,7 +107,7 @@ func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*P
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start background process: %w", err)
 	}
-	_ = errors.Join(json.NewEncoder(input).Encode(s), input.Close()) // a worker that has not read this has exited
+	_ = errors.Join(json.NewEncoder(input).Encode(s), input.Close()) // fails only if the worker already exited
 	p := &Process{cmd: cmd, exited: make(chan struct{})}
 	panics.Go(ctx, func() {
 		defer close(p.exited)
@@ -118,7 +119,7 @@ func (f Folder) start(ctx context.Context, l Launcher, s setup, v Variables) (*P
 	return p, nil
 }
 
-// logSince returns a function that returns the beginning of what is added to the log from now on.
+// logSince returns a function that returns the first part of the log output written after this call.
 func (f Folder) logSince(log *os.File) func() string {
 	const most = 1000
 	info, err := log.Stat()

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// These systems have no file locks either, so no worker starts there.
+// These systems also lack file locks, so workers never start on them.
 
 func newSession() *syscall.SysProcAttr { return nil }
 func setUmask(fs.FileMode)             {}

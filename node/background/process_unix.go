@@ -14,16 +14,16 @@ import (
 // newSession detaches a child from the terminal, so that it gets neither Ctrl-C nor SIGHUP.
 func newSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
-// LeaveTerminal does the same for this process. It has no effect on a process that leads its group.
+// LeaveTerminal detaches this process from the terminal. It has no effect on a process group leader.
 func LeaveTerminal() { _, _ = unix.Setsid() }
 
 func setUmask(mask fs.FileMode) { unix.Umask(int(mask)) }
 
-// closeInherited closes the descriptors that the command has inherited and passed on. Otherwise ssh, $(…) and
-// flock would wait until the worker has exited. Those that this program has opened are marked close-on-exec.
+// closeInherited closes the file descriptors that the worker inherited through the command. Otherwise ssh, $(…) and
+// flock would wait until the worker exits. Descriptors opened by this program are marked close-on-exec and stay open.
 func closeInherited() {
 	unix.CloseOnExec(workerLockFD)
-	open, _ := os.ReadDir("/dev/fd") // without this folder they stay open
+	open, _ := os.ReadDir("/dev/fd") // without /dev/fd, the descriptors stay open
 	for _, entry := range open {
 		fd, err := strconv.Atoi(entry.Name())
 		if err != nil || fd <= workerLockFD {

@@ -12,20 +12,20 @@ import (
 	"godwit/node"
 )
 
-// failureShown is how long the ticket of a failed shell command is kept, so that the user can see the failure.
-// That of a group stays for groupFailureShown, because its program may not be opened every day.
+// failureShown is how long a ticket whose shell command failed is kept, so that the user can see the failure. A group's
+// ticket is kept for groupFailureShown, because its program may not run every day.
 const (
 	failureShown      = 24 * time.Hour
 	groupFailureShown = 30 * failureShown
 )
 
-// Stopped reports whether a signal has stopped the worker of a ticket since the machine has started.
+// Stopped reports whether the ticket's worker was stopped by a signal during the current boot.
 func (t *Ticket) Stopped() bool { return t.Owner == stoppedPrefix+bootID() }
 
-// Elsewhere reports whether a ticket was written on another machine, whose paths may mean other files.
+// Elsewhere reports whether the ticket was written on another machine, where its paths may refer to different files.
 func (t *Ticket) Elsewhere() bool { return t.Environment.Machine != machineID() }
 
-// Expired reports whether a ticket only records a failure, and that failure is old.
+// Expired reports whether the ticket is [Failed] and old enough to be removed.
 func (t *Ticket) Expired() bool {
 	shown := failureShown
 	if t.Group != nil {
@@ -34,8 +34,8 @@ func (t *Ticket) Expired() bool {
 	return t.Owner == Failed && time.Since(t.Since) > shown
 }
 
-// Resumable reports whether this process may resume the work of an idle ticket unasked, as after a crash or a reboot.
-// With asked, it also may if a signal has stopped that work.
+// Resumable reports whether this process may resume an idle ticket automatically, as after a crash or reboot. If asked
+// is set, tickets that were stopped by a signal qualify too.
 func (t *Ticket) Resumable(ctx context.Context, asked bool) bool {
 	if t.Owner == Paused || t.Owner == Failed || (t.Stopped() && !asked) {
 		return false
@@ -43,9 +43,9 @@ func (t *Ticket) Resumable(ctx context.Context, asked bool) bool {
 	return t.lacks(ctx, OwnVariables()) == ""
 }
 
-// Pause parks the idle tickets that name any of some transfers, or a sync, so that they are not resumed.
+// Pause parks the idle tickets that list any of the given transfers or the given sync, so that they are not resumed.
 func (f Folder) Pause(transfers []string, sync string) (failed error) {
-	idle, _ := f.Idle() // a ticket that cannot be read is not resumed either
+	idle, _ := f.Idle() // unreadable tickets are not resumed anyway
 	transfers = slices.Sorted(slices.Values(transfers))
 	isPaused := func(id string) bool {
 		_, found := slices.BinarySearch(transfers, id)
@@ -59,9 +59,9 @@ func (f Folder) Pause(transfers []string, sync string) (failed error) {
 	return failed
 }
 
-// Dismiss removes the tickets whose shell command has failed, and that name a transfer or a sync.
+// Dismiss removes the [Failed] tickets that list the given transfer or sync.
 func (f Folder) Dismiss(transfer, sync string) (failed error) {
-	idle, _ := f.Idle() // a ticket that cannot be read names nothing
+	idle, _ := f.Idle() // unreadable tickets cannot match
 	for _, t := range idle {
 		if t.Owner == Failed && (slices.Contains(t.Transfers, transfer) || slices.Contains(t.syncNames(), sync)) {
 			failed = errors.Join(failed, f.Remove(t.Name))
@@ -76,11 +76,11 @@ type ResumeResult struct {
 	Workers []*Process
 }
 
-// Running reports whether any of the workers has not exited yet.
+// Running reports whether any of the workers is still running.
 func (r ResumeResult) Running() bool { return slices.ContainsFunc(r.Workers, (*Process).Running) }
 
-// Resume starts workers for the idle tickets of this machine that pass a test. Tickets with equal settings get the
-// same worker. An error does not keep the other tickets from being resumed.
+// Resume starts workers for this machine's idle tickets that satisfy selects. Tickets with equal settings share a
+// worker. An error with one ticket does not prevent the others from being resumed.
 func (f Folder) Resume(ctx context.Context, l Launcher, selects func(*Ticket) bool) (ResumeResult, error) {
 	idle, failed := f.Idle()
 	groups := map[string][]*Ticket{}
@@ -108,20 +108,20 @@ func (f Folder) Resume(ctx context.Context, l Launcher, selects func(*Ticket) bo
 	return r, failed
 }
 
-// group is the same for the tickets that can share a worker.
+// group returns a key that is equal for tickets that can share a worker.
 func (t *Ticket) group() string {
 	e := t.Environment
 	numbers := fmt.Sprint(e.Umask, e.Group, e.Slots)
 	return digest(numbers, Variables(e.Variables).list(), Variables(e.Secrets).list(), t.cookies)
 }
 
-// setup returns the settings of a worker that resumes the work of a ticket.
+// setup returns the settings for a worker that resumes the ticket.
 func (t *Ticket) setup(key string) setup {
 	return setup{Key: key, Environment: t.Environment, Cookies: node.Cookies{File: t.cookies}, Revived: true}
 }
 
-// resumeGroup gives tickets with equal settings to a new worker, and adds them to r. The worker gets a key of its
-// own, because it may lack secrets that a new command with the old key would count on.
+// resumeGroup assigns tickets with equal settings to a new worker, and adds them to r. The worker gets a random key,
+// because it may be missing secrets that a new command with the old key would rely on.
 func (f Folder) resumeGroup(ctx context.Context, l Launcher, tickets []*Ticket, r *ResumeResult) error {
 	key := strings.ToLower(rand.Text()[:16])
 	var moved []*Ticket

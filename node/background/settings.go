@@ -5,34 +5,36 @@ import (
 	"strings"
 )
 
-// class says how a setting of a command reaches the worker that resumes its work after a crash or a reboot.
+// class describes how a command's setting is passed to the worker that resumes its jobs after a crash or reboot.
 type class int
 
 const (
-	// stored: the ticket has the value. A URL with a login is hashed instead.
+	// stored settings are saved in the ticket. A URL with credentials is hashed instead.
 	stored class = iota + 1
-	// storedPath: the ticket has the path of a file, which is read again. It is absolute, because a worker runs in /.
+	// storedPath settings are file paths that are saved in the ticket, and the file is read again. The path is made
+	// absolute, because a worker runs in /.
 	storedPath
-	// sealed: the ticket has the value, encrypted like the secrets of records.
+	// sealed settings are saved in the ticket, encrypted like the secrets in records.
 	sealed
-	// hashed: the ticket has a hash. Work that needs the value waits for a command that has the same; see [Needs].
+	// hashed settings are saved only as a hash. Jobs that need the value wait for a command that has the same one; see
+	// [Needs].
 	hashed
-	// ofLogin: the value leads to a program of one login, so the resuming command provides its own.
+	// ofLogin settings are specific to one login session, so the resuming command provides its own value.
 	ofLogin
-	// refused: a command with this setting refuses --detach.
+	// refused settings cannot be combined with --detach.
 	refused
 )
 
-// proxySetting has the proxy of object stores. That of other places is in the record of the work.
+// proxySetting is the setting for the object store proxy. Proxies for other servers are stored in the job's record.
 const proxySetting = "AWS.Proxy"
 
-// settings classes all that work takes from its command besides its record. A setting that is missing here would
-// silently be that of the command which resumes the work (TestEverySettingIsClassed, TestEveryVariableIsClassed).
+// settings classifies every setting that a job takes from its command instead of its record. A setting missing from
+// this list would silently be taken from the resuming command (TestEverySettingIsClassed, TestEveryVariableIsClassed).
 var settings = []struct {
 	// field is a field of attach.Settings or node.EmbedConfig, or "" for the process as a whole.
 	field string
 	class class
-	// variables are the environment variables from which the field is made, separated by spaces.
+	// variables lists the environment variables that the field is derived from, separated by spaces.
 	variables string
 }{
 	{"", storedPath, "HOME"},
@@ -49,7 +51,7 @@ var settings = []struct {
 	{"SSH.User", stored, "USER"},
 	{"SSH.KnownHosts", storedPath, ""},
 	{"SSH.Keys", storedPath, ""},
-	{"SSH.Agent", ofLogin, "SSH_AUTH_SOCK"}, // the keys of the agent are hashed
+	{"SSH.Agent", ofLogin, "SSH_AUTH_SOCK"}, // the agent's keys are stored as fingerprints
 	{proxySetting, stored, "HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy"},
 	{"AWS", storedPath, `AWS_CONFIG_FILE AWS_SHARED_CREDENTIALS_FILE AWS_CA_BUNDLE AWS_WEB_IDENTITY_TOKEN_FILE
 		AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE`},
@@ -68,7 +70,7 @@ var settings = []struct {
 	{"Hub", hashed, "HF_TOKEN HUGGING_FACE_HUB_TOKEN"},
 }
 
-// classOf returns the class of an environment variable, or 0 if it is no setting.
+// classOf returns the class of an environment variable, or 0 if it is not a setting.
 func classOf(variable string) class {
 	for _, s := range settings {
 		if slices.Contains(strings.Fields(s.variables), variable) {
@@ -78,7 +80,7 @@ func classOf(variable string) class {
 	return 0
 }
 
-// variablesOf returns the variables of a field that have a class.
+// variablesOf returns a field's variables of the given class.
 func variablesOf(field string, c class) []string {
 	for _, s := range settings {
 		if s.field == field && s.class == c {

@@ -15,22 +15,22 @@ import (
 	"godwit/internal/retry"
 )
 
-// thenWrapper runs the shell command in $1, and writes its exit code to descriptor 3. It holds the lock of that file,
-// which the command itself does not get: a program that the command leaves running would keep it.
+// thenWrapper runs the shell command in $1, and writes its exit code to descriptor 3. The wrapper holds that file's
+// lock. The command does not inherit it, because any program that it leaves running would keep the lock.
 const thenWrapper = `/bin/sh -c "$1" 3>&-; echo $? >&3`
 
-// shutdownGrace is how long after a shell command a worker may get the signal of the same shutdown.
+// shutdownGrace is how long a worker waits for its own shutdown signal after its shell command was killed.
 const shutdownGrace = time.Second
 
-// ErrReplaced reports that a repeated command has written another ticket in place of this one.
+// ErrReplaced is returned if a repeated command replaced the ticket.
 var ErrReplaced = errors.New("job was replaced by a newer command")
 
-// ThenError reports that a shell command has failed, or could not start. It is not run again.
+// ThenError reports that a shell command failed or could not start. The command is not retried.
 type ThenError struct{ Reason string }
 
 func (e *ThenError) Error() string { return "shell command " + e.Reason }
 
-// ThenName returns what users call the shell command of a ticket.
+// ThenName returns the user-facing name of the ticket's shell command.
 func (t *Ticket) ThenName() string {
 	if t.Group != nil {
 		return "command for group " + t.Group.ID
@@ -38,33 +38,33 @@ func (t *Ticket) ThenName() string {
 	return "--then command"
 }
 
-// BeganThen reports whether the shell command of a ticket has been started.
+// BeganThen reports whether a ticket's shell command was started.
 func (f Folder) BeganThen(t *Ticket) bool {
 	_, err := os.Stat(f.thenPath(t.Name))
 	return err == nil
 }
 
-// RanThen is like [Folder.BeganThen], but returns false if the shell has not found the program or could not execute it.
+// RanThen is like [Folder.BeganThen], but returns false if the shell could not find or execute the program.
 func (f Folder) RanThen(t *Ticket) bool {
 	code := firstLine(f.thenPath(t.Name))
 	return f.BeganThen(t) && code != "126" && code != "127"
 }
 
-// Outcome is what a shell command learns about the work of its ticket.
+// Outcome is the result of a ticket's jobs, as passed to its shell command.
 type Outcome struct {
 	// Status and Attention are the values of GODWIT_STATUS and GODWIT_ATTENTION.
 	Status, Attention string
-	// Event is the standard input.
+	// Event is passed on standard input.
 	Event []byte
-	// Announce is called once for a ticket, before its shell command, which may be a window that stays open.
+	// Announce is called once per ticket. It is called before the shell command, which may open a window and keep
+	// running.
 	Announce func()
 }
 
-// RunThen runs the shell command of a ticket, unless it has run before. If ctx
-// ends first, the command continues.
+// RunThen runs a ticket's shell command, unless it already ran. If ctx is done first, the command keeps running.
 //
-// The command also continues if the worker is killed. The next worker then waits for the lock, finds the exit code,
-// and does not run the command twice. Only if the command itself was cut off is the file empty.
+// The command also keeps running if the worker is killed. The next worker then waits for the lock and reads the exit
+// code instead of running the command again. The exit code is missing only if the command itself was interrupted.
 func (k *Worker) RunThen(ctx context.Context, t *Ticket, outcome Outcome) error {
 	if !k.exists(t.Name) {
 		return ErrReplaced
@@ -96,7 +96,7 @@ func exitCode(result *os.File) (string, error) {
 }
 
 func (k *Worker) runShell(ctx context.Context, t *Ticket, outcome Outcome, result *os.File) error {
-	input, err := k.unnamedFile(outcome.Event) // a pipe would be cut off by the end of the worker
+	input, err := k.unnamedFile(outcome.Event) // a pipe would break when the worker exits
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (k *Worker) runShell(ctx context.Context, t *Ticket, outcome Outcome, resul
 	cmd.ExtraFiles = []*os.File{result}
 	cmd.SysProcAttr = newSession()
 	if _, err := os.Stat(t.Dir); err != nil && t.Group != nil {
-		cmd.Dir = "/" // a program may have been started in a temporary folder, and need only absolute paths
+		cmd.Dir = "/" // the program may have run in a temporary folder and use only absolute paths
 	} else if err != nil {
 		return &ThenError{fmt.Sprintf("failed to start in its working folder: %v", err)}
 	}
@@ -121,8 +121,8 @@ func (k *Worker) runShell(ctx context.Context, t *Ticket, outcome Outcome, resul
 	}
 	select {
 	case err := <-panics.Start(ctx, cmd.Wait):
-		// At a shutdown the wrapper and the worker get their signals in any order, and the command must run again
-		// after the reboot. A command that has killed its own process group must not, because it would do so again.
+		// During a shutdown the wrapper and the worker are signaled in any order, and the command must run again after
+		// the reboot. A command that killed its own process group must not be rerun, because it would do so again.
 		if err == nil || retry.Sleep(ctx, shutdownGrace) != nil {
 			return context.Cause(ctx)
 		}

@@ -14,87 +14,90 @@ import (
 	"godwit/storage/disk"
 )
 
-// Ticket marks the work of one command as background work. It holds no readable credentials.
+// Ticket marks one command's transfers and syncs as background jobs. It contains no plaintext credentials.
 type Ticket struct {
-	// Name is encoded in the name of the file.
+	// Name is stored in the file name.
 	Name `json:"-"`
 
 	Transfers []string  `json:"transfers,omitempty"`
 	Syncs     []SyncRun `json:"syncs,omitempty"`
-	// Incomplete reports that a part of the command has failed before it was recorded.
+	// Incomplete is set if part of the command failed before it was recorded.
 	Incomplete bool `json:"incomplete,omitempty"`
-	// NotAsked has the transfers that were complete already, and whose server the command has not asked for changes.
+	// NotAsked lists the transfers that were already complete and that the command did not check for changes on the
+	// server.
 	NotAsked map[string]bool `json:"notAsked,omitempty"`
 
-	// Then is a shell command that runs in the folder Dir when the work has ended, or "".
+	// Then is a shell command that runs in the folder Dir when the jobs finish, or "".
 	Then string `json:"then,omitempty"`
 	Dir  string `json:"dir,omitempty"`
-	// Notify asks for a desktop notification at the end.
+	// Notify requests a desktop notification when the jobs finish.
 	Notify bool `json:"notify,omitempty"`
 	// Group is nil unless the transfers are the members of a completion group. The ticket then has a shell command.
 	Group *Group `json:"group,omitempty"`
 
 	Environment Environment `json:"environment"`
 	Needs       Needs       `json:"needs"`
-	// SealedCookies is the encrypted cookie file of the command, or nil. cookies is nil unless it has been decrypted.
+	// SealedCookies is the command's encrypted cookie file, or nil. cookies is the plaintext, or nil if it was not
+	// decrypted.
 	SealedCookies []byte `json:"sealedCookies,omitempty"`
 	cookies       []byte
 
-	// Denied reports that some of the work has failed because its credentials were gone, and is to be repeated.
+	// Denied is set if some jobs failed because their credentials were unavailable, and must be retried.
 	Denied bool `json:"denied,omitempty"`
-	// Problem says why the ticket is [Waiting] or [Failed], and Since when.
+	// Problem explains why the ticket is [Waiting] or [Failed]. Since is when the problem was recorded.
 	Problem string    `json:"problem,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
 }
 
-// Group is a completion group whose end a worker announces.
+// Group is a completion group whose command and notification are handled by a worker.
 type Group struct {
 	ID string `json:"id"`
-	// Run is the name of its command, or "".
+	// Run is the name of the group's command, or "".
 	Run string `json:"run,omitempty"`
-	// Paths has the words of that command that named existing files when the ticket was written.
+	// Paths lists the command's arguments that were existing files when the ticket was written.
 	Paths []string `json:"paths,omitempty"`
-	// Retries is "", or the group that this one is about to retry. The ticket then has the members of that group.
+	// Retries is the ID of the group that this one is about to retry, or "". If set, the ticket lists that group's
+	// members.
 	Retries string `json:"retries,omitempty"`
 	// Success and Failure are the templates of a desktop notification, or "".
 	Success string `json:"success,omitempty"`
 	Failure string `json:"failure,omitempty"`
 }
 
-// SyncRun is a run of a sync.
+// SyncRun identifies one run of a sync.
 type SyncRun struct {
 	Name string `json:"name"`
 	Run  int32  `json:"run"`
 	RunKind
 }
 
-// RunKind says what a command has asked of a run.
+// RunKind holds the options with which a command requested a run.
 type RunKind struct {
-	// Partial reports that the run is for some files only, so that a whole run would do more than was asked.
+	// Partial is set if the run covers only some files, so that a full run would do more than was requested.
 	Partial bool `json:"partial,omitempty"`
-	// Strict reports that a listed file that the source lacks is a failure, as for cp and mv.
+	// Strict is set if a listed file that is missing from the source is an error, as for cp and mv.
 	Strict bool `json:"strict,omitempty"`
 }
 
-// Name identifies the file of a ticket.
+// Name identifies a ticket's file.
 type Name struct {
-	// ID is a hash of what the command has asked for, a hyphen, and a random text.
+	// ID is a hash of the command's request, a hyphen, and a random string.
 	ID string
-	// Owner is the key of a worker, or one of the reasons why a ticket is parked.
+	// Owner is a worker's key, or the reason why the ticket is parked.
 	Owner string
 }
 
 // The owners of parked tickets.
 const (
-	// Paused means that a user has paused the work. The ticket stays for its shell command.
+	// Paused means that the user paused the jobs. The ticket is kept for its shell command.
 	Paused = "paused"
 	// Waiting means that the worker could not get the credentials.
 	Waiting = "waiting"
-	// Failed means that the work has ended, but the shell command has failed.
+	// Failed means that the jobs finished, but the shell command failed.
 	Failed = "failed"
-	// reissued is the key of no worker, so the ticket is resumed as after a crash.
+	// reissued matches no worker's key, so the ticket is resumed as after a crash.
 	reissued = "reissued"
-	// stoppedPrefix is followed by the id of the boot in which a signal has stopped the worker.
+	// stoppedPrefix is followed by the ID of the boot during which a signal stopped the worker.
 	stoppedPrefix = "stopped-"
 )
 
@@ -127,13 +130,13 @@ func digest(values ...any) string {
 	return fmt.Sprintf("%x", sum[:8])
 }
 
-// ErrDamaged is wrapped by the error for a file that is not a ticket.
+// ErrDamaged is wrapped by the error for a file that is not a valid ticket.
 var ErrDamaged = errors.New("is damaged")
 
-// maxTicket is the size in bytes above which a file is no ticket. Its transfers would need 20 GiB of memory.
+// maxTicket is the maximum size of a ticket in bytes. The transfers in a ticket this large would need 20 GiB of memory.
 const maxTicket = 512 << 20
 
-// Read returns a ticket. The error wraps [os.ErrNotExist] if the ticket has ended or has another owner now.
+// Read reads a ticket. The error wraps [os.ErrNotExist] if the ticket was removed or changed owner.
 func (f Folder) Read(name Name) (*Ticket, error) {
 	if info, err := os.Stat(f.ticketPath(name)); err == nil && info.Size() > maxTicket {
 		return nil, fmt.Errorf("%s %w (file too large); remove it and run the original command again", f.ticketPath(name), ErrDamaged)
@@ -162,7 +165,7 @@ func parseTicket(text []byte) (*Ticket, error) {
 	return t, nil
 }
 
-// write stores a ticket so that it survives a loss of power.
+// write stores a ticket durably, so that it survives a power loss.
 func (f Folder) write(t *Ticket) error {
 	text, err := json.Marshal(t)
 	if err != nil {
@@ -183,8 +186,8 @@ func (f Folder) write(t *Ticket) error {
 	return disk.SyncDir(filepath.Dir(f.ticketPath(t.Name)))
 }
 
-// move gives a ticket another owner. A ticket that no longer exists is no error, because a repeated command
-// replaces its ticket at any time.
+// move changes a ticket's owner. A missing ticket is not an error, because a repeated command may replace its ticket at
+// any time.
 func (f Folder) move(name Name, owner string) error {
 	return unlessMissing(os.Rename(f.ticketPath(name), f.ticketPath(Name{name.ID, owner})))
 }
@@ -197,7 +200,7 @@ func (f Folder) Remove(name Name) error {
 	if _, err := os.Stat(f.thenPath(name)); err != nil {
 		return nil
 	}
-	// If the ticket came back after a loss of power, its shell command would run again.
+	// Sync first: if the ticket reappeared after a power loss, its shell command would run again.
 	if err := disk.SyncDir(f.path(ticketsFolder)); err != nil {
 		return err
 	}
@@ -216,11 +219,11 @@ func (f Folder) exists(name Name) bool {
 	return err == nil
 }
 
-// Reissue stores a changed ticket of a group under a new name, so that its worker reads it again, and its shell command
-// counts as not begun. A ticket that was [Failed] becomes idle.
+// Reissue stores a group's modified ticket under a new name, so that its worker reads it again and its shell command
+// counts as not started. A [Failed] ticket becomes idle.
 func (f Folder) Reissue(t *Ticket) error {
 	if f.BeganThen(t) {
-		t.Group.Success = "" // the notification has been shown
+		t.Group.Success = "" // the notification was already shown
 		t.Group.Failure = ""
 	}
 	if t.Owner == Failed {

@@ -12,19 +12,19 @@ import (
 	"godwit/node/config"
 )
 
-// Worker is the view that a worker has of its folder.
+// Worker gives a worker process access to its folder and tickets.
 type Worker struct {
 	Folder
 	setup setup
 	// locks are held until the process exits. They are kept here because the garbage collector closes files.
 	locks []*os.File
-	// ended reports that the worker holds the start lock, and gets no more tickets.
+	// ended is set once the worker holds the start lock for its exit, so that it gets no more tickets.
 	ended bool
-	// found has the tickets that an earlier worker with the same key has left.
+	// found lists the tickets left by an earlier worker with the same key.
 	found []Name
 }
 
-// BecomeWorker makes this process the worker that another one has started. It reads the settings from input.
+// BecomeWorker initializes this process as a worker. It reads the settings from input.
 func (f Folder) BecomeWorker(input io.Reader) (*Worker, error) {
 	s, err := readSetup(input)
 	if err != nil {
@@ -33,11 +33,11 @@ func (f Folder) BecomeWorker(input io.Reader) (*Worker, error) {
 	closeInherited()
 	setUmask(s.Environment.Umask)
 	k := &Worker{Folder: f, setup: s, locks: []*os.File{os.NewFile(workerLockFD, "lock")}}
-	k.found, _ = k.Tickets() // the next look at the tickets reports the error
+	k.found, _ = k.Tickets() // the next call to Tickets reports the error
 	return k, nil
 }
 
-// Configure adds the settings of the worker to those that this process would attach with.
+// Configure applies the worker's settings to cfg.
 func (k *Worker) Configure(cfg *node.EmbedConfig) {
 	cfg.Keeper = k.setup.Key
 	cfg.Cookies = k.setup.Cookies
@@ -46,22 +46,22 @@ func (k *Worker) Configure(cfg *node.EmbedConfig) {
 	cfg.MemoryBudget = config.ByteSize(k.setup.Environment.MemoryBudget)
 }
 
-// Resumed reports whether the worker resumes the work of an earlier one.
+// Resumed reports whether the worker was started to resume an earlier worker's jobs.
 func (k *Worker) Resumed() bool { return k.setup.Revived }
 
-// Inherited reports whether a ticket was that of an earlier worker, so that nobody has followed its work for some time.
+// Inherited reports whether a ticket belonged to an earlier worker, so that its jobs were unmonitored for some time.
 func (k *Worker) Inherited(name Name) bool { return k.Resumed() || slices.Contains(k.found, name) }
 
-// Tickets lists the tickets of the worker.
+// Tickets lists the worker's tickets.
 func (k *Worker) Tickets() ([]Name, error) {
 	names, err := k.names()
 	return slices.DeleteFunc(names, func(name Name) bool { return name.Owner != k.setup.Key }), err
 }
 
-// Park gives a ticket the owner [Paused], [Waiting] or [Failed]. The problem is for the user, and may be "".
+// Park changes a ticket's owner to [Paused], [Waiting] or [Failed]. problem is shown to the user, and may be "".
 func (k *Worker) Park(t *Ticket, owner, problem string) error {
 	if !k.exists(t.Name) {
-		return nil // a repeated command has replaced it
+		return nil // a repeated command replaced it
 	}
 	if problem != "" {
 		t.Problem = problem
@@ -73,14 +73,14 @@ func (k *Worker) Park(t *Ticket, owner, problem string) error {
 	return k.move(t.Name, owner)
 }
 
-// Retire reports whether the worker has no ticket, and no command is about to give it one. The process must then
-// exit. Until it has, no other worker starts, because a command would give its work to a node that is stopping.
+// Retire reports whether the worker has no tickets and no command is about to give it one. If so, the process must
+// exit. No other worker can start until then, because a command would submit its jobs to a node that is stopping.
 func (k *Worker) Retire(ctx context.Context) (bool, error) {
 	start, err := k.lockStart(ctx)
 	if err != nil {
 		return false, err
 	}
-	// A command writes its ticket before it stops being a user, so the order of these two checks matters.
+	// A command writes its ticket before it releases the users lock, so the order of these two checks matters.
 	busy := k.hasUsers(k.setup.Key)
 	tickets, err := k.Tickets()
 	if busy || len(tickets) > 0 || err != nil {
@@ -91,8 +91,8 @@ func (k *Worker) Retire(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// Stop parks all tickets until the next boot or an explicit request, because a user or the system has asked the
-// worker to end. After a logout they stay, as after a crash. The process must then exit. Later calls do nothing.
+// Stop handles a termination signal by parking all tickets until the next boot or an explicit request. After a logout
+// the tickets are left idle instead, as after a crash. The process must then exit. Later calls do nothing.
 func (k *Worker) Stop(ctx context.Context) error {
 	if k.ended {
 		return nil
@@ -119,7 +119,7 @@ func (k *Worker) end(start *os.File) {
 	k.forget(k.setup.Key)
 }
 
-// Close releases the locks of the worker, after it has left the node.
+// Close releases the worker's locks. Call it after detaching from the node.
 func (k *Worker) Close() {
 	for _, lock := range k.locks {
 		release(lock)

@@ -32,8 +32,8 @@ func (c *Config) checkAddresses() error {
 	return nil
 }
 
-// peerAddr returns the default of an address for other nodes. A node that has the keys of a cluster listens
-// where the advertised host can be reached. Any other node listens on the given loopback address.
+// peerAddr returns the default listen address for connections from other nodes. A node with a keys folder listens where
+// the advertised host is reachable. Any other node listens on the given loopback address.
 func (c *Config) peerAddr(loopback string) string {
 	if c.KeysDir == "" {
 		return loopback
@@ -88,7 +88,7 @@ func IsLoopback(hostPort string) bool {
 	return err == nil && addr.Unmap().IsLoopback()
 }
 
-// AdvertisedAddr returns the address under which others reach a listener.
+// AdvertisedAddr returns the address at which other nodes reach a listener.
 func (c *Config) AdvertisedAddr(addr string) string {
 	if c.Advertise == "" {
 		return addr
@@ -100,7 +100,7 @@ func (c *Config) AdvertisedAddr(addr string) string {
 	return net.JoinHostPort(c.Advertise, port)
 }
 
-// Standalone reports whether the configuration has no settings of a cluster.
+// Standalone reports whether the configuration has no cluster settings.
 func (c *Config) Standalone() bool {
 	return len(c.Join) == 0 && c.Advertise == "" &&
 		cmp.Or(c.RemoteAddr, DefaultRemoteAddr) == DefaultRemoteAddr &&

@@ -6,16 +6,16 @@ import (
 	"godwit/transfer/content"
 )
 
-// ByteSize is a number of bytes, and a flag that holds one.
+// ByteSize is a number of bytes. It can be used as a flag value.
 type ByteSize int64
 
-// ParseByteSize reads a number of bytes, see [content.ParseSize].
+// ParseByteSize parses a size in bytes; see [content.ParseSize].
 func ParseByteSize(text string) (ByteSize, error) {
 	n, err := content.ParseSize(text)
 	return ByteSize(n), err
 }
 
-// String writes the size so that ParseByteSize gives it again.
+// String formats the size so that ParseByteSize returns the same value.
 func (b ByteSize) String() string {
 	const units = "KMGTP"
 	unit := ""
@@ -26,10 +26,10 @@ func (b ByteSize) String() string {
 	return fmt.Sprintf("%d%s", int64(b), unit)
 }
 
-// Type names the value of a flag.
+// Type returns the type name shown in flag help.
 func (b *ByteSize) Type() string { return "size" }
 
-// Set reads the value of a flag.
+// Set parses a flag value.
 func (b *ByteSize) Set(text string) (err error) {
 	*b, err = ParseByteSize(text)
 	return err

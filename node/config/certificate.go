@@ -19,17 +19,17 @@ import (
 // caOverlap is how long a node whose certificate moved to another CA still accepts nodes of the previous CA.
 const caOverlap = 15 * time.Minute
 
-// Certificate holds a node's certificate and CAs, which can be reloaded while the node serves.
+// Certificate holds a node's certificate and CAs, which can be reloaded while the node is running.
 //
-// Nodes get the files of a new CA at different moments. For caOverlap, a node therefore also trusts the previous CA
-// on connections between nodes, and presents its previous certificate to nodes that have not switched. A client names
-// the CA of its certificate in an extra ALPN protocol. A server's CA is evident from its certificate.
+// During a CA rotation, nodes receive the new files at different times. For caOverlap, a node therefore also trusts the
+// previous CA on connections between nodes, and presents its previous certificate to nodes that have not switched. A
+// client announces its certificate's CA in an extra ALPN protocol. A server's CA is evident from its certificate.
 type Certificate struct {
 	cfg    Config
 	loaded atomic.Pointer[credentials]
 }
 
-// credentials are the contents of tls-cert, tls-key and tls-ca at one time. They are immutable once stored.
+// credentials is an immutable snapshot of the tls-cert, tls-key and tls-ca files.
 type credentials struct {
 	cfg  *Config
 	pair *tls.Certificate
@@ -40,7 +40,7 @@ type credentials struct {
 	overlap overlap
 }
 
-// overlap holds the previous certificate, and the current CAs together with the previous one.
+// overlap holds the previous certificate and a pool of the current and previous CAs, for use during a CA rotation.
 type overlap struct {
 	pair        *tls.Certificate
 	authorities *x509.CertPool
@@ -116,7 +116,7 @@ func (c *Certificate) CloseUntrusted(next http.Handler) http.Handler {
 	})
 }
 
-// checkRoot returns an error unless the CA that verified a connection's peer is among the authorities.
+// checkRoot returns an error unless the CA that verified the connection's peer is in authorities.
 func checkRoot(s *tls.ConnectionState, authorities *x509.CertPool) error {
 	_, err := rootOf(s.VerifiedChains[0]).Verify(x509.VerifyOptions{Roots: authorities, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	return err
@@ -138,8 +138,8 @@ func loadAuthorities(path string) (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// ForNodes returns a function that makes the TLS configuration for either side of one connection between nodes, each
-// of which presents a certificate. Without a CA it returns nil, and connections are not encrypted.
+// ForNodes returns a function that creates the mutual TLS configuration for one connection between nodes, for either
+// side. Without a CA it returns nil, and connections are not encrypted.
 func (c *Certificate) ForNodes() func() *tls.Config {
 	if c == nil || c.cfg.TLSCA == "" {
 		return nil
@@ -188,7 +188,7 @@ func isNode(c *x509.Certificate) bool {
 		slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageServerAuth) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
-// loadKeyPair is like [tls.LoadX509KeyPair], for files in any encoding.
+// loadKeyPair is like [tls.LoadX509KeyPair], but accepts files in any text encoding.
 func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	certificate, err := os.ReadFile(certFile)
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// overdueAt returns when a certificate begins to cause a warning: in the last tenth of its lifetime, but at most 30 days
-// before its end. Programs that renew certificates do so earlier, most when a third is left.
+// overdueAt returns when to start warning about a certificate's expiry: in the last tenth of its lifetime, but at most
+// 30 days before it expires. Renewal tools act earlier, usually when a third of the lifetime is left.
 func overdueAt(c *x509.Certificate) time.Time {
 	return c.NotAfter.Add(-min(c.NotAfter.Sub(c.NotBefore)/10, 30*24*time.Hour))
 }
@@ -41,8 +41,8 @@ func (c *credentials) check() error {
 	return nil
 }
 
-// Warning is like Check, but also returns an error if the certificate expires soon, or if other nodes
-// with the clock and the CA of this node would refuse it.
+// Warning is like Check, but also returns an error if the certificate expires soon, or if nodes with the same clock and
+// CAs would reject it.
 func (c *Certificate) Warning() error {
 	now := c.loaded.Load()
 	if err := now.checkUsable(); err != nil || !time.Now().After(c.Overdue()) {
@@ -51,7 +51,7 @@ func (c *Certificate) Warning() error {
 	return now.expiryError("expires", slices.MinFunc(now.chain, byOverdue))
 }
 
-// checkUsable returns an error if nodes with the same clock and CAs would refuse the certificate.
+// checkUsable returns an error if nodes with the same clock and CAs would reject the certificate.
 func (c *credentials) checkUsable() error {
 	if err := c.check(); err != nil {
 		return err

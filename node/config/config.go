@@ -26,8 +26,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Config has the settings of `godwit serve`. The YAML keys are the names of the flags, where there
-// is one.
+// Config holds the settings of `godwit serve`. If a setting has a flag, its YAML key is the flag's name.
 type Config struct {
 	// Name is the node's stable name. By default it is derived from the host name.
 	Name string `yaml:"name"`
@@ -58,15 +57,13 @@ type Config struct {
 	// machine has less than MinFreeMemory free. 0 means no limit.
 	MinFreeDisk   ByteSize `yaml:"min-free-disk"`
 	MinFreeMemory ByteSize `yaml:"min-free-memory"`
-	// Retention is how long a transfer that has ended is kept: 7 days by default,
-	// at least a minute.
+	// Retention is how long finished transfers are kept: 7 days by default, and at least a minute.
 	Retention time.Duration `yaml:"retention"`
-	// RetryFor is the patience of transfers and syncs that specify neither their own nor their retries.
+	// RetryFor is the default retry duration for transfers and syncs that specify neither a duration nor a retry count.
 	RetryFor time.Duration `yaml:"retry-for"`
 	// MemoryBudget bounds the buffers of parts in flight, 256M by default. See also [Config.Buffers].
 	MemoryBudget ByteSize `yaml:"memory-budget"`
-	// FileRoots are the folders below which file:// destinations are allowed. Without roots,
-	// file:// is refused altogether.
+	// FileRoots are the folders in which file:// URLs are allowed. Without roots, all file:// URLs are rejected.
 	FileRoots []string `yaml:"file-root"`
 	// EgressAllow lists non-public networks, in CIDR form, in which sources are allowed.
 	EgressAllow []string `yaml:"egress-allow"`
@@ -77,14 +74,13 @@ type Config struct {
 	// KnownHosts is the file with the host keys of SFTP servers, [SystemKnownHosts] by
 	// default.
 	KnownHosts string `yaml:"known-hosts"`
-	// KeysDir is a folder as `godwit certs node` writes it. It has the defaults of the token file, the
-	// certificates and the keys. With Advertise, it also makes the node listen for other machines.
+	// KeysDir is a folder created by `godwit certs node`. It provides the default token file, certificates and keys.
+	// With Advertise, it also makes the node accept connections from other machines.
 	KeysDir string `yaml:"keys-dir"`
 	// APITokenFile has the bearer tokens of the API, one per line. Without the file no token is
 	// needed.
 	APITokenFile string `yaml:"api-token-file"`
-	// AuditLog is the file to which changes, reads of content and refusals are appended; "-" is
-	// standard output.
+	// AuditLog is the file to which changes, content reads and denied requests are appended; "-" is standard output.
 	AuditLog string `yaml:"audit-log"`
 	// TLSCert and TLSKey are the PEM files of the API. TLSCA, if set, is the CA that must have
 	// issued the clients' certificates.
@@ -102,15 +98,14 @@ type Config struct {
 	GossipProbeInterval time.Duration `yaml:"gossip-probe-interval"`
 	GossipProbeTimeout  time.Duration `yaml:"gossip-probe-timeout"`
 	GossipSuspicion     int           `yaml:"gossip-suspicion"`
-	// SecretsKeyFile holds the 32-byte key that seals the secrets in records. By default a key is
-	// created in DataDir.
+	// SecretsKeyFile holds the 32-byte key that encrypts the secrets in records. By default a key is created in
+	// DataDir.
 	SecretsKeyFile string `yaml:"secrets-key-file"`
-	// Insecure allows a reachable API without token and TLS.
+	// Insecure allows non-loopback addresses without a token, TLS or gossip encryption.
 	Insecure bool `yaml:"insecure"`
-	// NoUI disables the web page.
+	// NoUI disables the web UI.
 	NoUI bool `yaml:"no-ui"`
-	// LogLevel is debug, info, warn or error; info by default. It is for the caller that creates
-	// the Logger.
+	// LogLevel is debug, info, warn or error; info by default. It is used by the caller that creates the Logger.
 	LogLevel string `yaml:"log-level"`
 
 	// Commands are the commands that EXEC tasks may run. Channels are the destinations for
@@ -129,13 +124,12 @@ type Config struct {
 	// file.
 	File   string                 `yaml:"-"`
 	Reload func() (Config, error) `yaml:"-"`
-	// StoreProbed leaves out the probe of the state store, for a store that another node of this
-	// process has probed.
+	// StoreProbed skips the state store probe, for a store that another node in this process already probed.
 	StoreProbed bool `yaml:"-"`
 	// Version is shown to users; Logger may be nil.
 	Version string       `yaml:"-"`
 	Logger  *slog.Logger `yaml:"-"`
-	// Memory is [OwnMemory], or zero if the node is to ignore it.
+	// Memory is the result of [OwnMemory], or zero to ignore memory limits.
 	Memory Memory `yaml:"-"`
 	// Host is nil except in a simulation.
 	Host Host `yaml:"-"`
@@ -161,11 +155,10 @@ const (
 	maxSuspicion                        = 100
 )
 
-// SystemKnownHosts is where OpenSSH has the host keys that all users trust.
+// SystemKnownHosts is OpenSSH's system-wide known hosts file.
 const SystemKnownHosts = "/etc/ssh/ssh_known_hosts"
 
-// Error says which key of a configuration is wrong. It never holds the
-// content of a secret file.
+// Error reports an invalid configuration key. It never includes the content of a secret file.
 type Error struct {
 	// Key is the name of the flag or YAML key, or "" for the file as a whole.
 	Key, Message string
@@ -187,12 +180,12 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// Errorf returns the error for a key.
+// Errorf returns an *[Error] for a key.
 func Errorf(key, format string, args ...any) error {
 	return &Error{Key: key, Message: fmt.Sprintf(format, args...)}
 }
 
-// ShownDataDir is [DefaultDataDir] as the help of a flag shows it.
+// ShownDataDir is [DefaultDataDir] as shown in flag help.
 const ShownDataDir = "~/.local/share/godwit"
 
 // HomeFolder returns $HOME or, if that is unset as in systemd services, the user's home folder. It
@@ -221,8 +214,8 @@ func DefaultDataDir(lookup func(string) (string, bool)) (string, error) {
 	return filepath.Join(home, ".local", "share", "godwit"), nil
 }
 
-// MachineFolder returns the data folder that only this machine uses, below one that several machines see. Its name has the
-// host name and a hash of the machine's id, because clones of one image often have either in common.
+// MachineFolder returns this machine's own data folder inside a folder that several machines share. Its name contains
+// both the host name and a hash of the machine ID, because clones of an image often share one or the other.
 func MachineFolder(shared string) string {
 	host, _ := os.Hostname()
 	id, _ := os.ReadFile("/etc/machine-id") // the system may have no such file
@@ -251,7 +244,7 @@ func (c *Config) fillDefaults() error {
 	return cmp.Or(c.fillNames(), c.fillLimits(), c.checkAddresses(), c.checkIssuers())
 }
 
-// fillKeys takes the files that are not set from KeysDir.
+// fillKeys sets the unset key and certificate paths to the files in KeysDir.
 func (c *Config) fillKeys() {
 	if c.KeysDir == "" {
 		return
@@ -337,7 +330,7 @@ func (c *Config) fillLimits() error {
 // rootTimeout is how long a file root may take to respond. An automounter may have to mount it first.
 const rootTimeout = 20 * time.Second
 
-// statRoot is like os.Stat, but gives up on a frozen mount.
+// statRoot is like os.Stat, but times out on an unresponsive mount.
 func statRoot(path string) (os.FileInfo, error) {
 	var info os.FileInfo
 	done := panics.Start(context.Background(), func() (err error) {

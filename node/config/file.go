@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/content"
 )
 
-// maxConfig bounds a configuration file in bytes.
+// maxConfig is the maximum size of a configuration file in bytes.
 const maxConfig = 1 << 20
 
 // Load reads a configuration from a YAML file, which is one mapping from flag names to values, plus
@@ -92,7 +92,7 @@ func readValue(key string, value *yaml.Node, field reflect.Value) error {
 	return nil
 }
 
-// readMap fills a map whose keys are names that the file chooses.
+// readMap fills a map whose keys are user-defined names.
 func readMap(key string, value *yaml.Node, field reflect.Value) error {
 	if value.Kind != yaml.MappingNode {
 		return Errorf(key, "line %d: must be a YAML mapping", value.Line)

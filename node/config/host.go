@@ -12,7 +12,7 @@ import (
 // The egress rules apply as they do on a real network. Such a node receives no signals, and other
 // nodes must be named by their IP addresses.
 type Host interface {
-	// Listen and Dial take the host:port of a TCP connection.
+	// Listen and Dial take a TCP address of the form host:port.
 	Listen(addr string) (net.Listener, error)
 	Dial(ctx context.Context, addr string) (net.Conn, error)
 	// Lookup resolves a host name.
@@ -21,8 +21,8 @@ type Host interface {
 	Gossip(addr string) (cluster.Transport, error)
 	// FreeSpace returns how many bytes may still be written to a folder.
 	FreeSpace(folder string) (float64, error)
-	// Mount is called before each use of a file root, and returns the folder in which the node looks for the
-	// root's marker. It may block as a frozen mount does, and may refuse a write with EROFS.
+	// Mount is called before each use of a file root, and returns the folder in which the node looks for the root's
+	// marker. It may block to simulate a hung mount, and may fail a write with EROFS.
 	Mount(root string, write bool) (folder string, err error)
 }
 

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// HostLimits are [hostlimit.Limits] in the file.
+// HostLimits is the YAML form of [hostlimit.Limits].
 type HostLimits struct {
 	Connections int     `yaml:"connections"`
 	RequestRate float64 `yaml:"request-rate"`
@@ -41,7 +41,8 @@ func (c *Config) HostRules() (*hostlimit.Rules, error) {
 	return rules, nil
 }
 
-// HostLimitsHash returns a hash of the settings of HostRules. Nodes of different versions compare it.
+// HostLimitsHash returns a hash of the settings used by HostRules. It must be stable, because nodes of different
+// versions compare it.
 func (c *Config) HostLimitsHash() uint32 {
 	h := fnv.New32a()
 	fmt.Fprintln(h, c.HostConnections, c.RequestRate)

@@ -20,8 +20,8 @@ type Issuer struct {
 	Audience Audiences `yaml:"audience"`
 	// GroupsClaim is the claim with the subject's groups, "groups" by default. Dots select a nested claim.
 	GroupsClaim string `yaml:"groups-claim"`
-	// CAFile has the CA certificates for discovery in place of the system's. TokenFile has a bearer
-	// token for discovery, which Kubernetes requires.
+	// CAFile holds the CA certificates to use for discovery instead of the system's. TokenFile holds a bearer token for
+	// discovery, which Kubernetes requires.
 	CAFile    string `yaml:"ca-file"`
 	TokenFile string `yaml:"token-file"`
 }

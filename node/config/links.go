@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Link is a network link whose limits transfers share, see [link.Link].
+// Link configures a network link whose limits are shared by transfers; see [link.Link].
 type Link struct {
 	// Rate is UP:DOWN, or one rate for both directions. Timetable is a schedule that varies the
 	// rate, up to Rate.

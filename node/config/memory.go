@@ -7,29 +7,32 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// The terms of the formulas in docs/sizing.md. The benchmark checks them, and the chart repeats BaseMemory.
+// These constants are used in the formulas in docs/sizing.md. The benchmark verifies them, and the Helm chart
+// duplicates BaseMemory.
 const (
-	// BaseMemory is what a node needs besides its memory budget and its transfers, including garbage.
+	// BaseMemory is the memory that a node needs in addition to its memory budget and its transfers, including
+	// uncollected garbage.
 	BaseMemory ByteSize = 100 << 20
-	// MemoryPerQueued and MemoryPerEnded are for each transfer that waits or has ended.
+	// MemoryPerQueued and MemoryPerEnded are the memory used by each queued and each finished transfer.
 	MemoryPerQueued ByteSize = 3 << 10
 	MemoryPerEnded  ByteSize = 700
-	// DiskPerTransfer is reached while a state folder is compacted: it then has each record three times.
+	// DiskPerTransfer is the peak disk usage per transfer. It is reached during compaction, when a state folder holds
+	// each record three times.
 	DiskPerTransfer ByteSize = 4 << 10
 )
 
-// minHistory is the number of ended transfers that fit into the slack of BaseMemory.
+// minHistory is the number of finished transfers that fit in the headroom of BaseMemory.
 const minHistory = 10_000
 
-// Memory is how much memory a process can have. Zero means unknown.
+// Memory describes the memory available to a process. Zero means unknown.
 type Memory struct {
 	// Limit is the lowest limit of the process's cgroup and its parents. Machine is the size of the RAM.
 	Limit, Machine ByteSize
 }
 
-// OwnMemory returns the memory that this process had at the first call.
+// OwnMemory returns the memory available to this process. The first result is cached.
 var OwnMemory = sync.OnceValue(func() Memory {
-	limit, _ := memlimit.FromCgroup() // 0 without a limit, or if the files of cgroups are hidden
+	limit, _ := memlimit.FromCgroup() // 0 if there is no limit or the cgroup files are hidden
 	machine, _ := memlimit.FromSystem()
 	if machine > 0 && limit > machine {
 		limit = 0
@@ -37,13 +40,13 @@ var OwnMemory = sync.OnceValue(func() Memory {
 	return Memory{Limit: ByteSize(limit), Machine: ByteSize(machine)}
 })
 
-// budgetFits reports whether the memory limit allows MemoryBudget. The chart has the same rule.
+// budgetFits reports whether MemoryBudget fits in the memory limit. The Helm chart has the same rule.
 func (c *Config) budgetFits() bool {
 	return c.Memory.Limit == 0 || c.MemoryBudget <= max(c.Memory.Limit-BaseMemory, MinMemoryBudget)
 }
 
-// checkMemory refuses a budget with which the kernel would kill the node. The default value shrinks instead, even
-// if it is stated, as it is in the files of the packages and the chart.
+// checkMemory rejects a budget that would get the node OOM-killed. The default value is reduced instead, even if it is
+// set explicitly, as it is in the packaged configuration files and the Helm chart.
 func (c *Config) checkMemory() error {
 	if c.budgetFits() || c.MemoryBudget == DefaultMemoryBudget {
 		return nil
@@ -52,7 +55,8 @@ func (c *Config) checkMemory() error {
 		"lower the budget or raise the limit", c.MemoryBudget, c.Memory.Limit.inMebibytes(), BaseMemory)
 }
 
-// Buffers returns the memory budget that applies. If it has to shrink, it leaves some memory for ended transfers.
+// Buffers returns the effective memory budget. If the budget must be reduced, some memory is left for finished
+// transfers.
 func (c *Config) Buffers() ByteSize {
 	if c.budgetFits() {
 		return c.MemoryBudget
@@ -62,14 +66,14 @@ func (c *Config) Buffers() ByteSize {
 
 func (b ByteSize) inMebibytes() ByteSize { return b >> 20 << 20 }
 
-// MaxHistory returns how many ended transfers fit into the memory.
+// MaxHistory returns how many finished transfers fit in memory.
 func (c *Config) MaxHistory() int {
 	room := c.Memory.Limit - BaseMemory - c.Buffers()
 	switch {
 	case c.Memory == Memory{}:
 		return math.MaxInt
 	case c.Memory.Limit == 0:
-		room = (c.Memory.Machine - BaseMemory - c.Buffers()) / 2 // other programs run there too
+		room = (c.Memory.Machine - BaseMemory - c.Buffers()) / 2 // leave half for other programs
 	}
 	return max(int(room/MemoryPerEnded), minHistory)
 }

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// reloaded are the keys whose changes take effect in a running node.
+// reloaded lists the keys that can be changed without a restart.
 var reloaded = []string{"limit-rate", "links", "hosts", "host-connections", "request-rate"}
 
-// NeedRestart returns the keys that a reload ignores and that differ between c, which is validated, and next,
-// which is not. It returns an *[Error] if it finds a value in next with which a node would not start.
+// NeedRestart returns the keys that differ between c and next and that a reload does not apply. c must be validated;
+// next need not be. It returns an *[Error] if it finds a value in next that would prevent the node from starting.
 func (c *Config) NeedRestart(next Config) ([]string, error) {
-	// Validate would also look at the file roots, and hang on a frozen mount.
+	// Do not call Validate, which also accesses the file roots and would hang on an unresponsive mount.
 	if err := next.fillDefaults(); err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// StateStore is a parsed state store URL: a folder, a place in S3, or a PostgreSQL database.
+// StateStore is a parsed state store URL: a folder, an S3 location, or a PostgreSQL database.
 type StateStore struct {
 	// Dir is an absolute path, or "" for a remote store.
 	Dir string
@@ -49,8 +49,8 @@ func ParseStateStore(raw string) (StateStore, error) {
 	return StateStore{}, Errorf("state-store", "must start with dir://, s3:// or postgres://")
 }
 
-// parseDatabase parses the URL of a database. Its spool is that of the state store in the parameter spool, so a
-// cluster that has moved from there keeps its spooled sources and its S3 server.
+// parseDatabase parses a database URL. The "spool" parameter names another state store whose spool is used, so a
+// cluster that migrated from that store keeps its spooled sources and its S3 server.
 func parseDatabase(raw string) (StateStore, error) {
 	database, err := postgres.ParseURL(raw)
 	if err != nil {
@@ -92,8 +92,8 @@ func (s StateStore) OpenRecords() (storage.RecordStore, error) {
 	return recordlog.Open(s.Dir)
 }
 
-// Pages returns the store for the pages of syncs, which are kept in separate files or, in a remote
-// store, among the records.
+// Pages returns the store for sync pages. A local store keeps them in separate files, and a remote store keeps them
+// with the records.
 func (s StateStore) Pages(records storage.RecordStore) pages.Objects {
 	if s.Dir != "" {
 		return pages.Folder(s.Dir)
@@ -127,8 +127,8 @@ func (s StateStore) PrivatePaths() []string {
 // StateFolder is the default state store, relative to the data folder.
 const StateFolder = "state"
 
-// OpenObjects opens the store of s3:// sources and destinations. Invalid AWS settings are not an
-// error here, because most commands never use S3; they only make requests to S3 fail.
+// OpenObjects opens the backend for s3:// sources and destinations. Unless the state store uses S3, invalid AWS
+// settings are not an error here, because most commands never use S3; they only make S3 requests fail.
 func (s StateStore) OpenObjects(pool *backend.BufferPool) (*s3.Backend, error) {
 	var objects *s3.Backend
 	cfg, err := s.ObjectConfig(pool)
@@ -160,7 +160,7 @@ func (s StateStore) Spool() string {
 	return "s3://" + path.Join(s.S3.Bucket, s.S3.Prefix) + spoolSuffix + "/"
 }
 
-// SpoolDir returns the folder of the spooled sources, "" if they are in no folder.
+// SpoolDir returns the spool folder, or "" if the spool is not in a local folder.
 func (s StateStore) SpoolDir() string { return s.spoolDir }
 
 // InSpool reports whether a canonical location is in the spool, or might be for a store that

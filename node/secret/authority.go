@@ -43,7 +43,7 @@ func newAuthority(now time.Time) (*authority, []byte, error) {
 		return nil, nil, fmt.Errorf("generate CA key: %w", err)
 	}
 	template := &x509.Certificate{
-		// The random text distinguishes the CAs of different folders.
+		// The random suffix distinguishes the CAs of different folders.
 		Subject:               pkix.Name{Organization: []string{"godwit"}, CommonName: "godwit CA " + rand.Text()[:8]},
 		NotBefore:             now.Add(-clockSkew),
 		NotAfter:              now.Add(authorityDays * day),
@@ -64,7 +64,7 @@ func newAuthority(now time.Time) (*authority, []byte, error) {
 	return &authority{cert: cert, certPEM: encodeCert(der), key: key}, keyPEM, err
 }
 
-// ErrAuthority is wrapped by the errors for a CA that cannot be used.
+// ErrAuthority is wrapped by errors about an unusable CA.
 var ErrAuthority = errors.New("invalid CA")
 
 // loadAuthority reads the CA of a folder.
@@ -102,8 +102,8 @@ func readAuthority(dir string) (*authority, error) {
 	return &authority{cert: pair.Leaf, certPEM: certPEM, key: key}, nil
 }
 
-// subject is the name and the hosts of a certificate. Hosts are DNS names and addresses; without
-// any the certificate is for clients only.
+// subject holds a certificate's name and hosts. Hosts are DNS names or IP addresses; a certificate without hosts is for
+// clients only.
 type subject struct {
 	name  string
 	hosts []string
@@ -131,7 +131,7 @@ func (a *authority) sign(subject subject, now time.Time) (certPEM, keyPEM []byte
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}
 	if len(subject.hosts) > 0 {
-		// Nodes call each other: each is a server and a client.
+		// Nodes call each other, so each is both a server and a client.
 		template.ExtKeyUsage = append(template.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
 	}
 	for _, host := range subject.hosts {

@@ -15,7 +15,7 @@ import (
 	"godwit/storage/disk"
 )
 
-// Names of the files in the folders that Init, Node and Client create.
+// Names of the files that InitAuthority, IssueNode and IssueClient create.
 const (
 	AuthorityCert = "ca.pem"
 	GossipKey     = "gossip.key"
@@ -29,7 +29,7 @@ const (
 	authorityKey = "ca.key"
 )
 
-// Permissions of the files and folders: a node refuses a key that others can read.
+// Permissions for the files and folders. A node rejects a key that other users can read.
 const (
 	publicMode  fs.FileMode = 0o644
 	privateMode fs.FileMode = 0o600
@@ -38,7 +38,7 @@ const (
 
 // BundleFile is one file of a bundle.
 type BundleFile struct {
-	// Name is relative to the folder; Description says what the file holds.
+	// Name is relative to the folder. Description describes the file's content.
 	Name        string `json:"name"`
 	Description string `json:"holds"`
 }
@@ -66,9 +66,8 @@ type content struct {
 	data []byte
 }
 
-// InitAuthority creates a CA in dir, with the keys that all nodes share and an API token. It creates dir if
-// necessary. If any of the files already exists, Init creates nothing and returns an error that
-// wraps [fs.ErrExist].
+// InitAuthority creates a CA in dir, with the keys that all nodes share and an API token. It creates dir if necessary.
+// If any of the files already exists, it creates nothing and returns an error that wraps [fs.ErrExist].
 func InitAuthority(dir string) (Bundle, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -97,8 +96,8 @@ func InitAuthority(dir string) (Bundle, error) {
 	return writeFiles(Bundle{Folder: dir, NotAfter: a.cert.NotAfter}, files)
 }
 
-// CheckAuthority returns an error if a folder does not have all files of Init, or if they cannot be used.
-// The error wraps [ErrAuthority].
+// CheckAuthority returns an error if any of the files that InitAuthority creates is missing from dir or unusable. The
+// error wraps [ErrAuthority].
 func CheckAuthority(dir string) error {
 	_, err := loadAuthority(dir)
 	for _, name := range []string{GossipKey, SecretsKey, TokenFile} {
@@ -118,8 +117,8 @@ func readShared(dir, name string) ([]byte, error) {
 	return data, nil
 }
 
-// ChangedCopies returns the tokens and keys in the folders of nodes that differ from their originals in dir,
-// and are newer. Such an original has probably been retired.
+// ChangedCopies returns the token and key files in node folders that differ from their originals in dir and are newer.
+// Such an original is probably obsolete.
 func ChangedCopies(dir string) (paths []string) {
 	certificates, _ := fs.Glob(os.DirFS(dir), "*/"+NodeCert)
 	for _, name := range []string{GossipKey, SecretsKey, TokenFile} {
@@ -144,18 +143,18 @@ func readWithTime(path string) (string, time.Time) {
 	return string(data), info.ModTime()
 }
 
-// sharedKey returns a new key in the form that nodes read.
+// sharedKey generates a key in the key file format.
 func sharedKey() []byte {
 	key := make([]byte, KeySize)
-	// Never fails (crypto/rand documents that it ends the program instead).
+	// Read never returns an error; crypto/rand crashes the program instead.
 	_, _ = rand.Read(key)
 	return []byte(hex.EncodeToString(key) + "\n")
 }
 
-// IssueNode creates the folder dir/name for a node, using the CA that Init created. The folder has a
-// certificate for the node's hosts and for loopback, and copies of the files that all nodes share.
-// If hosts is empty, name is the host. The error wraps [ErrInvalidName] for an invalid name or host,
-// and [fs.ErrExist] if the folder already exists. The folder is created atomically.
+// IssueNode creates the folder dir/name for a node, using the CA that InitAuthority created. The folder has a
+// certificate for the node's hosts and for loopback, and copies of the files that all nodes share. If hosts is empty,
+// name is the host. The error wraps [ErrInvalidName] for an invalid name or host, and [fs.ErrExist] if the folder
+// already exists. The folder is created atomically.
 func IssueNode(dir, name string, hosts []string) (Bundle, error) {
 	if len(hosts) == 0 {
 		hosts = []string{name}
@@ -177,8 +176,8 @@ func IssueNode(dir, name string, hosts []string) (Bundle, error) {
 // loopback are the local hosts that every node's certificate includes.
 var loopback = []string{"localhost", "127.0.0.1", "::1"}
 
-// IssueClient creates the folder dir/name with the credentials of a client: a certificate that is valid
-// for clients only, and the token. Its errors are those of Node.
+// IssueClient creates the folder dir/name with a client's credentials: a client-only certificate and the token. It
+// returns the same errors as IssueNode.
 func IssueClient(dir, name string) (Bundle, error) {
 	return issue(dir, subject{name, nil}, []content{
 		{BundleFile{ClientCert, "client certificate"}, publicMode, nil},
@@ -235,7 +234,7 @@ func publish(m Bundle, files []content) (Bundle, error) {
 	defer func() { _ = os.RemoveAll(temp) }()
 	whole, err := writeFiles(Bundle{Folder: temp}, files)
 	if err == nil {
-		// MkdirTemp makes folders of mode 0700.
+		// MkdirTemp creates the folder with mode 0700.
 		err = os.Rename(temp, m.Folder)
 	}
 	if err == nil {

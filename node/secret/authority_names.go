@@ -8,24 +8,22 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// ErrInvalidName is wrapped by the errors for names and hosts that cannot be used.
+// ErrInvalidName is wrapped by errors about invalid names and hosts.
 var ErrInvalidName = errors.New("not valid")
 
-// maxHosts bounds the hosts of one certificate; maxHostName is the longest DNS
-// name in bytes.
+// maxHosts is the maximum number of hosts per certificate. maxHostName is the maximum length of a DNS name in bytes.
 const (
 	maxHosts    = 100
 	maxHostName = 253
 )
 
 var (
-	// nodeName matches names of nodes, which also name folders.
+	// nodeName matches node names, which are also used as folder names.
 	nodeName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
-	// hostName matches DNS names and wildcards. Underscores are accepted because names of
-	// containers have them.
+	// hostName matches DNS names and wildcards. Underscores are accepted because container names use them.
 	hostName = lazyregexp.New(`^(\*\.)?([A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?\.)*` +
 		`[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$`)
-	// numeric matches texts that look like an IP address but are not one.
+	// numeric matches strings that look like an IP address but are not one.
 	numeric = lazyregexp.New(`(^|\.)[0-9]+$`)
 )
 

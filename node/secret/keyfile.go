@@ -15,7 +15,7 @@ import (
 	"godwit/storage/disk"
 )
 
-// KeyFile is the name of the key that a node creates in its data dir.
+// KeyFile is the name of the key file that a node creates in its data folder.
 const KeyFile = "secrets.key"
 
 // LoadSealer reads the secrets keys from path. If path is empty, it uses the file in dataDir, which
@@ -29,7 +29,7 @@ func LoadSealer(path, dataDir string) (*Sealer, error) {
 	if err := makeKey(path); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
-	// The key was created by this process, or by another process that was faster.
+	// Either this process or a concurrent one created the key.
 	return FindSealer(path, "")
 }
 
@@ -52,15 +52,16 @@ func FindSealer(path, dataDir string) (*Sealer, error) {
 	return NewSealer(keys...)
 }
 
-// removeGroupAccess restores the mode of a generated key. Kubernetes gives the group access to all files of a volume
-// before it starts a pod with an fsGroup. A link, another user's file, and a key that anyone can access are unchanged.
+// removeGroupAccess removes group permissions from a generated key. Kubernetes gives the group access to all files in a
+// volume before it starts a pod with an fsGroup. Symlinks, other users' files and world-accessible keys are left
+// unchanged.
 func removeGroupAccess(path string) {
 	info, err := os.Lstat(path)
 	if err != nil || !info.Mode().IsRegular() || !ownedBy(info, os.Geteuid()) {
 		return
 	}
 	if mode := info.Mode().Perm(); mode&GroupAndOtherBits != 0 && mode&OtherBits == 0 {
-		_ = os.Chmod(path, mode&^GroupAndOtherBits) // Read reports a mode that is still wrong
+		_ = os.Chmod(path, mode&^GroupAndOtherBits) // Read reports the mode if it is still wrong
 	}
 }
 
@@ -80,7 +81,7 @@ func parseKey(content []byte) ([]byte, error) {
 	if len(content) == KeySize {
 		return content, nil
 	}
-	lines, _ := textfile.Lines(content) // other content has no lines
+	lines, _ := textfile.Lines(content) // binary content yields no lines
 	if key := decodeKey(strings.Join(lines, "")); key != nil {
 		return key, nil
 	}
@@ -99,7 +100,7 @@ func parseKeys(content []byte) ([][]byte, error) {
 	}
 	var keys [][]byte
 	for _, line := range lines {
-		// Joined files have a byte order mark in the middle.
+		// Concatenated files may have a byte order mark in the middle.
 		key := decodeKey(strings.TrimPrefix(line, "\ufeff"))
 		if key == nil {
 			return nil, fmt.Errorf("invalid key %d: expected %d bytes in hex or Base64; put each key on its own line", len(keys)+1, KeySize)
@@ -127,21 +128,21 @@ func decodeKey(text string) []byte {
 	return nil
 }
 
-// makeKey writes a new key durably, because losing the key in a power loss would lose all sealed
-// secrets. The file is created atomically.
+// makeKey writes a new key atomically and durably, because losing it in a power failure would make all encrypted
+// secrets unreadable.
 func makeKey(path string) error {
 	temp, err := os.CreateTemp(filepath.Dir(path), "."+KeyFile+"-*")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.Remove(temp.Name()) }()
-	// CreateTemp makes files of mode 0600 with O_EXCL.
+	// CreateTemp creates the file with mode 0600 and O_EXCL.
 	_, err = temp.Write(sharedKey())
 	err = errors.Join(err, temp.Sync(), temp.Close())
 	if err != nil {
 		return err
 	}
-	// Unlike a rename, a link fails if another process has created the file.
+	// Unlike a rename, a hard link fails if another process already created the file.
 	if err := os.Link(temp.Name(), path); err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ const (
 // errPermissions is wrapped by the error for a secret that others can read.
 var errPermissions = errors.New("file is readable by other users")
 
-// maxSecret bounds a secret file in bytes.
+// maxSecret is the maximum size of a secret file in bytes.
 const maxSecret = 64 << 10
 
 // Check fails unless path is a regular file without the forbidden

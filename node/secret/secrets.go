@@ -29,29 +29,29 @@ const (
 	sealHeader  = 1 + keyIDSize
 )
 
-// Sealer encrypts the secrets of records with AES-256-GCM. Its first key seals, and all its keys
-// open. A sealed secret is
+// Sealer encrypts the secrets in records with AES-256-GCM. It encrypts with its first key, and decrypts with any of its
+// keys. A sealed secret has the layout
 //
 //	version (1 byte) | key id (8) | nonce (12) | ciphertext and tag
 //
-// and its additional data is the version, the key id and the name of its record, so that it opens
-// under that name only. A key may seal 2^32 secrets with random nonces (NIST SP 800-38D, section
-// 8.3). A Sealer is safe for concurrent use and prints as a placeholder.
+// The additional data is the version, the key id and the record's name, so a secret can be decrypted only under that
+// name. A key may encrypt 2^32 secrets with random nonces (NIST SP 800-38D, section 8.3). A Sealer is safe for
+// concurrent use and prints as a placeholder.
 type Sealer struct {
 	// changing is held while the keyring is replaced.
 	changing sync.Mutex
 	ring     atomic.Pointer[keyring]
 }
 
-// keyring is never changed once a Sealer has it.
+// keyring is a set of keys. It is immutable once a Sealer uses it.
 type keyring struct {
 	keys []*key
-	// removed are the keys that this process has had before. Actors may still hold secrets that are
-	// sealed with them, so they serve to seal those again, and for nothing else.
+	// removed lists the keys that this process used earlier. Actors may still hold secrets encrypted with them, so they
+	// are kept only to re-encrypt those.
 	removed []*key
-	// history has what was derived from keys that the store has had.
+	// history holds the keys derived from the store's former secrets keys.
 	history []Derived
-	// results is the result of [Sealer.ResultKeys], which each new transfer needs.
+	// results caches [Sealer.ResultKeys], which each new transfer needs.
 	results [][]byte
 }
 
@@ -61,7 +61,7 @@ type key struct {
 	Derived
 }
 
-// Derived are the keys that are derived from a secrets key for other purposes than sealing.
+// Derived holds the keys that are derived from a secrets key for purposes other than encryption.
 type Derived struct {
 	// Results is for the hashes that are stored with results.
 	Results []byte
@@ -116,7 +116,7 @@ func newKey(material []byte) (*key, error) {
 	return k, nil
 }
 
-// union returns the keys of a, followed by those of b that a lacks.
+// union returns the keys in a, followed by those in b that are not in a.
 func union(a, b []*key) []*key {
 	all := slices.Clone(a)
 	for _, k := range b {
@@ -144,12 +144,12 @@ func (s *Sealer) set(ring *keyring) {
 	s.ring.Store(ring)
 }
 
-// Add makes s open with the keys of other too. It keeps sealing with the same key.
+// Add adds the keys of other to s for decryption. The encryption key is unchanged.
 func (s *Sealer) Add(other *Sealer) {
 	s.change(func(r *keyring) { r.keys = union(r.keys, other.ring.Load().keys) })
 }
 
-// Replace gives s the keys of other in place of its own.
+// Replace replaces the keys of s with those of other.
 func (s *Sealer) Replace(other *Sealer) {
 	s.change(func(r *keyring) {
 		had := union(r.keys, r.removed)
@@ -158,13 +158,13 @@ func (s *Sealer) Replace(other *Sealer) {
 	})
 }
 
-// Remember adds what was derived from former keys to the result of [Sealer.History].
+// Remember sets the keys derived from former secrets keys, which [Sealer.History] includes.
 func (s *Sealer) Remember(history []Derived) {
 	s.change(func(r *keyring) { r.history = history })
 }
 
-// History returns what is derived from the keys of s, in their order, and then from all former keys.
-// It recognizes the results and the webhook secrets of earlier times.
+// History returns the keys derived from the current secrets keys, in order, followed by those derived from all former
+// keys. They are used to recognize older results and webhook secrets.
 func (s *Sealer) History() []Derived { return s.ring.Load().derived() }
 
 func (r *keyring) derived() []Derived {
@@ -191,8 +191,8 @@ func (s *Sealer) WebhookKeys() (keys [][]byte) {
 	return keys
 }
 
-// SigningKeys returns the keys for page tokens and links. Former keys are not among them, so that
-// nobody can sign with a key once it is removed.
+// SigningKeys returns the keys for page tokens and links. Former keys are excluded, so that a removed key cannot be
+// used for signing.
 func (s *Sealer) SigningKeys() (keys [][]byte) {
 	for _, k := range s.ring.Load().keys {
 		keys = append(keys, k.API)
@@ -200,7 +200,7 @@ func (s *Sealer) SigningKeys() (keys [][]byte) {
 	return keys
 }
 
-// KeyIDs returns the ids of the keys, which reveal nothing about them. The first key seals.
+// KeyIDs returns the key ids, which reveal nothing about the keys. The first one is the encryption key.
 func (s *Sealer) KeyIDs() (ids []string) {
 	for _, k := range s.ring.Load().keys {
 		ids = append(ids, hex.EncodeToString(k.id[:]))
@@ -208,10 +208,10 @@ func (s *Sealer) KeyIDs() (ids []string) {
 	return ids
 }
 
-// SealingKey returns the id of the first key.
+// SealingKey returns the id of the encryption key.
 func (s *Sealer) SealingKey() string { return s.KeyIDs()[0] }
 
-// KeyID returns the id of the key with which a secret was sealed, "" if it is too short.
+// KeyID returns the id of the key that encrypted a secret, or "" if the secret is too short.
 func KeyID(sealed []byte) string {
 	if len(sealed) < sealHeader {
 		return ""
@@ -219,7 +219,7 @@ func KeyID(sealed []byte) string {
 	return hex.EncodeToString(sealed[1:sealHeader])
 }
 
-// Seal encrypts plain for the record of that name.
+// Seal encrypts plain for the named record.
 func (s *Sealer) Seal(name string, plain []byte) ([]byte, error) {
 	return s.ring.Load().keys[0].seal(name, plain), nil
 }

@@ -23,31 +23,30 @@ import (
 	"godwit/transfer/request"
 )
 
-// Severity says how much a finding matters.
+// Severity is the severity of a finding.
 type Severity string
 
-// Severities: an error is damage; a warning is something that takes up space, or whose state is
-// unclear.
+// The severity levels. An error means damage. A warning means wasted space or an unclear state.
 const (
 	SeverityError   Severity = "error"
 	SeverityWarning Severity = "warning"
 )
 
-// Finding is one problem.
+// Finding is a problem found by a check.
 type Finding struct {
 	Severity Severity `json:"severity"`
 	// Subject is the key of a record, or the URL of a leftover.
 	Subject string `json:"subject"`
 	// Detail describes the problem for users.
 	Detail string `json:"detail"`
-	// Size is in bytes, 0 if unknown; Removed reports whether it was deleted.
+	// Size is in bytes, or 0 if unknown. Removed reports whether the subject was deleted.
 	Size    int64 `json:"size,omitempty"`
 	Removed bool  `json:"removed"`
-	// Unreadable means that this version cannot read the subject with its keys.
+	// Unreadable is set if this version cannot read the subject with its keys.
 	Unreadable bool `json:"unreadable,omitempty"`
 }
 
-// unknownKind is the detail for a key that this version does not know.
+// unknownKind is the detail text for a record type that this version does not know.
 const unknownKind = "record type is unknown to this version"
 
 // unreadable returns the finding for a record that cannot be read.
@@ -62,7 +61,7 @@ func unreadable(key string, cause error) Finding {
 	return f
 }
 
-// DescribeKey returns the kind and the name by which commands know a record, such as "sync nightly -n ml".
+// DescribeKey returns a record's kind and name as used on the command line, such as "sync nightly -n ml".
 func DescribeKey(key string) string {
 	at := record.AddressOf(key)
 	ns, name := namespace.Split(at.ID)
@@ -85,35 +84,34 @@ type Report struct {
 	// nodes.
 	Records  map[string]int `json:"records"`
 	Findings []Finding      `json:"findings"`
-	// Keys counts the secrets by the id of their key.
+	// Keys counts the secrets by key id.
 	Keys map[string]int `json:"keys,omitempty"`
-	// Formats has the keys of the records that some earlier version cannot run, by the format that they need.
+	// Formats lists the keys of the records that some earlier version does not support, by required format.
 	Formats map[uint32][]string `json:"formats,omitempty"`
 }
 
-// Damaged reports whether a finding is an error.
+// Damaged reports whether any finding is an error.
 func (r Report) Damaged() bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Severity == SeverityError })
 }
 
-// Opener opens sealed secrets.
+// Opener decrypts sealed secrets.
 type Opener interface {
 	Open(name string, sealed []byte) ([]byte, error)
 }
 
-// CheckConfig says what to check.
+// CheckConfig configures a check.
 type CheckConfig struct {
 	Records storage.RecordStore
-	// Pages holds the pages of syncs; if nil, they are not checked.
+	// Pages is the store for sync pages. If it is nil, they are not checked.
 	Pages pages.Objects
 	// Objects are the stores by scheme, "file" and "s3".
 	Objects map[string]backend.PendingLister
-	// Spool is the folder of the spooled sources of uploads. Places are the folders that hold
-	// results. All are URLs that end in a slash. Check searches them for leftovers, and also the
-	// buckets that records name.
+	// Spool is the folder for spooled upload sources. Places are the folders that hold results. All are URLs that end
+	// in a slash. Check searches them for leftovers, along with the buckets that records refer to.
 	Spool  string
 	Places []string
-	// Sealer opens secrets; if nil, secrets are not checked.
+	// Sealer decrypts secrets. If it is nil, secrets are not checked.
 	Sealer Opener
 	// Repair deletes leftovers. If Unclaimed is also set, that includes leftovers whose destination
 	// appears in no record, although they may belong to others.
@@ -126,11 +124,11 @@ type CheckConfig struct {
 type checker struct {
 	CheckConfig
 	report Report
-	// buckets are the buckets that records name.
+	// buckets is the set of buckets that records refer to.
 	buckets    map[string]bool
 	references references
 	syncs      []*recordpb.Sync
-	// format is the newest format that a record needs. unread means that some record was not readable.
+	// format is the newest format that any record requires. unread is set if any record was unreadable.
 	format uint32
 	unread bool
 }
@@ -178,8 +176,8 @@ func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
 	return c.report, err
 }
 
-// lowerFormat admits earlier versions again when the records that they cannot run are gone. The
-// cluster record must have been read before the other records.
+// lowerFormat lowers the cluster's record format once no record requires it, so that earlier versions can join again.
+// The cluster record must have been read before the other records.
 func (c *checker) lowerFormat(ctx context.Context, cluster *recordpb.Cluster, version storage.Version) error {
 	before := cluster.GetFormat()
 	if !c.Repair || c.unread || c.format >= before || before > record.NewestFormat {
@@ -187,7 +185,7 @@ func (c *checker) lowerFormat(ctx context.Context, cluster *recordpb.Cluster, ve
 	}
 	err := record.SetClusterFormat(ctx, c.Records, cluster, version, c.format)
 	switch {
-	case storage.IsLost(err): // a node has written a newer record meanwhile
+	case storage.IsLost(err): // a node wrote a newer record in the meantime
 		return nil
 	case err != nil:
 		return fmt.Errorf("write record %s: %w", record.ClusterKey, err)
@@ -245,7 +243,7 @@ func (c *checker) checkRecord(one stored) error {
 	return c.checkSecrets(one.Record)
 }
 
-// checkSecrets checks that the secrets of a record can be opened.
+// checkSecrets checks that a record's secrets can be decrypted.
 func (c *checker) checkSecrets(rec storage.Record) error {
 	d, failure := record.Decode(rec.Key, rec.Body)
 	if d == nil || c.Sealer == nil {
@@ -261,8 +259,8 @@ func (c *checker) checkSecrets(rec storage.Record) error {
 	return failure
 }
 
-// addUnreadable reports a record that cannot be read. A repair deletes it if it is of a link or a batch
-// and nothing can use it any more, because no other command removes those.
+// addUnreadable reports an unreadable record. A repair deletes unusable network link and batch records, because no
+// other command removes those.
 func (c *checker) addUnreadable(ctx context.Context, one stored, cause error) {
 	f := unreadable(one.Key, cause)
 	if errors.Is(cause, record.ErrLaterFormat) {
@@ -280,8 +278,8 @@ func (c *checker) addUnreadable(ctx context.Context, one stored, cause error) {
 	c.report.Findings = append(c.report.Findings, f)
 }
 
-// isUseless reports whether an unreadable record is damaged, or is a batch that lacks its key and belongs to
-// a sync that a user has removed.
+// isUseless reports whether an unreadable record is damaged, or is a batch whose key is missing and whose sync was
+// deleted.
 func (c *checker) isUseless(ctx context.Context, one stored, cause error) bool {
 	if reason := record.ReasonOf(cause); reason != record.UnknownKey {
 		return reason == record.Damaged
@@ -291,7 +289,7 @@ func (c *checker) isUseless(ctx context.Context, one stored, cause error) bool {
 	return err == nil && sync == nil
 }
 
-// reference leads from one record to a record that it needs.
+// reference is a dependency of one record on another.
 type reference struct{ from, to, why string }
 
 // references holds the keys of all records in shards, and the references between records.

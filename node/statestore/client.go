@@ -12,7 +12,7 @@ import (
 	"godwit/storage/state/recordlog"
 )
 
-// Retries of one request. Callers that must succeed repeat it afterwards, with longer pauses.
+// Retry settings for one request. Callers that must succeed retry again afterwards, with longer delays.
 const (
 	maxAttempts  = 6
 	firstBackoff = 50 * time.Millisecond
@@ -21,9 +21,8 @@ const (
 	maxLeaseBackoff = 100 * time.Millisecond
 )
 
-// Client is the connection of a node to a remote state store. It limits concurrent requests to the
-// number that the store accepts, sends them in the order of their [storage.Priority], and retries
-// requests that the store has temporarily refused. A write with an unknown outcome is never
+// Client is a node's connection to a remote state store. It limits concurrent requests to what the store can handle,
+// sends them in order of [storage.Priority], and retries temporary failures. A write with an unknown outcome is never
 // retried; the caller must use [storage.Settle].
 type Client struct {
 	store    storage.RecordStore
@@ -38,12 +37,12 @@ var (
 	_ probe.ClockSkewer   = (*Client)(nil)
 )
 
-// NewClient returns a client of a store. All requests of a node should go through one client.
+// NewClient returns a client for a store. All of a node's requests should go through one client.
 func NewClient(store storage.RecordStore) *Client {
 	return &Client{store: store, slots: limiter{limit: maxConcurrency}, suspects: suspects{byKey: map[string]evidence{}}}
 }
 
-// WithClient returns a client for a remote store, and a store in a folder unchanged.
+// WithClient wraps a remote store in a Client. A local store is returned unchanged.
 func WithClient(store storage.RecordStore) storage.RecordStore {
 	if _, local := store.(*recordlog.Log); local {
 		return store
@@ -51,7 +50,7 @@ func WithClient(store storage.RecordStore) storage.RecordStore {
 	return NewClient(store)
 }
 
-// Close closes the store, if the store needs that.
+// Close closes the store, if it implements [io.Closer].
 func (c *Client) Close() error {
 	if closer, ok := c.store.(io.Closer); ok {
 		return closer.Close()
@@ -59,12 +58,11 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// Congested reports whether requests have recently waited because the store throttles.
+// Congested reports whether requests recently had to wait because the store is throttling.
 func (c *Client) Congested() bool { return c.slots.congested() }
 
-// send sends a request until the store executes it or refuses it permanently, or until the attempts
-// are used up. The request keeps its slot between attempts, which slows the node down further while
-// the store throttles.
+// send sends a request, and retries it until it succeeds, fails permanently, or runs out of attempts. The request keeps
+// its slot between attempts, which further slows the node down while the store is throttling.
 func send[R any](ctx context.Context, c *Client, op, key string, request func() (R, error)) (result R, err error) {
 	priority := storage.PriorityOf(ctx)
 	round := 0
@@ -107,8 +105,8 @@ func (c *Client) CompareAndSwap(ctx context.Context, key string, body []byte, ol
 	return send(ctx, c, "swap", key, func() (storage.Version, error) { return c.store.CompareAndSwap(ctx, key, body, old) })
 }
 
-// Get implements [storage.RecordStore]. Its error wraps record.ErrUnserved if the store persistently
-// refuses this record while it serves others.
+// Get implements [storage.RecordStore]. Its error wraps record.ErrUnserved if the store consistently fails for this
+// record while it serves others.
 func (c *Client) Get(ctx context.Context, key string) (storage.Record, error) {
 	if !c.suspects.has(key) {
 		rec, err := send(ctx, c, "get", key, func() (storage.Record, error) { return c.store.Get(ctx, key) })
@@ -135,7 +133,7 @@ func (c *Client) Delete(ctx context.Context, key string, old storage.Version) er
 	return err
 }
 
-// ClockSkew implements [storage.ClockSkewer]. It fails with ErrUnsupported if the store does not.
+// ClockSkew implements [probe.ClockSkewer]. It fails with ErrUnsupported if the store does not implement it.
 func (c *Client) ClockSkew(ctx context.Context) (time.Duration, error) {
 	const op = "clock skew"
 	clock, ok := c.store.(probe.ClockSkewer)

@@ -13,8 +13,8 @@ import (
 	"godwit/syncs/pages"
 )
 
-// The kinds of records, as the folders of a shard name them. The records of the
-// cluster and of nodes are in no shard.
+// The kinds of records. Those stored in shards are named after their shard subfolder. The cluster and node records are
+// not in any shard.
 const (
 	kindTransfer   = "t"
 	kindCompletion = "g"
@@ -33,19 +33,18 @@ const (
 	kindUnknown    = "unknown"
 )
 
-// shardsPrefix is the key prefix of records in shards, and probePrefix is the key prefix of probes.
+// shardsPrefix is the key prefix for records in shards, and probePrefix is the key prefix for probes.
 //
-// An export omits probes, the table of owners, summaries of ended records and pages of mirrors,
-// because nodes recreate them.
+// An export omits probes, the owner table, summaries of finished records and mirror pages, because nodes recreate them.
 const (
 	shardsPrefix = "shards/"
 	probePrefix  = "probe/"
 )
 
-// keyInfo is the kind and id of a record, as its key says.
+// keyInfo is a record's kind and id, as parsed from its key.
 type keyInfo struct {
 	kind, id string
-	// folder is the folder of the shard.
+	// folder is the shard's folder.
 	folder string
 }
 
@@ -79,8 +78,8 @@ func parseKey(key string) keyInfo {
 	return keyInfo{kind: kindUnknown}
 }
 
-// fault describes an invalid record. Its field newer reports that the only problem is that a newer
-// version of godwit wrote the record.
+// fault describes an invalid record. newer is set if the only problem is that a newer version of godwit wrote the
+// record.
 type fault struct {
 	why   string
 	newer bool
@@ -101,8 +100,8 @@ func openEnvelope(body []byte) (*recordpb.Envelope, *fault) {
 	return env, nil
 }
 
-// checkStored decodes a record and returns what is wrong with it: its envelope, its body, or its
-// key. The message is nil for kinds that are not decoded here.
+// checkStored decodes a record and returns any fault in its envelope, body or key. The message is nil for kinds that
+// are not decoded here.
 func checkStored(key string, body []byte) (proto.Message, *fault) {
 	if !storage.ValidKey(key) || len(body) > storage.MaxRecordSize {
 		return nil, &fault{why: "invalid record key or size"}

@@ -14,19 +14,18 @@ import (
 	"godwit/syncs/pages"
 )
 
-// ErrNoStore is wrapped by the errors for a place without state, or whose cluster record cannot be
-// read.
+// ErrNoStore is wrapped by the error for a store that has no cluster state, or whose cluster record is unreadable.
 var ErrNoStore = errors.New("store contains no cluster state")
 
-// maxIndexChanges is how often an export begins again with a sync whose index has changed.
+// maxIndexChanges is how many times an export rereads a sync whose index keeps changing.
 const maxIndexChanges = 10
 
-// ExportRecords writes a copy of all records except the leases of nodes. Nodes may keep running: each
-// record is read atomically, at some time during the export. Damaged and unserved records are omitted,
-// and named in the summary. The copy also has the pages of syncs, which are read from objects.
+// ExportRecords writes a backup of all records except node leases. Nodes may keep running: each record is read
+// atomically, at some time during the export. Damaged records and those that the store fails to serve are omitted, and
+// listed in the summary. The backup also includes sync pages, which are read from objects.
 //
-// Each record is read before the records that it refers to. The order is warm sets, completion
-// groups, transfers, groups, tasks. A group that has fired is therefore exported with its task.
+// Each record is read before the records that it refers to. The order is warm sets, completion groups, transfers,
+// groups, tasks. A completion group that has fired is therefore exported with its task.
 func ExportRecords(ctx context.Context, records storage.RecordStore, objects pages.Objects, version string, w io.Writer) (Summary, error) {
 	rec, cluster, err := readCluster(ctx, records)
 	if err != nil {
@@ -67,8 +66,9 @@ func ExportRecords(ctx context.Context, records storage.RecordStore, objects pag
 	return Summary{Header: header, Trailer: c.trailer}, nil
 }
 
-// sync writes the pages of a sync, and then its record. Without its index, a feed would deliver everything again, and
-// a mirror would keep files that have left its source. A run that ends meanwhile removes pages, so the record is then read again.
+// sync writes a sync's pages, and then its record. Without its index, a feed would deliver everything again, and a
+// mirror would keep files that were deleted from its source. A run that finishes during the export removes pages, in
+// which case the record is read again.
 func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, objects pages.Objects, rec storage.Record) error {
 	written := map[string]bool{}
 	isNew := func(key string) bool { return !written[key] }
@@ -94,21 +94,20 @@ func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, obje
 		}
 		rec = now.Record
 	}
-	if !record.MayDeliverOnce(syncOf(rec)) { // a mirror rebuilds the pages that are missing
+	if !record.MayDeliverOnce(syncOf(rec)) { // a mirror rebuilds missing pages
 		return c.record(rec.Key, rec.Body)
 	}
 	return fmt.Errorf("index of %s keeps changing; pause the sync and export again", rec.Key)
 }
 
-// syncOf returns nil for a record that this version cannot read.
+// syncOf decodes a sync record. It returns nil if this version cannot read it.
 func syncOf(rec storage.Record) *recordpb.Sync {
 	m, _ := checkStored(rec.Key, rec.Body)
 	s, _ := m.(*recordpb.Sync)
 	return s
 }
 
-// isDamaged reports whether an import would refuse the record. Records of a newer version are
-// exported unchanged.
+// isDamaged reports whether an import would reject the record. Records from a newer version are exported unchanged.
 func isDamaged(rec storage.Record) bool {
 	_, wrong := checkStored(rec.Key, rec.Body)
 	return wrong != nil && !wrong.newer

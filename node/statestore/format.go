@@ -16,17 +16,16 @@ import (
 	"godwit/storage"
 )
 
-// A copy is a tar archive: a header, one entry for each record, a trailer.
+// A backup is a tar archive with a header, one entry for each record, and a trailer.
 //
 //	godwit-state.json       {"format":1,"clusterId":…,"time":…,"version":…}
-//	records/<key>           the record as it is stored, byte by byte
+//	records/<key>           the record exactly as it is stored
 //	godwit-state.sum.json   {"records":N,"bytes":N,"sha256":…,"leftOut":[…]}
 //
-// The pages of syncs are stored like records. Earlier versions skip them in an import.
+// Sync pages are stored like records. Earlier versions skip them in an import.
 //
-// The sum is the SHA-256 of the header's bytes and, for each record in order, of
-// the lengths of key and record (64 bits each, little endian), key, and record.
-// An archive without a trailer is not whole.
+// The checksum is the SHA-256 of the header's bytes, followed for each record by the key length and the record length
+// (64 bits each, little endian), the key, and the record. An archive without a trailer is incomplete.
 const (
 	copyFormat   = 1
 	headerName   = "godwit-state.json"
@@ -34,19 +33,19 @@ const (
 	recordFolder = "records/"
 )
 
-// maxMetadata bounds header and trailer in bytes.
+// maxMetadata is the maximum size of the header or trailer in bytes.
 const maxMetadata = 16 << 20
 
-// Header begins a copy.
+// Header is the first entry of a backup.
 type Header struct {
 	Format    int       `json:"format"`
 	ClusterID string    `json:"clusterId"`
 	Time      time.Time `json:"time"`
-	// Version is the version of godwit that wrote the copy.
+	// Version is the version of godwit that wrote the backup.
 	Version string `json:"version"`
 }
 
-// Trailer ends a copy.
+// Trailer is the last entry of a backup.
 type Trailer struct {
 	Records int64 `json:"records"`
 	// Bytes is the total size of all records.
@@ -56,7 +55,7 @@ type Trailer struct {
 	LeftOut []string `json:"leftOut"`
 }
 
-// Summary describes a copy, after an export or an import.
+// Summary describes a backup after an export or import.
 type Summary struct {
 	Header
 	Trailer
@@ -64,14 +63,14 @@ type Summary struct {
 	Store string `json:"store"`
 	// Access is nil after an export.
 	*Access
-	// WrongKeys means that the configured secrets keys open nothing that an import has restored.
+	// WrongKeys is set if the configured secrets keys cannot decrypt any of the imported secrets.
 	WrongKeys bool `json:"-"`
 }
 
-// ErrCopy is wrapped by the errors for a file that is not a complete copy.
+// ErrCopy is wrapped by the error for a file that is not a complete backup.
 var ErrCopy = errors.New("invalid or incomplete state store backup")
 
-// sum is the running checksum of a copy.
+// sum is the running checksum of a backup.
 type sum struct{ hash.Hash }
 
 func newSum(header []byte) sum {
@@ -149,8 +148,8 @@ func invalidCopy(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrCopy, fmt.Sprintf(format, args...))
 }
 
-// readCopy calls visit for each record of a copy, and returns its summary. After an error that
-// wraps ErrCopy the copy is invalid, including the records visited before.
+// readCopy calls visit for each record in a backup, and returns its summary. If the error wraps ErrCopy, the whole
+// backup is invalid, including the records already visited.
 func readCopy(r io.Reader, visit func(key string, body []byte) error) (Summary, error) {
 	archive := tar.NewReader(r)
 	name, text, err := nextEntry(archive, maxMetadata)

@@ -24,7 +24,7 @@ func Identify(ctx context.Context, cfg config.Config) (store, cluster string, er
 	return store, cluster, err
 }
 
-// HasWork reports whether a store has the record of a transfer, a sync, a group or a task.
+// HasWork reports whether a store contains any transfer, sync, group or task.
 func HasWork(ctx context.Context, records storage.RecordStore) (bool, error) {
 	keys, err := records.List(ctx, shardsPrefix, "", 1)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 	"godwit/syncs/pages"
 )
 
-// Reasons why an import is refused. Nothing was written.
+// These errors mean that an import was rejected. Nothing was written.
 var (
 	ErrNotEmpty = errors.New("state store is not empty")
 	ErrInUse    = errors.New("state store is in use")
@@ -30,24 +30,24 @@ var (
 // maxWrites is how many records are written at a time.
 const maxWrites = 16
 
-// ImportConfig specifies how a copy is restored.
+// ImportConfig specifies how a backup is restored.
 type ImportConfig struct {
-	// Replace removes the existing records of the store first.
+	// Replace removes the store's existing records first.
 	Replace bool
 	// LeaseExpiry is how long a lease is observed before its node counts as stopped. It must be
 	// longer than the interval between renewals.
 	LeaseExpiry time.Duration
-	// Pages receives the pages of syncs. The default is the store of the records.
+	// Pages receives the sync pages. The default is the record store.
 	Pages pages.Objects
 }
 
-// ImportRecords restores a copy into an empty store. It reads the copy twice, so that nothing is written
-// before the whole copy has been checked. No node can start on the store while Import writes. An
-// interrupted import must be repeated with Replace.
+// ImportRecords restores a backup into an empty store. It reads the backup twice, so that nothing is written before all
+// of it is verified. No node can start on the store during the import. An interrupted import must be repeated with
+// Replace.
 //
-// Each record gets a new write id, a higher epoch than it ever had, and no owner. As a result, the
-// next write by the record's former owner is refused, and older ETags of the API match nothing.
-// Tokens and bindings that the replaced store has revoked are not restored.
+// Each record gets a new write id, a higher epoch than it ever had, and no owner. As a result, the record's former
+// owner is fenced off, and older API ETags no longer match. Tokens and bindings that were revoked in the replaced store
+// are not restored.
 func ImportRecords(ctx context.Context, records storage.RecordStore, r io.ReadSeeker, cfg ImportConfig) (Summary, error) {
 	summary, cluster, teams, err := verifyCopy(r)
 	if err != nil {
@@ -87,7 +87,7 @@ func ImportRecords(ctx context.Context, records storage.RecordStore, r io.ReadSe
 	return summary, nil
 }
 
-// verifyCopy reads a whole copy and checks it. Its record of teams may be nil.
+// verifyCopy reads and verifies a whole backup. The returned teams record may be nil.
 func verifyCopy(r io.Reader) (Summary, *recordpb.Cluster, *recordpb.Teams, error) {
 	var cluster *recordpb.Cluster
 	var teams *recordpb.Teams
@@ -185,7 +185,7 @@ func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.
 	return nil
 }
 
-// restore writes the pages of a copy, and all records except those of the cluster and of teams.
+// restore writes a backup's pages, and all records except the cluster and teams records.
 func restore(ctx context.Context, records storage.RecordStore, objects pages.Objects, r io.Reader, epoch uint64) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxWrites)
@@ -212,7 +212,7 @@ func restore(ctx context.Context, records storage.RecordStore, objects pages.Obj
 	return cmp.Or(g.Wait(), err)
 }
 
-// resetEnvelope gives a record of a shard a new envelope. Only the body of a sync changes.
+// resetEnvelope gives a shard record a new envelope. The body is unchanged, except for syncs.
 func resetEnvelope(key string, body []byte, epoch uint64) ([]byte, error) {
 	if kind := parseKey(key).kind; kind == kindWarm || kind == kindLink || kind == kindMember || kind == kindRemote || kind == kindUnknown {
 		return body, nil
@@ -238,7 +238,7 @@ func resetEnvelope(key string, body []byte, epoch uint64) ([]byte, error) {
 	return out, nil
 }
 
-// maxTries is how often a write with an unknown outcome is attempted.
+// maxTries is the maximum number of attempts for a write with an unknown outcome.
 const maxTries = 3
 
 // create writes a record that must not exist.
@@ -253,7 +253,7 @@ func create(ctx context.Context, records storage.RecordStore, key string, body [
 			return version, nil
 		case kind == storage.ErrExists:
 			return "", fmt.Errorf("%w: another process wrote %s", ErrInUse, key)
-		case kind == storage.ErrCorrupt && n < maxTries: // no listing has a record whose key is damaged
+		case kind == storage.ErrCorrupt && n < maxTries: // listings omit records with a damaged key
 			if err := record.Discard(ctx, records, key); err != nil {
 				return "", fmt.Errorf("remove record %s: %w", key, err)
 			}

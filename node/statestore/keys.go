@@ -15,21 +15,21 @@ import (
 	"godwit/storage"
 )
 
-// maxKeyEvidence is how many secrets of unknown keys CheckKeys reads before it gives up finding one
-// that opens.
+// maxKeyEvidence is how many secrets with unknown keys CheckKeys reads before it stops looking for one that it can
+// decrypt.
 const maxKeyEvidence = 1000
 
-// errEnough ends a search.
+// errEnough stops a search early.
 var errEnough = errors.New("record limit reached")
 
-// CheckKeys returns an error if the store has secrets and the keys open none of them. With the right
-// keys it ends at the first secret.
+// CheckKeys returns an error if the store has secrets and the keys cannot decrypt any of them. With the right keys it
+// stops at the first secret.
 func CheckKeys(ctx context.Context, records storage.RecordStore, sealer *secret.Sealer) error {
 	opened := false
 	unknown := 0
 	needed := ""
 	visit := func(one stored) error {
-		if d, _ := record.Decode(one.Key, one.Body); d != nil { // a damaged record says nothing about keys
+		if d, _ := record.Decode(one.Key, one.Body); d != nil { // skip damaged records
 			d.EachSecret(func(name string, sealed []byte) []byte {
 				_, err := sealer.Open(name, sealed)
 				opened = opened || err == nil
@@ -65,8 +65,8 @@ func CheckKeys(ctx context.Context, records storage.RecordStore, sealer *secret.
 		strings.Join(sealer.KeyIDs(), ", "), needed)
 }
 
-// LoadKeyHistory tells the sealer what was derived from the former keys of the store. Without the key of
-// that history, it tells nothing.
+// LoadKeyHistory loads the keys derived from the store's former secrets keys into the sealer. It loads nothing if the
+// sealer cannot decrypt the history.
 func LoadKeyHistory(ctx context.Context, records storage.RecordStore, sealer *secret.Sealer) error {
 	_, cluster, err := readCluster(ctx, records)
 	if err == nil {
@@ -95,8 +95,8 @@ func rememberKeys(cluster *recordpb.Cluster, sealer *secret.Sealer) error {
 	return nil
 }
 
-// saveKeyHistory adds what is derived from the sealer's keys to the history of the store, and seals
-// that with the first key. If keyLost is set, it replaces a history that cannot be opened.
+// saveKeyHistory adds the sealer's derived keys to the store's key history, and encrypts it with the first key. If
+// keyLost is set, it replaces a history that cannot be decrypted.
 func saveKeyHistory(ctx context.Context, records storage.RecordStore, sealer *secret.Sealer, keyLost bool) error {
 	rec, cluster, err := readCluster(ctx, records)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"godwit/storage"
 )
 
-// failureLifetime is how long a failed request explains other errors.
+// failureLifetime is how long a failed request is reported as the cause of other errors.
 const failureLifetime = 30 * time.Second
 
 // failure is the cause of a failed request, without its key.
@@ -19,7 +19,7 @@ type failure struct {
 	at   time.Time
 }
 
-// noteFailure remembers an error that concerns the store, and not one record or the caller.
+// noteFailure records an error that affects the whole store, rather than one record or the caller.
 func (c *Client) noteFailure(ctx context.Context, err error) {
 	e, ok := errors.AsType[*storage.Error](err)
 	if !ok || e.Err == nil || ctx.Err() != nil {

@@ -18,26 +18,24 @@ import (
 	"godwit/transfer/request"
 )
 
-// Leftovers are uploads and partial files that no record refers to, and spooled sources that no
-// transfer names. A transfer is recorded before it begins an upload, and the upload is recorded
-// soon after. Anything that is unchanged for a day and that no record names is therefore not in
-// use. The records are read after the stores have been listed.
+// Leftovers are uploads, partial files and spooled sources that no record refers to. A transfer is recorded before it
+// starts an upload, and the upload is recorded soon after. Anything that is unchanged for a day and that no record
+// refers to is therefore not in use. The records are read after the stores are listed.
 
-// claims are the uploads, sources and destinations that records name.
+// claims holds the uploads, sources and destinations that records refer to.
 type claims struct {
-	// uploads is keyed by claimKey, and sources by the shown URL without escapes; see [place.Literal].
+	// uploads is keyed by claimKey, and sources by the redacted URL without escapes; see [place.Literal].
 	uploads, sources map[string]bool
 	// open holds the destinations of transfers that may have an unrecorded upload. ended holds the
 	// destinations of all other transfers.
 	open, ended map[string]bool
-	// unreadable counts the records of transfers that cannot be read.
+	// unreadable counts the unreadable transfer records.
 	unreadable int
 }
 
-// claimKey returns a key for an upload that is the same whether the upload was found in a record or
-// in a store. For a partial file, the destination path is left out of the key, because the file's
-// own name is unique whichever links lead to it. For an upload in S3, the id is stripped of the
-// prefix that marks missing checksums.
+// claimKey returns a key for an upload that is the same whether the upload was found in a record or in a store. For a
+// partial file, the key omits the destination path, because the file's own name is unique regardless of symlinks in the
+// path. For an S3 upload, the prefix that marks missing checksums is stripped from the id.
 func claimKey(scheme, name, id string) string {
 	if place.SchemeNamed(scheme).IsLocal() {
 		name = ""
@@ -69,7 +67,7 @@ func readClaims(ctx context.Context, records storage.RecordStore) (*claims, erro
 }
 
 func (c *claims) add(t *recordpb.Transfer) {
-	// A download may have a spooled source too: content that is sent to S3.
+	// A download may also have a spooled source, if its content is sent to S3.
 	c.sources[t.GetSpec().GetShownSource()] = true
 	if t.GetSpec().GetDirection() == string(request.Upload) {
 		c.sources[place.Literal(place.RedactLocation(t.GetSpool()))] = true
@@ -84,7 +82,7 @@ func (c *claims) add(t *recordpb.Transfer) {
 	}
 	phase := transfer.Phase(t.GetPhase())
 	into := c.open
-	// A failed transfer may be retried, and then looks for an upload that it may have begun.
+	// A failed transfer may be retried, and would then look for an upload that it may have started.
 	if phase.Terminal() && (phase != transfer.PhaseFailed || !t.GetMaybeBegun()) {
 		into = c.ended
 	}
@@ -97,15 +95,15 @@ func (c *claims) add(t *recordpb.Transfer) {
 	}
 }
 
-// uploadStatus says whether an upload is in use.
+// uploadStatus classifies whether an upload is in use.
 type uploadStatus int
 
 const (
-	// uploadInUse means that a record names the upload, or may soon do so.
+	// uploadInUse means that a record refers to the upload, or soon may.
 	uploadInUse uploadStatus = iota
-	// uploadOrphaned means that all transfers to the upload's destination have ended.
+	// uploadOrphaned means that all transfers to the upload's destination are finished.
 	uploadOrphaned
-	// uploadUnclaimed means that no record names the upload's destination.
+	// uploadUnclaimed means that no record refers to the upload's destination.
 	uploadUnclaimed
 )
 
@@ -127,7 +125,7 @@ type candidate struct {
 	scheme    string
 	pending   *backend.Pending
 	published *backend.Published
-	// spooled reports that the candidate is in the spool of upload sources.
+	// spooled is set if the candidate is in the spool.
 	spooled bool
 }
 
@@ -225,7 +223,7 @@ func (c *checker) remove(ctx context.Context, s candidate) (bool, error) {
 	return err == nil, err
 }
 
-// candidates lists all old objects and uploads. A place that cannot be listed is reported.
+// candidates lists all old objects and uploads. A location that cannot be listed is reported as a finding.
 func (c *checker) candidates(ctx context.Context) ([]candidate, error) {
 	var out []candidate
 	for _, place := range c.allPlaces() {
@@ -293,13 +291,13 @@ func (c *checker) isOld(ctx context.Context, scheme string, p backend.Pending) (
 		touched = p.Changed
 	}
 	if touched.IsZero() {
-		return false, err // some servers do not say when an upload was begun
+		return false, err // some servers do not report when an upload started
 	}
 	return now.Sub(touched) >= minAge, err
 }
 
-// allPlaces returns the places of the configuration and the buckets that records name, without
-// duplicates and without places below others.
+// allPlaces returns the configured locations and the buckets that records refer to, without duplicates or nested
+// locations.
 func (c *checker) allPlaces() []string {
 	places := slices.Clone(c.Places)
 	for bucket := range c.buckets {

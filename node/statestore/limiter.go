@@ -9,11 +9,11 @@ import (
 	"godwit/storage"
 )
 
-// maxConcurrency is the limit for concurrent requests while the store does not throttle.
+// maxConcurrency is the limit on concurrent requests while the store is not throttling.
 const maxConcurrency = 256
 
-// turns holds, for each priority, how many times a waiting request is passed over before it is
-// served. A long backlog therefore slows lower priorities down without starving them.
+// turns holds, for each priority, how many times a waiting request is skipped before it is served. A long backlog
+// therefore slows lower priorities down without starving them.
 var turns = [...]int{
 	storage.PriorityNormal:     0,
 	storage.PriorityCreate:     1,
@@ -35,7 +35,7 @@ type limiter struct {
 	backlog time.Time
 }
 
-// queue has the waiting requests of one priority, as channels that receive the round.
+// queue holds the waiting requests of one priority, as channels that receive the current round.
 type queue struct {
 	waiting list.List
 	passed  int
@@ -57,7 +57,7 @@ func (q *queue) pop() chan int {
 	return from.Remove(from.Front()).(chan int)
 }
 
-// acquire waits for a slot, and returns the round to pass to release.
+// acquire waits for a slot, and returns the round to pass to observe.
 func (l *limiter) acquire(ctx context.Context, p storage.Priority) (round int, err error) {
 	granted := make(chan int, 1)
 	waiting := &l.queues[storage.PriorityNormal].handovers
@@ -91,8 +91,7 @@ func (l *limiter) release() {
 	l.grant()
 }
 
-// observe adjusts the limit to the result of a request that was sent in a round, and returns the
-// current round.
+// observe adjusts the limit based on the result of a request sent in the given round, and returns the current round.
 func (l *limiter) observe(round int, throttled bool) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -109,7 +108,7 @@ func (l *limiter) observe(round int, throttled bool) int {
 // congestionMemory is how long the store counts as congested after a backlog.
 const congestionMemory = 5 * time.Second
 
-// congested reports whether requests have recently waited because the store throttles.
+// congested reports whether requests recently had to wait because the store is throttling.
 func (l *limiter) congested() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -25,10 +25,11 @@ import (
 // than the 15 s after which other nodes consider a lease expired.
 const leaseWatch = 16 * time.Second
 
-// withRecords opens the state store of a configuration. A store in a folder must already exist
-// unless make is set.
+// withRecords opens the configured state store, calls use, and closes it. A local store must already exist unless make
+// is set.
 func withRecords(cfg config.Config, make bool, use func(config.Config, config.StateStore, storage.RecordStore) error) error {
-	// Nothing listens, so the file of a node may lack what that node gets by flags, such as advertise.
+	// Clear the addresses, because nothing listens and a node's configuration file may omit settings that the node gets
+	// from flags, such as advertise.
 	cfg.APIAddr = ""
 	cfg.RemoteAddr = ""
 	cfg.GossipAddr = ""
@@ -65,8 +66,7 @@ func OpenError(err error) error {
 	return &config.Error{Key: "state-store", Message: "cannot open store", Err: err}
 }
 
-// Export writes a copy of the records in a configuration's state store; see
-// [ExportRecords].
+// Export writes a backup of the configured state store; see [ExportRecords].
 func Export(ctx context.Context, cfg config.Config, w io.Writer) (out Summary, err error) {
 	err = withRecords(cfg, false, func(cfg config.Config, at config.StateStore, records storage.RecordStore) error {
 		out, err = ExportRecords(ctx, records, at.Pages(records), cfg.Version, w)
@@ -76,8 +76,7 @@ func Export(ctx context.Context, cfg config.Config, w io.Writer) (out Summary, e
 	return out, err
 }
 
-// Import restores a copy into a configuration's state store; see [ImportRecords]. It probes
-// the store first.
+// Import restores a backup into the configured state store; see [ImportRecords]. It probes the store first.
 func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace bool) (out Summary, err error) {
 	err = withRecords(cfg, true, func(cfg config.Config, at config.StateStore, records storage.RecordStore) error {
 		if err := CheckReliable(ctx, records); err != nil {
@@ -97,7 +96,7 @@ func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace boo
 	return out, err
 }
 
-// Rekey seals all secrets in a configuration's state store with its first key; see [RekeyRecords].
+// Rekey re-encrypts all secrets in the configured state store with the first key; see [RekeyRecords].
 func Rekey(ctx context.Context, cfg config.Config, keyLost bool) (out RekeyReport, err error) {
 	err = withRecords(cfg, false, func(cfg config.Config, _ config.StateStore, records storage.RecordStore) error {
 		sealer, err := sealerIfAny(cfg)
@@ -109,16 +108,15 @@ func Rekey(ctx context.Context, cfg config.Config, keyLost bool) (out RekeyRepor
 		}
 		out, err = RekeyRecords(ctx, records, RekeyConfig{Sealer: sealer, KeyLost: keyLost, LeaseExpiry: leaseWatch})
 		if log, isLog := records.(*recordlog.Log); err == nil && isLog {
-			err = log.Compact() // the old key would open the replaced entries
+			err = log.Compact() // drop the replaced entries, which the old key could decrypt
 		}
 		return err
 	})
 	return out, err
 }
 
-// Check reads all records of a configuration's state store, and searches for leftovers of transfers
-// below the file roots, in the buckets that records name and in the given buckets; see
-// [CheckRecords].
+// Check reads all records in the configured state store, and searches for transfer leftovers in the file roots, in the
+// buckets that records refer to and in the given buckets; see [CheckRecords].
 func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unclaimed bool) (out Report, err error) {
 	err = withRecords(cfg, false, func(cfg config.Config, at config.StateStore, records storage.RecordStore) error {
 		check := CheckConfig{
@@ -156,8 +154,7 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 	return out, err
 }
 
-// guessedKey opens secrets with a key that may be the wrong one, and counts the secrets that it
-// cannot check.
+// guessedKey decrypts secrets with a key that may be the wrong one, and counts the secrets that it cannot check.
 type guessedKey struct {
 	sealer *secret.Sealer
 	unread int

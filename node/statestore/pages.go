@@ -49,8 +49,7 @@ func (c *checker) checkPages(ctx context.Context) error {
 	return nil
 }
 
-// checkIndex reads the index of a sync, and reports lost pages unless a run has replaced the index
-// meanwhile.
+// checkIndex reads a sync's index and reports lost pages, unless a run replaced the index in the meantime.
 func (c *checker) checkIndex(ctx context.Context, s *recordpb.Sync) error {
 	index := pages.TableOf(s.GetIndex())
 	lost := int64(0)

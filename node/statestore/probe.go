@@ -17,17 +17,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// ProbePrefix is the folder of records that probes write and remove.
+// ProbePrefix is the key prefix for the temporary records that probes write.
 const ProbePrefix = probe.Prefix
 
-// CheckReadable refuses a state store that has lost records whose names are unknown
-// (store.corrupt).
+// CheckReadable fails with store.corrupt if the state store lost records and cannot tell which.
 func CheckReadable(ctx context.Context, records storage.RecordStore) error {
 	_, err := records.Get(ctx, ProbePrefix+"/none")
 	return lostRecords(err)
 }
 
-// lostRecords returns store.corrupt if the error of a read says so, and otherwise nil.
+// lostRecords converts a read error that indicates corruption to store.corrupt. It returns nil for any other error.
 func lostRecords(err error) error {
 	if lost := new(storage.Error); errors.As(err, &lost) && lost.Kind == storage.ErrCorrupt {
 		return &errcode.Error{
@@ -41,10 +40,10 @@ func lostRecords(err error) error {
 	return nil
 }
 
-// CheckReliable refuses a state store that is not readable, that lacks the guarantees on which
-// ownership depends (store.unsafe), or whose requests fail (store.unavailable, store.denied).
+// CheckReliable returns an error if a state store is not readable, lacks the guarantees that ownership depends on
+// (store.unsafe), or fails requests (store.unavailable, store.denied).
 func CheckReliable(ctx context.Context, records storage.RecordStore) error {
-	// After these errors every check of a probe would fail, each with its own retries.
+	// Fail early on these errors, because every probe check would fail too, each after its own retries.
 	_, err := records.Get(ctx, ProbePrefix+"/none")
 	if lost := lostRecords(err); lost != nil {
 		return lost
@@ -89,8 +88,8 @@ func probeFailure(failure *errcode.Error) error {
 // awaitInterval is the average time between two attempts of Await.
 const awaitInterval = 2 * time.Second
 
-// Await retries a startup step of a node while the state store is unavailable. Other errors, such
-// as wrong credentials or a missing bucket, are returned immediately.
+// Await retries a node's startup step while the state store is unavailable. Other errors, such as wrong credentials or
+// a missing bucket, are returned immediately.
 func Await(ctx context.Context, log *slog.Logger, step func() error) error {
 	for {
 		err := step()
@@ -104,7 +103,7 @@ func Await(ctx context.Context, log *slog.Logger, step func() error) error {
 	}
 }
 
-// isTemporary reports whether an error of the state store may end without a change of settings.
+// isTemporary reports whether a state store error may resolve without a configuration change.
 func isTemporary(err error) bool {
 	var response *s3.ResponseError
 	if (errors.As(err, &response) && response.Code == s3.CodeNoBucket) || storage.KindOf(err) == storage.ErrGone {

@@ -13,11 +13,11 @@ import (
 	"godwit/storage"
 )
 
-// removeTimeout bounds the removal of a probe lease.
+// removeTimeout is the timeout for removing a probe lease.
 const removeTimeout = 3 * time.Second
 
-// ProbeLease is a temporary record that shows whether another node uses the same store. It is the revoked lease of
-// a node that does not exist, because nodes of all supported versions read such a lease on request and otherwise ignore it.
+// ProbeLease is a temporary record that shows whether another node uses the same store. It has the form of a revoked
+// lease for a nonexistent node, because all supported versions read such a lease on request and otherwise ignore it.
 type ProbeLease struct {
 	records storage.RecordStore
 	name    string
@@ -45,7 +45,7 @@ func (p *ProbeLease) Write(ctx context.Context) error {
 	return err
 }
 
-// Request returns the request whose result is true on a node that finds the probe in its store.
+// Request returns a request that asks another node whether its store contains the probe.
 func (p *ProbeLease) Request() *clusterpb.RevokedCall {
 	return &clusterpb.RevokedCall{Node: p.name, Incarnation: p.name}
 }
@@ -56,7 +56,7 @@ func (p *ProbeLease) Exists(ctx context.Context) bool {
 	return storage.KindOf(err) != storage.ErrNotFound
 }
 
-// Remove deletes the probe if it was written, even if ctx has ended.
+// Remove deletes the probe if it was written, even if ctx is done.
 func (p *ProbeLease) Remove(ctx context.Context) {
 	if p.version == "" {
 		return

@@ -12,7 +12,7 @@ import (
 	"godwit/storage"
 )
 
-// listPage is how many keys are listed at a time, maxReads how many records are read at a time.
+// listPage is the number of keys listed per request. maxReads is the number of records read concurrently.
 const (
 	listPage = 500
 	maxReads = 16

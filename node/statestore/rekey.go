@@ -22,20 +22,21 @@ import (
 	"godwit/storage"
 )
 
-// ErrOtherKey is wrapped by the errors for a running node that does not seal with the first key.
+// ErrOtherKey is wrapped by the error for a running node that does not encrypt with the first key.
 var ErrOtherKey = errors.New("another key is still in use")
 
 const (
-	// maxPasses is how often RekeyRecords reads all records. The second pass normally finds nothing to do.
+	// maxPasses is the maximum number of times that RekeyRecords reads all records. The second pass normally finds
+	// nothing to do.
 	maxPasses = 5
-	// leasePoll is the time between two looks at the leases.
+	// leasePoll is the interval at which the leases are polled.
 	leasePoll = 500 * time.Millisecond
 )
 
-// RekeyConfig specifies how records are sealed again.
+// RekeyConfig specifies how records are re-encrypted.
 type RekeyConfig struct {
 	Sealer *secret.Sealer
-	// KeyLost lets nodes start with the keys of Sealer even if they open nothing.
+	// KeyLost lets nodes start with the keys of Sealer even if they cannot decrypt any existing secret.
 	KeyLost bool
 	// LeaseExpiry is as in [ImportConfig].
 	LeaseExpiry time.Duration
@@ -47,17 +48,17 @@ type RekeyReport struct {
 	Key string `json:"key"`
 	// Resealed counts the records that were written.
 	Resealed int64 `json:"resealed"`
-	// Findings are errors for the records that may still need another key, and warnings for the nodes
-	// that have not responded.
+	// Findings has errors for the records that may still need another key, and warnings for the nodes that did not
+	// respond.
 	Findings []Finding `json:"findings"`
 }
 
-// Complete reports whether the store needs no key but the first.
+// Complete reports whether the store needs only the first key.
 func (r RekeyReport) Complete() bool { return !Report{Findings: r.Findings}.Damaged() }
 
-// RekeyRecords seals all secrets in a store with the first key. Nodes may run meanwhile if they seal with that
-// key too; see [record.Resealer]. It ends when it has read all records and found nothing to do, so it can be
-// repeated after an interruption.
+// RekeyRecords re-encrypts all secrets in a store with the first key. Nodes may keep running if they encrypt with that
+// key too; see [record.Resealer]. It returns after a pass over all records finds nothing to do, so it can be repeated
+// after an interruption.
 func RekeyRecords(ctx context.Context, records storage.RecordStore, cfg RekeyConfig) (RekeyReport, error) {
 	report := RekeyReport{Key: cfg.Sealer.SealingKey()}
 	_, _, err := readCluster(ctx, records)
@@ -101,11 +102,11 @@ func RekeyRecords(ctx context.Context, records storage.RecordStore, cfg RekeyCon
 	return report, fmt.Errorf("%w: records are still being written with it", ErrOtherKey)
 }
 
-// resealPass reads all records once.
+// resealPass is one re-encryption pass over all records.
 type resealPass struct {
 	records storage.RecordStore
 	sealer  *secret.Sealer
-	// outdated counts the records that had another key, and written those of them that were replaced.
+	// outdated counts the records that used another key. written counts how many of them were rewritten.
 	outdated int
 	written  atomic.Int64
 	findings []Finding
@@ -129,7 +130,7 @@ func (p *resealPass) run(ctx context.Context) error {
 	return cmp.Or(writes.Wait(), err)
 }
 
-// reseal returns a record with its new secrets, or nil if it need not be written.
+// reseal returns a record with its secrets re-encrypted, or nil if it need not be written.
 func (p *resealPass) reseal(one stored) *record.Decoded {
 	if parseKey(one.Key).kind == kindUnknown {
 		p.findings = append(p.findings, Finding{Severity: SeverityError, Subject: one.Key, Detail: unknownKind})
@@ -143,7 +144,7 @@ func (p *resealPass) reseal(one stored) *record.Decoded {
 	case d != nil:
 		changed, err = d.Reseal(p.sealer)
 	}
-	// Other records have no secrets, or only summaries, which nodes write anew.
+	// Other records have no secrets, or are only summaries, which nodes rewrite.
 	if at := record.AddressOf(one.Key); err != nil && one.Key == at.Key() {
 		p.findings = append(p.findings, unreadable(one.Key, err))
 	}
@@ -153,7 +154,7 @@ func (p *resealPass) reseal(one stored) *record.Decoded {
 	return d
 }
 
-// write leaves a record that has changed meanwhile to the next pass.
+// write stores a re-encrypted record. If the record changed in the meantime, it is left to the next pass.
 func (p *resealPass) write(ctx context.Context, old storage.Record, d *record.Decoded) error {
 	body, err := d.EncodeInPlaceOf(old.Version)
 	if err == nil {
@@ -168,8 +169,8 @@ func (p *resealPass) write(ctx context.Context, old storage.Record, d *record.De
 	return nil
 }
 
-// awaitSealingKey waits until all running nodes seal with a key. It returns the leases with another key that
-// were not renewed for the time expiry.
+// awaitSealingKey waits until all running nodes encrypt with the given key. It returns the leases with another key that
+// were not renewed within expiry.
 func awaitSealingKey(ctx context.Context, records storage.RecordStore, key string, expiry time.Duration) (map[string]*recordpb.Lease, error) {
 	before, err := leasesWithOtherKey(ctx, records, key)
 	now := before
@@ -188,7 +189,7 @@ func awaitSealingKey(ctx context.Context, records storage.RecordStore, key strin
 	return nil, err
 }
 
-// leasesWithOtherKey returns, by node, the leases that are not released and do not name a key.
+// leasesWithOtherKey returns the unreleased leases whose encryption key is not key, by node name.
 func leasesWithOtherKey(ctx context.Context, records storage.RecordStore, key string) (map[string]*recordpb.Lease, error) {
 	leases := map[string]*recordpb.Lease{}
 	err := eachLease(ctx, records, func(_ stored, lease *recordpb.Lease) {
@@ -199,7 +200,7 @@ func leasesWithOtherKey(ctx context.Context, records storage.RecordStore, key st
 	return leases, err
 }
 
-// checkUnchanged returns an error if any of the leases with another key shows that its node runs.
+// checkUnchanged returns an error if any lease with another key changed, which shows that its node is running.
 func checkUnchanged(before, now map[string]*recordpb.Lease) error {
 	var running []string
 	for _, node := range slices.Sorted(maps.Keys(now)) {

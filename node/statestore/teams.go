@@ -13,20 +13,21 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// ErrNoTeams refuses the import of a copy that lacks the namespaces. Nothing was written.
+// ErrNoTeams is returned when importing a backup that is missing the namespaces. Nothing was written.
 var ErrNoTeams = errors.New("backup is missing namespaces and tokens because their record was damaged; " +
 	"without them, the default namespace could access the folders of all other namespaces")
 
-// Access says who may use a cluster after an import.
+// Access describes who can use a cluster after an import.
 type Access struct {
 	// Tokens and Bindings are valid, although they may have been revoked since the export.
 	Tokens   []Credential `json:"tokens"`
 	Bindings []Credential `json:"bindings"`
-	// StillRevoked were not restored, because the replaced store had revoked them.
+	// StillRevoked lists the credentials that were not restored, because they were revoked in the replaced store.
 	StillRevoked []Credential `json:"stillRevoked"`
-	// RemovedNamespaces were only in the replaced store. Their folders now belong to the default namespace.
+	// RemovedNamespaces lists the namespaces that existed only in the replaced store. Their folders belong to the
+	// default namespace after the import.
 	RemovedNamespaces []string `json:"removedNamespaces"`
-	// TeamsKept means that the copy lacks namespaces and tokens, so those of the replaced store remain.
+	// TeamsKept is set if the backup has no namespaces and tokens, so that those in the replaced store were kept.
 	TeamsKept bool `json:"teamsKept"`
 }
 
@@ -34,20 +35,20 @@ type Access struct {
 type Credential struct {
 	// Name is the name of a token, or the id of a binding.
 	Name string `json:"name"`
-	// Namespace is empty for a role of the cluster.
+	// Namespace is empty for a cluster role.
 	Namespace string `json:"namespace"`
 	Role      string `json:"role"`
 	// Revoke is the command that revokes a valid credential.
 	Revoke string `json:"revoke,omitempty"`
 }
 
-// teamsToImport returns the record of teams that an import writes, nil for none. The argument copied is
-// the record in the copy, or nil.
+// teamsToImport returns the teams record that an import should write, or nil for none. copied is the record in the
+// backup, or nil.
 func teamsToImport(ctx context.Context, records storage.RecordStore, copied *recordpb.Teams, leftOut []string) (*recordpb.Teams, *Access, error) {
 	var present *recordpb.Teams
 	switch rec, err := records.Get(ctx, record.TeamsKey); {
 	case err == nil:
-		present, _ = record.DecodeTeams(rec.Body) // a damaged record knows nothing
+		present, _ = record.DecodeTeams(rec.Body) // treat a damaged record as missing
 	case storage.KindOf(err) != storage.ErrNotFound && storage.KindOf(err) != storage.ErrCorrupt:
 		return nil, nil, fmt.Errorf("read record %s: %w", record.TeamsKey, err)
 	}
@@ -74,7 +75,7 @@ func teamsToImport(ctx context.Context, records storage.RecordStore, copied *rec
 	return teams, access, nil
 }
 
-// revokeAgain removes the revoked tokens and bindings from m, and describes them and all valid ones.
+// revokeAgain removes the revoked tokens and bindings from m, and lists both the revoked and the valid ones in a.
 func (a *Access) revokeAgain(m *recordpb.Teams, revoked []record.Fingerprint) {
 	record.AddRevoked(m, revoked)
 	m.Tokens = slices.DeleteFunc(m.Tokens, func(t *recordpb.Token) bool {
@@ -107,8 +108,8 @@ func (c Credential) revokedBy(command string) Credential {
 	return c
 }
 
-// writeTeams replaces the record of teams in one step, so that an interrupted import forgets no
-// revocation. If m is nil, it removes the record.
+// writeTeams replaces the teams record atomically, so that an interrupted import loses no revocations. If m is nil, it
+// removes the record.
 func writeTeams(ctx context.Context, records storage.RecordStore, m *recordpb.Teams) error {
 	if m == nil {
 		return remove(ctx, records, record.TeamsKey)

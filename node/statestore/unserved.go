@@ -17,21 +17,21 @@ import (
 	"godwit/storage/backend/s3"
 )
 
-// A store may refuse one record while it serves the others, because it has lost a block, archived the object or
-// cannot use its encryption key. To tell that from a fault of the whole store, a client reads either that record
-// or the cluster record, chosen at random each time. Every read of the former must be refused, and every read of
-// the latter must succeed. Errors that do not depend on the key pass n such reads with a probability of at most
-// 2^-n, whatever their rate and pattern.
+// A store may fail for one record while it serves the others, because it lost a block, archived the object or cannot
+// use its encryption key. To distinguish that from a store-wide fault, a client repeatedly reads either that record or
+// the cluster record, chosen at random. Every read of the former must fail, and every read of the latter must succeed.
+// Errors that do not depend on the key pass n such reads with a probability of at most 2^-n, whatever their rate and
+// pattern.
 const (
 	evidenceReads = 50
 	evidenceTime  = 10 * time.Second
 	// confirmingReads is how many reads each request adds to earlier evidence.
 	confirmingReads = 10
-	// evidenceExpiry is longer than the interval at which unreadable records are read again.
+	// evidenceExpiry is how long evidence is kept. It is longer than the retry interval for unreadable records.
 	evidenceExpiry = 10 * time.Minute
 )
 
-// evidence counts the consecutive reads that suggest that a record is unserved.
+// evidence counts the consecutive reads that suggest that the store cannot serve a record.
 type evidence struct {
 	reads       int
 	first, last time.Time
@@ -39,7 +39,7 @@ type evidence struct {
 
 func (e evidence) expired() bool { return time.Since(e.last) > evidenceExpiry }
 
-// suspects keeps evidence by key, so that requests with short deadlines also reach a conclusion.
+// suspects accumulates evidence by key across requests, so that requests with short deadlines also reach a conclusion.
 type suspects struct {
 	mu    sync.Mutex
 	byKey map[string]evidence
@@ -51,7 +51,7 @@ func (s *suspects) has(key string) bool {
 	return !s.byKey[key].expired()
 }
 
-// add counts a read, and reports whether the evidence suffices.
+// add counts a read, and reports whether there is enough evidence.
 func (s *suspects) add(key string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -72,7 +72,7 @@ func (s *suspects) forget(key string) {
 	delete(s.byKey, key)
 }
 
-// maySetAside reports whether a cluster can work without a record.
+// maySetAside reports whether the cluster can run without a record.
 func maySetAside(key string) bool {
 	switch parseKey(key).kind {
 	case kindCluster, kindTeams, kindLease:
@@ -83,7 +83,7 @@ func maySetAside(key string) bool {
 	return true
 }
 
-// refusalIn returns the response in err if it may concern one object, and otherwise nil. Throttling and
+// refusalIn returns the S3 error response in err if it may be specific to one object, and otherwise nil. Throttling and
 // timeouts never count, because S3 throttles by prefix.
 func refusalIn(err error) *s3.ResponseError {
 	response, ok := errors.AsType[*s3.ResponseError](err)
@@ -96,7 +96,7 @@ func refusalIn(err error) *s3.ResponseError {
 	return response
 }
 
-// examine reads a suspect record until the evidence suffices or a read contradicts it.
+// examine reads a suspect record until there is enough evidence or a read contradicts it.
 func (c *Client) examine(ctx context.Context, key string) (storage.Record, error) {
 	for reads := 1; ; reads++ {
 		control := rand.N(2) == 0
@@ -126,7 +126,7 @@ func (c *Client) examine(ctx context.Context, key string) (storage.Record, error
 	}
 }
 
-// getOnce reads without retries, and a failure does not slow other requests down.
+// getOnce reads a record without retries. A failure does not lower the concurrency limit.
 func (c *Client) getOnce(ctx context.Context, key string) (storage.Record, error) {
 	if _, err := c.slots.acquire(ctx, max(storage.PriorityOf(ctx), storage.PriorityHandover)); err != nil {
 		return storage.Record{}, unavailable(key, err)

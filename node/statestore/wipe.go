@@ -15,7 +15,7 @@ import (
 	"godwit/storage"
 )
 
-// wipe removes all records except those of the cluster and of teams, which are overwritten.
+// wipe removes all records except the cluster and teams records, which are overwritten instead.
 func wipe(ctx context.Context, records storage.RecordStore) error {
 	var keys []string
 	err := eachKey(ctx, records, "", func(page []string) error {

@@ -10,13 +10,13 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Access is what the caller of an authorized request may do.
+// Access holds the identity and permissions of an authorized caller.
 type Access struct {
 	auth.Identity
-	// Namespace is where the call works. Explicit reports whether the request has named it.
+	// Namespace is the call's namespace. Explicit reports whether the request specified it.
 	Namespace string
 	Explicit  bool
-	// OIDC reports whether the caller's token comes from an issuer, which renews it when it expires.
+	// OIDC reports whether the caller's token is from an OIDC issuer and can be renewed when it expires.
 	OIDC bool
 	// Role is the caller's highest role in the namespace. rights combines the rights of all the
 	// caller's roles there.
@@ -26,7 +26,7 @@ type Access struct {
 
 type accessKey struct{}
 
-// AccessOf returns the access of a request's context. Without one, the result has no rights.
+// AccessOf returns the Access stored in a request's context. If there is none, the result has no rights.
 func AccessOf(ctx context.Context) Access {
 	access, _ := ctx.Value(accessKey{}).(Access)
 	return access
@@ -74,9 +74,8 @@ func (access Access) check(route string) error {
 		access.Name, access.Role, route[strings.IndexByte(route, '/')+1:], strings.Join(allowed, ", "))
 }
 
-// decide selects the namespace of a call and checks the rule of its route. The argument named holds
-// the values of the namespace header. After an error, the result has the fields that were already
-// known.
+// decide selects the call's namespace and checks the route's access rule. named holds the values of the namespace
+// header. On error, the result has the fields determined so far.
 func (g Guard) decide(ctx context.Context, who auth.Identity, named []string, route string) (access Access, err error) {
 	access = Access{Identity: who, Explicit: len(named) > 0 && named[0] != ""}
 	switch {
@@ -99,8 +98,8 @@ func (g Guard) decide(ctx context.Context, who auth.Identity, named []string, ro
 	return access, access.check(route)
 }
 
-// selectNamed selects the named namespace. It returns the same error for a foreign namespace as for
-// a nonexistent namespace.
+// selectNamed selects the requested namespace. It returns the same error whether the namespace is inaccessible or does
+// not exist.
 func (g Guard) selectNamed(ctx context.Context, access *Access, ns string) (err error) {
 	if e := namespace.CheckName(ns); e != nil {
 		return e
@@ -119,8 +118,8 @@ func (g Guard) selectNamed(ctx context.Context, access *Access, ns string) (err 
 	return err
 }
 
-// selectImplied selects the only namespace in which the caller has a role of its own, or the default
-// namespace for a caller that has only roles of the cluster.
+// selectImplied selects the only namespace in which the caller has a role, or the default namespace if the caller has
+// only cluster roles.
 func (access *Access) selectImplied(route string) error {
 	var own []string
 	for _, g := range access.Grants {
@@ -132,7 +131,7 @@ func (access *Access) selectImplied(route string) error {
 	switch {
 	case len(own) == 0:
 		access.Namespace = namespace.Default
-	case len(own) == 1 || routeRules[route].needs&(identify|monitor|operate) != 0: // these routes are the same in all
+	case len(own) == 1 || routeRules[route].needs&(identify|monitor|operate) != 0: // these routes ignore the namespace
 		access.Namespace = own[0]
 	default:
 		return errcode.Invalid(errcode.NamespaceInvalid, "namespace", "%s has roles in multiple namespaces; select one of %s with --namespace or the %s header",

@@ -16,7 +16,7 @@ import (
 // NamespaceHeader selects the namespace of a call.
 const NamespaceHeader = "Godwit-Namespace"
 
-// Guard is safe for concurrent use.
+// Guard authenticates and authorizes API requests. It is safe for concurrent use.
 type Guard struct {
 	// Tokens are the bearer tokens that grant the role root. If Tokens is nil, authentication is
 	// disabled and every caller has that role.
@@ -28,8 +28,7 @@ type Guard struct {
 
 type identityKey struct{}
 
-// Authenticate refuses requests without a valid token. The handler must pass all routes through
-// [Guard.Authorize].
+// Authenticate rejects requests without a valid token. The next handler must pass all routes through [Guard.Authorize].
 func (g Guard) Authenticate(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if q := r.URL.Query(); g.Tokens != nil && (q.Has("token") || q.Has("access_token")) {
@@ -47,9 +46,8 @@ func (g Guard) Authenticate(next http.Handler) http.Handler {
 	})
 }
 
-// Authorize refuses authenticated requests that the rule of a route does not allow. The context of
-// an allowed request carries the caller and the namespace, and ends when the caller loses the
-// right.
+// Authorize rejects authenticated requests that the route's access rule does not allow. The context of an allowed
+// request carries the caller and the namespace, and is canceled if the caller loses access.
 func (g Guard) Authorize(route string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx := r.Context()
@@ -78,7 +76,7 @@ func (g Guard) Authorize(route string, next http.Handler) http.Handler {
 	})
 }
 
-// bearer returns the token of the only Authorization header, or "".
+// bearer returns the bearer token, or "" unless there is exactly one Authorization header.
 func bearer(header http.Header) string {
 	values := header.Values("Authorization")
 	if len(values) != 1 {
@@ -91,7 +89,7 @@ func bearer(header http.Header) string {
 	return strings.TrimSpace(token)
 }
 
-// identify returns the identity of a token. With an error, the identity may still have a name.
+// identify returns the identity that a token belongs to. The identity's name may be set even on error.
 func (g Guard) identify(ctx context.Context, token string) (auth.Identity, error) {
 	switch {
 	case g.Tokens == nil:
@@ -138,8 +136,8 @@ func (g Guard) identifyOIDC(ctx context.Context, token string) (auth.Identity, e
 	return who, err
 }
 
-// find searches the node's copy of the teams registry. If has finds nothing, find retries with a
-// newer copy, because the item may just have been created on another node.
+// find searches the node's cached teams registry. If has returns false, find retries with a newer copy, because the
+// item may just have been created on another node.
 func (g Guard) find(ctx context.Context, has func(*auth.Snapshot) bool) (bool, error) {
 	s, err := g.Teams.Current(ctx)
 	if err != nil || has(s) {
@@ -149,11 +147,11 @@ func (g Guard) find(ctx context.Context, has func(*auth.Snapshot) bool) (bool, e
 	return err == nil && has(s), err
 }
 
-// recheck returns why a call in progress must end, or nil.
+// recheck authorizes a running call again. It returns an error if the call must be terminated.
 func (g Guard) recheck(ctx context.Context, access Access, token, method, route string) error {
 	who, err := g.identifyAgain(ctx, access, token, canReconnect(method, route))
 	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.Auth {
-		// After this error code, clients reopen the stream with their current token.
+		// This error code makes clients reopen the stream with their current token.
 		return errcode.Errorf(errcode.AuthExpired, "token became invalid during the call: %s", e.Message)
 	}
 	if err == nil {
@@ -164,7 +162,7 @@ func (g Guard) recheck(ctx context.Context, access Access, token, method, route 
 
 func refuseCall(w http.ResponseWriter, r *http.Request, err error) {
 	e, ok := errors.AsType[*errcode.Error](err)
-	if !ok { // the context of the request has ended
+	if !ok { // the request's context is done
 		e = errcode.Errorf(errcode.AuthUnavailable, "timed out verifying the token")
 	}
 	if e.Code == errcode.Auth {

@@ -12,8 +12,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// streamBuffer is how many bytes are read at a time, because setting a timeout for each read has a
-// cost.
+// streamBuffer is the read buffer size. Reads are buffered because setting a deadline for each one is expensive.
 const streamBuffer = 64 << 10
 
 // serveStream serves a call whose body is a stream of messages. The call as a whole has no time limit,
@@ -35,8 +34,8 @@ func streamedBody(w http.ResponseWriter, r *http.Request) io.Reader {
 	return bufio.NewReaderSize(newDeadlineBody(w, r, time.Time{}), streamBuffer)
 }
 
-// ContentBody returns the body of a request that sends a file, with a timeout for each read. It refuses
-// a body that is anything but the whole file.
+// ContentBody returns the body of a file upload request, with a timeout for each read. It rejects multipart, encoded
+// and partial bodies.
 func ContentBody(w http.ResponseWriter, r *http.Request) (io.Reader, *errcode.Error) {
 	media, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // the type is optional
 	switch {
@@ -50,8 +49,8 @@ func ContentBody(w http.ResponseWriter, r *http.Request) (io.Reader, *errcode.Er
 	return streamedBody(w, r), nil
 }
 
-// discardBody reads the body of a denied request, because many clients read no response until they have sent
-// all of it. It skips streams, bodies above the limit for calls, and clients that wait for "100 Continue".
+// discardBody drains the body of a denied request, because many clients do not read the response until they have sent
+// the whole body. It skips streams, oversized bodies, and clients that wait for "100 Continue".
 func discardBody(w http.ResponseWriter, r *http.Request) {
 	// The deadline also applies to the server, which discards the start of an unread body.
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
@@ -82,7 +81,7 @@ func (b *deadlineBody) Read(p []byte) (int, error) {
 	// Errors are ignored, because only tests have connections without deadlines.
 	_ = b.deadline.SetReadDeadline(until)
 	if err := Revoked(b.ctx); err != nil {
-		_ = b.deadline.SetReadDeadline(time.Now()) // the server would wait for the rest before it sends the error
+		_ = b.deadline.SetReadDeadline(time.Now()) // or the server waits for the remaining body before it responds
 		return 0, err
 	}
 	n, err := b.body.Read(p)

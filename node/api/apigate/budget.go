@@ -21,7 +21,7 @@ const (
 	bufferStep  = 1 << 20 // bytes of maxBuffered that a body reserves at a time
 )
 
-// errBusy does not use the code server.overloaded, because released clients do not retry after it.
+// errBusy avoids the code server.overloaded, because released client versions do not retry on that code.
 var errBusy = errcode.Errorf(errcode.NotOwner, "node is busy with other large requests")
 
 // Budget limits the resources used by request bodies larger than [MaxRequest]. A body is first received into a
@@ -30,8 +30,8 @@ var errBusy = errcode.Errorf(errcode.NotOwner, "node is busy with other large re
 type Budget struct {
 	dir  string
 	disk *semaphore.Weighted
-	// unary and streaming count the body bytes of the calls being parsed or handled. They are separate because
-	// a comparison can run for hours, and must not keep a sync from being created.
+	// unary and streaming count the body bytes of the calls being parsed or handled. They are separate because a
+	// comparison can run for hours and must not block the creation of a sync.
 	unary, streaming *semaphore.Weighted
 }
 
@@ -45,8 +45,8 @@ func NewBudget(dir string) *Budget {
 	}
 }
 
-// load receives a body of at most MaxListRequest bytes, waits until memory has capacity for it, and returns it.
-// Unless load fails, the caller must release len(body) from memory.
+// load receives a body of at most MaxListRequest bytes, acquires its size from the memory semaphore, and returns it. On
+// success, the caller must release len(body) from memory.
 func (b *Budget) load(ctx context.Context, r io.Reader, memory *semaphore.Weighted) (body []byte, err error) {
 	defer func() {
 		if failed, ok := errors.AsType[*fs.PathError](err); ok {
@@ -70,7 +70,7 @@ func (b *Budget) load(ctx context.Context, r io.Reader, memory *semaphore.Weight
 	iv := make([]byte, aes.BlockSize)
 	encrypted := cipher.StreamReader{S: cipher.NewCTR(block, iv), R: r}
 	for err == nil {
-		if !b.disk.TryAcquire(bufferStep) { // if partial bodies waited, they could deadlock
+		if !b.disk.TryAcquire(bufferStep) { // if partially received bodies waited here, they could deadlock
 			return nil, errBusy
 		}
 		var n int64

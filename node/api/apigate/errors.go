@@ -47,7 +47,7 @@ func withSubject(e *errcode.Error) string {
 	return e.Message
 }
 
-// connectCode is the Connect code for a stable code, by its HTTP status.
+// connectCode maps an error code to a Connect code, mostly by its HTTP status.
 func connectCode(code errcode.Code) connect.Code {
 	switch code {
 	case errcode.IDConflict, errcode.DestExists, errcode.DestBusy:
@@ -83,7 +83,7 @@ func connectCode(code errcode.Code) connect.Code {
 func Refuse(w http.ResponseWriter, r *http.Request, status int, e *errcode.Error) {
 	audit.From(r.Context()).Fail(e)
 	out, _ := Failure(e)
-	// The body of a refused request may still be on its way.
+	// The client may still be sending the body of the rejected request.
 	w.Header().Set("Connection", "close")
 	// The write fails only if the client is gone.
 	_ = connect.NewErrorWriter().Write(&statusWriter{ResponseWriter: w, status: status}, r, out)

@@ -10,8 +10,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Interceptor does the work that needs the messages of a call: it checks the action of
-// BulkTransfers, and reports the affected records to the audit log.
+// Interceptor handles the steps that need decoded messages: it authorizes the action of BulkTransfers, and reports the
+// affected records to the audit log.
 type Interceptor struct{}
 
 // WrapUnary implements [connect.Interceptor].
@@ -56,12 +56,13 @@ func (Interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) conne
 	}
 }
 
-// WrapStreamingClient implements [connect.Interceptor]; a server has no clients.
+// WrapStreamingClient implements [connect.Interceptor]. It does nothing, because the interceptor is only used by
+// servers.
 func (Interceptor) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
 	return next
 }
 
-// describedConn tells the audit log about the request of a stream.
+// describedConn records a stream's request in the audit event.
 type describedConn struct {
 	connect.StreamingHandlerConn
 	event *audit.Event

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 )
 
-// LingerIfUnread gives a client time to read the response to a request whose body was not read to its end.
-// The HTTP server does so too, except for a request with "Connection: close", which nginx sends. It then resets
-// the connection at once, so nginx reports status 502 instead of the refusal and takes the node for dead.
-// The writer must be the server's own.
+// LingerIfUnread gives the client time to read the response if the request body was not fully read. The HTTP server
+// normally does this itself, but not for requests with "Connection: close", which nginx sends. In that case it resets
+// the connection immediately, so nginx reports status 502 instead of the error and marks the node as down. The
+// ResponseWriter must be the server's own, not a wrapper.
 func LingerIfUnread(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !r.Close || r.ContentLength == 0 {
@@ -23,13 +23,13 @@ func LingerIfUnread(next http.Handler) http.Handler {
 		r.Body = body
 		next.ServeHTTP(w, r)
 		if !body.ended.Load() {
-			// An exceeded limit is the only way to make the server wait before it closes the connection.
+			// Exceeding a body limit is the only way to make the server wait before it closes the connection.
 			_, _ = http.MaxBytesReader(w, io.NopCloser(strings.NewReader(" ")), 0).Read(make([]byte, 1))
 		}
 	})
 }
 
-// watchedBody notes whether it was read to its end.
+// watchedBody records whether the body was read to EOF.
 type watchedBody struct {
 	io.ReadCloser
 	ended atomic.Bool

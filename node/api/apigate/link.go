@@ -12,17 +12,18 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// SignedLink is a link to content whose signature is valid.
+// SignedLink is a content link with a verified signature.
 type SignedLink struct {
 	Namespace string
-	// MadeWith reports whether the link was made with a grant. It is nil for a link that depends on
-	// no credential.
+	// MadeWith reports whether the link was created with the given grant. It is nil if the link does not depend on a
+	// credential.
 	MadeWith func(auth.Grant) bool
-	// SignerExpires is when the token that made the link expires, or zero. Only version 0.8.0 and earlier sign it.
+	// SignerExpires is when the token that created the link expires, or zero. Only links from version 0.8.0 and earlier
+	// include it.
 	SignerExpires time.Time
 }
 
-// Signer returns the grant with which the caller reads content, and so makes links.
+// Signer returns the grant that allows the caller to read content and therefore to create links.
 func (access Access) Signer() auth.Grant {
 	for _, r := range roles {
 		i := slices.IndexFunc(access.Grants, func(g auth.Grant) bool { return g.Role == r.role && holdsIn(g, access.Namespace) })
@@ -33,8 +34,8 @@ func (access Access) Signer() auth.Grant {
 	return auth.Grant{}
 }
 
-// ServeLink passes a request with a link to next, for as long as the credential that made the link
-// is valid.
+// ServeLink passes a request for a signed link to next. The request is served only while the credential that created
+// the link is valid.
 func (g Guard) ServeLink(w http.ResponseWriter, r *http.Request, link SignedLink, next http.Handler) {
 	ctx := caller.WithNamespace(r.Context(), link.Namespace)
 	event := audit.From(ctx)
@@ -58,7 +59,7 @@ func (g Guard) ServeLink(w http.ResponseWriter, r *http.Request, link SignedLink
 	}
 }
 
-// checkSigner returns why the credential that made a link may no longer read its content, or nil.
+// checkSigner returns an error if the credential that created a link is no longer allowed to read its content.
 func (g Guard) checkSigner(ctx context.Context, link SignedLink) (err error) {
 	if !link.SignerExpires.IsZero() && !time.Now().Before(link.SignerExpires) {
 		return errSignerGone()

@@ -10,10 +10,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// GuardBrowser refuses requests that only a foreign web page would send. A page of another origin
-// is recognised by Sec-Fetch-Site and Origin. A page that rebinds its own name to the node's
-// address is recognised by Host. No CORS header is ever sent, so a page cannot read responses
-// either.
+// GuardBrowser rejects requests from untrusted web pages. It detects cross-origin requests by the Sec-Fetch-Site and
+// Origin headers, and DNS rebinding by the Host header. CORS headers are never sent, so such pages cannot read
+// responses either.
 func GuardBrowser(loopbackHosts bool, next http.Handler) http.Handler {
 	foreign := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -55,7 +54,7 @@ func EndAfterChunks(next http.Handler) http.Handler {
 	})
 }
 
-// WhenStarted refuses calls until the node has started.
+// WhenStarted rejects calls until the node has started.
 func WhenStarted(started func() error, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var e *errcode.Error
@@ -67,8 +66,7 @@ func WhenStarted(started func() error, next http.Handler) http.Handler {
 	})
 }
 
-// RequireCertificate accepts, if required is set, only requests that came with a verified
-// certificate.
+// RequireCertificate rejects requests without a verified client certificate if required is set.
 func RequireCertificate(required bool, next http.Handler) http.Handler {
 	if !required {
 		return next

@@ -27,7 +27,8 @@ const MaxRequest = 3 << 19
 // bodyTimeout is how long a client may take to send its request's body.
 const bodyTimeout = 30 * time.Second
 
-// MaxListRequest and listTimeout take their place for the calls that may have a long list of paths or checksums.
+// MaxListRequest and listTimeout replace MaxRequest and bodyTimeout for calls that may carry a long list of paths or
+// checksums.
 const (
 	MaxListRequest = 64 << 20
 	listTimeout    = 5 * time.Minute
@@ -35,14 +36,13 @@ const (
 
 var listCalls = []protoreflect.Name{"CreateSync", "UpdateSync", "NameSync", "RunSync", "ComparePlaces", "PlanRemoval"}
 
-// envelopeSize is the length of the frame around a message of a stream: one
-// byte of flags, four of length.
+// envelopeSize is the length of the prefix before each stream message: one byte of flags and four bytes of length.
 const envelopeSize = 5
 
-// framing says how a media type wraps messages.
+// framing describes how a media type encodes messages.
 type framing struct{ json, enveloped bool }
 
-// framings are the media types of the API.
+// framings lists the supported media types.
 var framings = map[string]framing{
 	"application/json":           {json: true},
 	"application/proto":          {},
@@ -56,8 +56,8 @@ var framings = map[string]framing{
 	"application/grpc-web+json":  {json: true, enveloped: true},
 }
 
-// CheckRequest refuses calls whose headers do not match the API description. It runs before the
-// protocol's handler, which would ignore some faults and could not name others.
+// CheckRequest rejects calls whose headers do not match the API description. It runs before the protocol handler, which
+// would ignore some errors and report others unclearly.
 func CheckRequest(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
@@ -114,7 +114,7 @@ func (b *Budget) ReadBody(next http.Handler) http.Handler {
 	})
 }
 
-// mediaType finds how the request is framed, or refuses its type.
+// mediaType returns the request's framing, or an error if its media type is not supported.
 func mediaType(r *http.Request) (framing, *errcode.Error) {
 	media, params, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	frame, known := framings[media]
@@ -135,8 +135,8 @@ func isIdentity(encodings []string) bool {
 	return !slices.ContainsFunc(encodings, func(e string) bool { return e != "" && !strings.EqualFold(e, "identity") })
 }
 
-// checkStream accepts only a stream of plain messages, and refuses everything else that the
-// protocols would allow. The messages themselves are checked as they arrive.
+// checkStream accepts only streams of uncompressed, length-prefixed messages, although the protocols allow more. The
+// messages themselves are checked as they arrive.
 func checkStream(r *http.Request, frame framing) *errcode.Error {
 	if !frame.enveloped {
 		return errcode.Errorf(errcode.MediaType, "streaming methods require a Connect streaming or gRPC content type")
@@ -149,8 +149,8 @@ func checkStream(r *http.Request, frame framing) *errcode.Error {
 	return nil
 }
 
-// receive returns the body of a call that has one request message. A client that never ends its body times out.
-// The length of a body larger than MaxRequest has been acquired from memory.
+// receive returns the body of a call with a single request message. It times out if the client does not finish sending.
+// If the body is larger than MaxRequest, its length is acquired from the memory semaphore.
 func (b *Budget) receive(w http.ResponseWriter, r *http.Request, method protoreflect.MethodDescriptor, memory *semaphore.Weighted) ([]byte, *errcode.Error) {
 	limit := int64(MaxRequest)
 	timeout := bodyTimeout
@@ -178,7 +178,7 @@ func (b *Budget) receive(w http.ResponseWriter, r *http.Request, method protoref
 
 // checkBody checks that a body is one message. A JSON message must strictly match the called method.
 func checkBody(r *http.Request, method protoreflect.MethodDescriptor, body []byte) *errcode.Error {
-	frame, _ := mediaType(r) // CheckRequest has accepted it
+	frame, _ := mediaType(r) // already validated by CheckRequest
 	message := body
 	if frame.enveloped {
 		var e *errcode.Error
@@ -192,7 +192,7 @@ func checkBody(r *http.Request, method protoreflect.MethodDescriptor, body []byt
 	return translate.CheckJSON(message, method.Input())
 }
 
-// unwrap takes the only message out of its envelope.
+// unwrap extracts the message from a body that must contain exactly one envelope.
 func unwrap(body []byte) ([]byte, *errcode.Error) {
 	if len(body) < envelopeSize || uint64(binary.BigEndian.Uint32(body[1:])) != uint64(len(body)-envelopeSize) {
 		return nil, errcode.Errorf(errcode.JSON, "request body must contain exactly one length-prefixed message")
@@ -203,7 +203,7 @@ func unwrap(body []byte) ([]byte, *errcode.Error) {
 	return body[envelopeSize:], nil
 }
 
-// methodOf finds the method of a path, or nil.
+// methodOf returns the API method for a URL path, or nil.
 func methodOf(path string) protoreflect.MethodDescriptor {
 	service, method, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	found, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(service))

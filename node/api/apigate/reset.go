@@ -17,9 +17,9 @@ func WithConn(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, conn)
 }
 
-// ResetIfCut resets the TCP connection of an HTTP/1.0 request unless its handler returns. In HTTP/1.0, which
-// nginx speaks by default, a response without a length ends where its connection is closed. Without the reset,
-// a response that is aborted, or whose process is killed, would look complete.
+// ResetIfCut resets the TCP connection of an HTTP/1.0 request unless its handler returns normally. In HTTP/1.0, which
+// nginx uses by default, closing the connection marks the end of a response without a length. Without the reset, a
+// response would look complete even if it was aborted or the process was killed.
 func ResetIfCut(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn, isTCP := r.Context().Value(connKey{}).(*net.TCPConn)
@@ -32,7 +32,7 @@ func ResetIfCut(next http.Handler) http.Handler {
 		cut := true
 		defer func() {
 			if cut {
-				_ = conn.Close() // the server would first send the alert of TLS for an orderly end
+				_ = conn.Close() // the server would first send a TLS close_notify alert
 			}
 		}()
 		next.ServeHTTP(w, r)

@@ -15,23 +15,23 @@ import (
 )
 
 const (
-	// recheckInterval is how often the rights of a call in progress are checked.
+	// recheckInterval is how often a running call is authorized again.
 	recheckInterval = time.Second
-	// farewell is how long a call that has lost its rights may still use its connection, to send the error.
+	// farewell is the grace period in which a call that lost access may still use its connection to send the error.
 	farewell = time.Second
 )
 
-// lostRights is the cause of a context that supervise has ended.
+// lostRights is the cancellation cause set by supervise.
 type lostRights struct{ error }
 
-// Revoked returns why a call has lost its rights while it was in progress, or nil.
+// Revoked returns the reason why a running call lost access, or nil.
 func Revoked(ctx context.Context) error {
 	lost, _ := errors.AsType[lostRights](context.Cause(ctx))
 	return lost.error
 }
 
-// supervise returns a context that ends when check fails. Stop must be called before the handler
-// returns. A short call costs one timer.
+// supervise runs check periodically and returns a context that is canceled when check fails. The handler must call stop
+// before it returns. A short call costs only one timer.
 func supervise(ctx context.Context, w http.ResponseWriter, check func(context.Context) error) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var mu sync.Mutex // held while w or timer is used
@@ -67,8 +67,8 @@ func supervise(ctx context.Context, w http.ResponseWriter, check func(context.Co
 	}
 }
 
-// canReconnect reports whether a client can reopen a call with a new token and lose nothing. Only such calls
-// end when their token expires. They are also the only calls that can stay open forever.
+// canReconnect reports whether a client can reopen a call with a new token without losing data. Only such calls are
+// terminated when their token expires. They are also the only calls that can stay open indefinitely.
 func canReconnect(method, route string) bool {
 	switch route {
 	case "TransferService/WatchTransfers", "SyncService/WatchSync", Description:
@@ -84,8 +84,8 @@ func expired(who auth.Identity) bool {
 	return !who.Expires.IsZero() && !time.Now().Before(who.Expires)
 }
 
-// identifyAgain returns the current identity of the caller of a call in progress. If the call cannot reconnect
-// and its token has expired, the caller keeps those of its original grants that still exist.
+// identifyAgain returns the caller's current identity during a running call. If the call cannot reconnect and its token
+// has expired, the caller keeps the original grants that still exist.
 func (g Guard) identifyAgain(ctx context.Context, access Access, token string, reconnects bool) (auth.Identity, error) {
 	who := access.Identity
 	if reconnects || !expired(who) {

@@ -22,19 +22,19 @@ const (
 	control
 	// write is the right to create, change and remove.
 	write
-	// read is for content, and for listing and inspecting servers and folders.
+	// read is the right to read content, and to list and inspect servers and folders.
 	read
-	// manage is for the tokens and remotes of a namespace.
+	// manage is the right to manage a namespace's tokens and remotes.
 	manage
-	// monitor is for metrics and the status of nodes.
+	// monitor is the right to read metrics and node status.
 	monitor
-	// operate is the right to change nodes and links.
+	// operate is the right to change nodes and network links.
 	operate
-	// configure is for namespaces and bindings.
+	// configure is the right to change namespaces and role bindings.
 	configure
 )
 
-// roles lists the rights of the roles, from the lowest to the highest.
+// roles lists each role's rights, from the lowest role to the highest.
 var roles = []struct {
 	role   auth.Role
 	rights rights
@@ -56,15 +56,15 @@ const (
 	Attach      = "Attach"
 )
 
-// rule says who may use a route, and whether its use is logged.
+// rule defines who may use a route and whether its use is audited.
 type rule struct {
 	// needs are the rights that allow the route. Any one of them is enough.
 	needs rights
 	audit audit.Kind
 }
 
-// routeRules has every route. Methods are named SERVICE/METHOD. A route that is not listed is denied to
-// every caller.
+// routeRules holds the access rule for each route. Methods are named SERVICE/METHOD. Routes that are not listed are
+// denied to all callers.
 var routeRules = map[string]rule{
 	Content:     {read, audit.Read},
 	PutContent:  {write, audit.Change},
@@ -178,9 +178,9 @@ var routeRules = map[string]rule{
 	"TeamService/DeleteBinding": {configure, audit.Change},
 }
 
-// bulkRoutes are the routes whose rules decide on the actions of BulkTransfers.
+// bulkRoutes maps each BulkTransfers action to the route whose access rule applies.
 var bulkRoutes = map[pb.BulkTransfersRequest_Action]string{
-	pb.BulkTransfersRequest_ACTION_UNSPECIFIED: "TransferService/BulkTransfers", // the handler refuses it
+	pb.BulkTransfersRequest_ACTION_UNSPECIFIED: "TransferService/BulkTransfers", // the handler rejects it
 	pb.BulkTransfersRequest_START:              "TransferService/StartTransfer",
 	pb.BulkTransfersRequest_PAUSE:              "TransferService/PauseTransfer",
 	pb.BulkTransfersRequest_RESUME:             "TransferService/ResumeTransfer",
@@ -193,7 +193,7 @@ var bulkRoutes = map[pb.BulkTransfersRequest_Action]string{
 // RouteOf returns the route of a procedure such as /godwit.v1.TransferService/GetTransfer.
 func RouteOf(procedure string) string { return strings.TrimPrefix(procedure, "/godwit.v1.") }
 
-// methods returns the methods that a set of rights allows, in order.
+// methods returns the sorted names of the methods that r allows.
 func (r rights) methods() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(routeRules)), func(route string) bool {
 		return !strings.Contains(route, "/") || routeRules[route].needs&r == 0

@@ -9,7 +9,7 @@ import (
 // distinguish 409 from 412 or 413 from 429. Connect clients read only the body, but scripts read
 // the status, so the status is set from the table of codes.
 
-// statusWriter replaces the status of a response that reports a failure.
+// statusWriter overrides the HTTP status of an error response.
 type statusWriter struct {
 	http.ResponseWriter
 	// status is the status to send instead, or 0. It is set before the handler responds.
@@ -39,7 +39,7 @@ func (w *statusWriter) Flush() {
 
 type statusKey struct{}
 
-// WithStatus serves r so that its handler can set the status of a failure.
+// WithStatus serves r with a context that lets the handler set the HTTP status of an error response.
 func WithStatus(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	sw := &statusWriter{ResponseWriter: w}
 	next.ServeHTTP(sw, r.WithContext(context.WithValue(r.Context(), statusKey{}, sw)))
@@ -52,15 +52,16 @@ func WantStatus(ctx context.Context, status int) {
 	}
 }
 
-// EndConnection makes the client connect again for its next call, which a load balancer may then give to another node.
+// EndConnection closes the connection after the response, so that a load balancer can route the client's next call to
+// another node.
 func EndConnection(ctx context.Context) {
 	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
 		sw.Header().Set("Connection", "close")
 	}
 }
 
-// HoldFlush sets whether the next messages of a stream may stay in the buffer, because more follow at once.
-// Only the goroutine that writes the response may call it.
+// HoldFlush suspends or resumes the flushing of stream messages. Use it when more messages follow immediately. Only the
+// goroutine that writes the response may call it.
 func HoldFlush(ctx context.Context, hold bool) {
 	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
 		sw.held = hold

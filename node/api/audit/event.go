@@ -18,17 +18,17 @@ import (
 	"godwit/transfer/place"
 )
 
-// Kind says why a request is logged. Requests without a kind are not logged.
+// Kind is the category of an audit log entry. Requests without a kind are not logged.
 type Kind string
 
-// The kinds of lines.
+// The kinds of audit log entries.
 const (
 	Change  Kind = "change"
 	Read    Kind = "read"
 	Refusal Kind = "refusal"
 )
 
-// maxText bounds each text that a caller can influence, in bytes.
+// maxText is the maximum length in bytes of each caller-controlled string.
 const maxText = 512
 
 // line is one line of the audit log.
@@ -50,8 +50,8 @@ type line struct {
 	Cause  string `json:"cause,omitempty"`
 }
 
-// Event collects what is known about one request. It is safe for concurrent use, and the methods of a
-// nil Event do nothing.
+// Event collects the audit data for one request. It is safe for concurrent use, and the methods of a nil Event do
+// nothing.
 type Event struct {
 	mu   sync.Mutex
 	line line
@@ -93,7 +93,7 @@ func (e *Event) SetCaller(name, role, namespace string) {
 // SetUser records the user name of the caller.
 func (e *Event) SetUser(user string) { e.update(func(l *line) { l.User = shorten(user) }) }
 
-// SetAction records what the request asks for. The kind may be empty.
+// SetAction records the requested action. The kind may be empty.
 func (e *Event) SetAction(action string, kind Kind) {
 	e.update(func(l *line) {
 		l.Action = action
@@ -104,11 +104,10 @@ func (e *Event) SetAction(action string, kind Kind) {
 // AddTarget records the id or name of a record.
 func (e *Event) AddTarget(id string) { e.update(func(l *line) { l.addTargets(id) }) }
 
-// AddDetail records something that neither the request nor the response says.
+// AddDetail records a detail that is in neither the request nor the response.
 func (e *Event) AddDetail(key, value string) { e.update(func(l *line) { l.addDetail(key, value) }) }
 
-// Fail records the error of a request. If the error is about rights or limits, the request is
-// logged as a refusal.
+// Fail records the request's error. If the error concerns permissions or limits, the request is logged as a [Refusal].
 func (e *Event) Fail(err error) {
 	e.update(func(l *line) {
 		known, ok := errors.AsType[*errcode.Error](err)
@@ -119,7 +118,7 @@ func (e *Event) Fail(err error) {
 		l.Result = string(known.Code)
 		l.Cause = shorten(known.Message)
 		if known.Code == errcode.AuthExpired && l.Kind != "" {
-			return // the call was allowed, and has read or changed something until now
+			return // the call was allowed at first and may have read or changed data
 		}
 		if status := known.Code.Info().HTTP; status == http.StatusUnauthorized || status == http.StatusForbidden || known.Code == errcode.NamespaceNotFound {
 			l.Kind = Refusal
@@ -127,7 +126,7 @@ func (e *Event) Fail(err error) {
 	})
 }
 
-// Describe records what a request or a response is about.
+// Describe records the targets and details of a request or response message.
 func (e *Event) Describe(m proto.Message) { e.update(func(l *line) { l.describe(m) }) }
 
 func (l *line) describe(m proto.Message) {
@@ -238,10 +237,10 @@ func (l *line) addDetail(key, value string) {
 	l.Details[key] = shorten(value)
 }
 
-// misplaced matches a stored token or a JWT that a caller has put where a name belongs.
+// misplaced matches a stored token or a JWT that a caller passed by mistake in place of a name.
 var misplaced = lazyregexp.New(`gwt_[A-Z2-7]{20,}|eyJ[\w-]+\.eyJ[\w.-]+`)
 
-// shorten makes a text from a caller suitable for the log.
+// shorten redacts tokens in caller-supplied text and truncates it for the log.
 func shorten(text string) string {
 	if strings.Contains(text, "gwt_") || strings.Contains(text, "eyJ") {
 		text = misplaced().ReplaceAllString(text, "[token]")

@@ -16,10 +16,10 @@ import (
 // Stdout is the path that stands for standard output.
 const Stdout = "-"
 
-// fileMode lets the group read, for programs that ship logs.
+// fileMode makes the log group-readable for log shippers.
 const fileMode = 0o640
 
-// Log is safe for concurrent use. A nil Log writes nothing.
+// Log is an audit log. It is safe for concurrent use. A nil Log writes nothing.
 type Log struct {
 	path, node string
 	logger     *slog.Logger
@@ -30,8 +30,8 @@ type Log struct {
 	failing bool
 }
 
-// Open opens a log for appending. It returns nil for an empty path. Each line names the node. Lost
-// lines are reported to logger.
+// Open opens a log for appending. It returns nil for an empty path. Each line includes the node name. Write failures
+// are reported to logger.
 func Open(path, node string, logger *slog.Logger) (*Log, error) {
 	if path == "" {
 		return nil, nil
@@ -77,7 +77,7 @@ func (l *Log) swap(file *os.File) error {
 	return old.Close()
 }
 
-// Handler gives each request an [Event], and writes it when the request has ended.
+// Handler attaches an [Event] to each request and logs it when the request finishes.
 func (l *Log) Handler(next http.Handler) http.Handler {
 	if l == nil {
 		return next
@@ -90,7 +90,7 @@ func (l *Log) Handler(next http.Handler) http.Handler {
 			Action: shorten(r.URL.Path),
 			Result: "ok",
 		}}
-		defer func() { // also when the handler aborts the connection with a panic
+		defer func() { // also runs if the handler aborts the connection with a panic
 			if line := e.finish(); line.Kind != "" {
 				l.write(r.Context(), line)
 			}

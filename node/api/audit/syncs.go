@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// describeSync records the places of a sync, and the settings that decide what it may delete.
+// describeSync records a sync's locations and the settings that control what it may delete.
 func (l *line) describeSync(m *pb.Sync) {
 	l.describe(m.GetTemplate())
 	addNonzero(l, "run", m.GetRun())
@@ -50,8 +50,8 @@ func addNonzero[T comparable](l *line, key string, value T) {
 	}
 }
 
-// SyncDeleted writes the line for a run that has deleted files or removed sources. Its caller is the one
-// who made the settings of that run.
+// SyncDeleted logs a sync run that deleted files or removed sources. The entry's caller is the user who configured the
+// run.
 func (l *Log) SyncDeleted(end *syncs.RunEnd) {
 	if l == nil {
 		return

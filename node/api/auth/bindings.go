@@ -17,9 +17,9 @@ import (
 
 const (
 	maxBindings = 1000
-	// maxClaim bounds the subject and the group of a binding, in bytes.
+	// maxClaim is the maximum length in bytes of a binding's subject and group.
 	maxClaim = 512
-	// bindingIDBytes is the length of an id before it is written in hexadecimal.
+	// bindingIDBytes is the length of an id before hex encoding.
 	bindingIDBytes = 6
 )
 
@@ -84,7 +84,7 @@ func (r *Registry) DeleteBinding(ctx context.Context, scope Scope, id string) er
 	})
 }
 
-// Bindings returns the bindings of a scope, in the order of their creation.
+// Bindings returns the bindings in a scope, in creation order.
 func (s *Snapshot) Bindings(scope Scope) []*pb.Binding {
 	var bindings []*pb.Binding
 	for _, b := range s.record.GetBindings() {

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxListedGroups is the number of groups that a denial lists.
+// maxListedGroups is the maximum number of groups listed in an access-denied error.
 const maxListedGroups = 20
 
 // userClaims are the claims that may hold a user name, in order of preference. Entra's version 1 tokens
@@ -29,7 +29,7 @@ type Claims struct {
 	// boundSubject and groups are matched against bindings. They never hold an unverified email address.
 	boundSubject string
 	groups       []string
-	// note explains in a denial why the token has fewer groups than the user may expect.
+	// note is added to an access-denied error to explain why the token has fewer groups than the user may expect.
 	note string
 }
 
@@ -88,9 +88,9 @@ func (s claimSet) lookup(name string) (value any, found bool) {
 	return value, found
 }
 
-// isUnverified reports whether the token marks a claim such as "email" as unverified, and value is the address in
-// that claim. The address may follow a prefix, as in "samlp|ann@example.com". If the token has only the mark,
-// every address is unverified.
+// isUnverified reports whether the token marks a claim such as "email" as unverified and value is the address in that
+// claim. The address may follow a prefix, as in "samlp|ann@example.com". If the token has the mark but not the claim,
+// every address counts as unverified.
 func (s claimSet) isUnverified(claim, value string) bool {
 	if mark, _ := s.lookup(claim + "_verified"); !strings.EqualFold(fmt.Sprint(mark), "false") {
 		return false

@@ -24,10 +24,10 @@ var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// maxSubject bounds the claim "sub" in bytes.
+// maxSubject is the maximum length of the "sub" claim in bytes.
 const maxSubject = 512
 
-// Issuers is safe for concurrent use. The zero value has no issuers.
+// Issuers verifies OIDC tokens. It is safe for concurrent use. The zero value has no issuers.
 type Issuers struct {
 	issuers []*issuer
 }
@@ -39,8 +39,8 @@ type issuer struct {
 	verifier *oidc.IDTokenVerifier
 }
 
-// NewIssuers takes a validated configuration. It reads the files that the configuration names, but contacts
-// no issuer. Errors are of type *[config.Error].
+// NewIssuers creates the issuers from a validated configuration. It reads the configured files but does not contact any
+// issuer. Errors are of type *[config.Error].
 func NewIssuers(configured map[string]config.Issuer, log *slog.Logger) (Issuers, error) {
 	var accepted []string
 	for _, algorithm := range algorithms {
@@ -78,8 +78,8 @@ func (s Issuers) Check(ctx context.Context, report func(name string, err error))
 // IsJWT reports whether a bearer token has the form of a JSON Web Token.
 func IsJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
-// Verify checks a token. It fails with auth.required and the cause, or with auth.unavailable while the
-// keys of the issuer cannot be fetched.
+// Verify verifies a token. It fails with auth.required if the token is invalid, or with auth.unavailable if the
+// issuer's keys cannot be fetched.
 func (s Issuers) Verify(ctx context.Context, raw string) (Claims, error) {
 	i, err := s.issuerOf(raw)
 	if err != nil {

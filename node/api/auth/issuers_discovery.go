@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	// discoveryTimeout bounds the two requests for the keys together.
+	// discoveryTimeout is the combined timeout for the discovery and key requests.
 	discoveryTimeout = 5 * time.Second
-	// maxDocument bounds a response of an issuer in bytes.
+	// maxDocument is the maximum size of an issuer's response in bytes.
 	maxDocument = 1 << 20
 )
 
-// discovery returns a function that finds and reads the key set of an issuer.
+// discovery returns a function that fetches an issuer's key set through OIDC discovery.
 func discovery(cfg config.Issuer) (func(context.Context) ([]byte, error), error) {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
 	if cfg.CAFile != "" {
@@ -76,7 +76,8 @@ func download(ctx context.Context, client *http.Client, url string) ([]byte, err
 	return io.ReadAll(res.Body)
 }
 
-// issuerTransport bounds responses, and sends the token of a file, which may be replaced at any time.
+// issuerTransport limits the response size and sends the bearer token from tokenFile. It reads the file for each
+// request, because the file may be replaced at any time.
 type issuerTransport struct {
 	next      http.RoundTripper
 	tokenFile string

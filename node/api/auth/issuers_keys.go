@@ -22,8 +22,7 @@ const (
 	// keysMaxAge is how long keys are used before they are fetched again, so that a key that the
 	// issuer has withdrawn stops working.
 	keysMaxAge = 10 * time.Minute
-	// keysMinAge is the minimum time between two fetches that are caused by tokens with unknown
-	// keys.
+	// keysMinAge is the minimum interval between fetches triggered by tokens with unknown keys.
 	keysMinAge = 10 * time.Second
 )
 
@@ -40,7 +39,7 @@ type keySet struct {
 	fetching sync.Mutex
 }
 
-// fetched are the keys after an attempt to fetch them, which may have failed.
+// fetched holds the keys as of the last fetch attempt, which may have failed.
 type fetched struct {
 	keys []crypto.PublicKey
 	at   time.Time
@@ -79,7 +78,7 @@ func (k *keySet) get(ctx context.Context, maxAge time.Duration) []crypto.PublicK
 	}
 	if !k.fetching.TryLock() {
 		if maxAge > keysMinAge {
-			return last.keys // a routine fetch delays only the call that makes it
+			return last.keys // a routine refresh blocks only the call that started it
 		}
 		k.fetching.Lock()
 	}
@@ -104,8 +103,8 @@ func (k *keySet) fetch(ctx context.Context) ([]crypto.PublicKey, error) {
 	return parseKeys(document)
 }
 
-// parseKeys returns the public signing keys of a JSON Web Key Set. Keys of unknown types are skipped,
-// as RFC 7517 asks.
+// parseKeys returns the public signing keys of a JSON Web Key Set. Keys of unknown types are skipped, as RFC 7517
+// recommends.
 func parseKeys(document []byte) ([]crypto.PublicKey, error) {
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`

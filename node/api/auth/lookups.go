@@ -9,9 +9,9 @@ import (
 	"sync"
 )
 
-// lookups remembers what the file system has said about paths. A nil *lookups remembers nothing.
+// lookups caches file system lookups by path. A nil *lookups caches nothing.
 type lookups struct {
-	// infos has the results of stat, and resolved those of existingPart for folders.
+	// infos caches the results of stat. resolved caches the results of existingPart for folders.
 	infos    memo[fs.FileInfo]
 	resolved memo[string]
 }
@@ -29,7 +29,7 @@ func lookupsOf(ctx context.Context) *lookups {
 	return l
 }
 
-// stat describes the file at a path. It returns nil if there is none, or if it cannot be examined.
+// stat returns the file info for path, or nil if the file does not exist or cannot be examined.
 func (l *lookups) stat(path string) fs.FileInfo {
 	if l == nil {
 		return statOrNil(path)
@@ -45,7 +45,7 @@ func statOrNil(path string) fs.FileInfo {
 	return info
 }
 
-// existingPart is the function of that name. Files that do not exist share the result for their folder.
+// existingPart is a cached version of the existingPart function. Files that do not exist share their folder's result.
 func (l *lookups) existingPart(path string) string {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return existingPart(path)
@@ -66,8 +66,7 @@ func existingPart(path string) string {
 	return path
 }
 
-// memo has the results of a function by its argument. It is safe for concurrent use, and its zero
-// value is empty.
+// memo caches the results of a function by argument. It is safe for concurrent use, and the zero value is ready to use.
 type memo[T any] struct{ results sync.Map }
 
 // get returns the result for a path. Concurrent first calls may each compute it.

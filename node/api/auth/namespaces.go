@@ -18,11 +18,11 @@ import (
 const (
 	maxNamespaces = 200
 	maxWeight     = 1000
-	// maxListed bounds the roots, the networks and the commands of a namespace.
+	// maxListed is the maximum length of a namespace's lists of roots, networks and commands.
 	maxListed = 64
 )
 
-// settingFields copy one setting each, by its name in an update mask.
+// settingFields maps each update mask name to a function that copies that setting.
 var settingFields = map[string]func(to *recordpb.Namespace, from *pb.Namespace){
 	"roots":        func(to *recordpb.Namespace, from *pb.Namespace) { to.Roots = slices.Clone(from.GetRoots()) },
 	"egress_allow": func(to *recordpb.Namespace, from *pb.Namespace) { to.EgressAllow = slices.Clone(from.GetEgressAllow()) },
@@ -38,8 +38,7 @@ func NamespaceNotFound(name string) *errcode.Error {
 	return errcode.Errorf(errcode.NamespaceNotFound, "namespace %s does not exist or is not accessible with this token", name)
 }
 
-// findNamespace returns the entry of m for a namespace. For the default namespace the entry may be
-// new.
+// findNamespace returns a namespace's entry in m. If the default namespace has no entry, it returns a new one.
 func findNamespace(m *recordpb.Teams, name string) (*recordpb.Namespace, error) {
 	if e := namespace.CheckName(name); e != nil {
 		return nil, e
@@ -87,7 +86,7 @@ func (r *Registry) CreateNamespace(ctx context.Context, wanted *pb.Namespace) (*
 	return showNamespace(n), nil
 }
 
-// UpdateNamespace changes the settings that fields names.
+// UpdateNamespace updates the settings listed in fields.
 func (r *Registry) UpdateNamespace(ctx context.Context, wanted *pb.Namespace, fields []string) (*pb.Namespace, error) {
 	if len(fields) == 0 || slices.ContainsFunc(fields, func(field string) bool { return settingFields[field] == nil }) {
 		return nil, errcode.Invalid(errcode.NamespaceInvalid, "updateMask", "must list one or more of roots, egress_allow, commands, weight, max_running and max_queued")
@@ -119,7 +118,7 @@ func putNamespace(m *recordpb.Teams, n *recordpb.Namespace) {
 	}
 }
 
-// normalize checks the settings of a namespace and gives them their canonical form.
+// normalize validates a namespace's settings and converts them to canonical form.
 func (r *Registry) normalize(n *recordpb.Namespace) error {
 	listed := max(len(n.GetRoots()), len(n.GetEgressAllow()), len(n.GetCommands()))
 	switch {
@@ -156,8 +155,8 @@ func (r *Registry) normalize(n *recordpb.Namespace) error {
 	return nil
 }
 
-// DeleteNamespace removes a namespace with its tokens and bindings, unless it owns other records.
-// Its files stay.
+// DeleteNamespace removes a namespace with its tokens and bindings, unless it owns other records. Its files are not
+// deleted.
 func (r *Registry) DeleteNamespace(ctx context.Context, name string) error {
 	if e := namespace.CheckName(name); e != nil {
 		return e
@@ -191,7 +190,7 @@ func (s *Snapshot) Namespace(name string) (*pb.Namespace, error) {
 	return showNamespace(n), nil
 }
 
-// Names returns the names of all namespaces, in order.
+// Names returns the sorted names of all namespaces.
 func (s *Snapshot) Names() []string {
 	names := make([]string, len(s.settings))
 	for i := range s.settings {

@@ -9,11 +9,12 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// expiryWarning is how long before its expiry a token is reported, but only in the last tenth of its lifetime.
+// expiryWarning is how long before its expiry a token is reported. The period is capped at a tenth of the token's
+// lifetime.
 const expiryWarning = 7 * 24 * time.Hour
 
-// TeamsProblems returns the conflicts between a record and the configuration of a node, and the tokens
-// that expire soon. Only Roots, HasCommand and HasIssuer of the configuration are used.
+// TeamsProblems lists the conflicts between the teams record and a node's configuration, and the tokens that expire
+// soon. It uses only the Roots, HasCommand and HasIssuer fields of cfg.
 func TeamsProblems(cfg RegistryConfig, m *recordpb.Teams, now time.Time) []string {
 	var problems []string
 	report := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }

@@ -20,21 +20,20 @@ import (
 )
 
 const (
-	// refreshAge is the age at which the copy is refreshed in the background, when it is used to
-	// check credentials. Once the copy is older than maxAge, calls wait for the refresh. This
-	// limits how long a revoked credential keeps working.
+	// refreshAge is the age at which a credential check triggers a background refresh of the cache. Once the cache is
+	// older than maxAge, calls wait for the refresh. This limits how long a revoked credential keeps working.
 	refreshAge = 4 * time.Second
 	maxAge     = 7 * time.Second
-	// outageAge is how long a copy is trusted while the state store is unavailable.
+	// outageAge is how long the cached record is trusted while the state store is unavailable.
 	outageAge = 5 * time.Minute
-	// settingsAge is the equivalent of refreshAge for the settings of namespaces.
+	// settingsAge is like refreshAge, but for namespace settings.
 	settingsAge = time.Minute
 	// minInterval is the minimum time between two reads that callers trigger, for example with
 	// unknown tokens.
 	minInterval = time.Second
-	// fallbackDelay is how long calls wait for a read while there is a copy to fall back on.
+	// fallbackDelay is how long calls wait for a read before they fall back to the cached record.
 	fallbackDelay = 2 * time.Second
-	// storeTimeout bounds one read or change.
+	// storeTimeout is the timeout for one read or update.
 	storeTimeout = 15 * time.Second
 )
 
@@ -42,43 +41,44 @@ const (
 type RegistryConfig struct {
 	// Roots are the file roots of the node.
 	Roots []string
-	// HasCommand and HasIssuer report whether the node's configuration has a name.
+	// HasCommand and HasIssuer report whether the node has a command or an issuer with the given name.
 	HasCommand, HasIssuer func(name string) bool
 	// Owned returns the kinds of records that a namespace has besides tokens and bindings.
 	Owned func(ctx context.Context, ns string) ([]string, error)
 	// Announce makes all other nodes call [Registry.Reload]. It fails if a node does not confirm.
 	Announce func(context.Context) error
-	// Changed is called after the settings of namespaces have changed. It may be nil, and must not block.
+	// Changed is called after namespace settings change. It may be nil, and must not block.
 	Changed func()
-	// Revoked is called with all known revocations when there are new ones. RolledBack is called with the key of
-	// the record when lost revocations have been written again. Both may be nil, and must not block.
+	// Revoked is called with all known revocations when there are new ones. RolledBack is called with the record's key
+	// after lost revocations were restored. Both may be nil, and must not block.
 	Revoked    func([]record.Fingerprint)
 	RolledBack func(key string)
 	Logger     *slog.Logger
 }
 
-// Registry is safe for concurrent use. It implements [namespace.Directory].
+// Registry caches and updates the cluster's namespaces, tokens and bindings. It is safe for concurrent use and
+// implements [namespace.Directory].
 type Registry struct {
 	cfg     RegistryConfig
 	records *record.Store
-	// current is the node's copy of the record. Its read time is zero until Open has succeeded.
+	// current is the cached record. Its read time is zero until Open succeeds.
 	current atomic.Pointer[Snapshot]
 	// store serializes reads and changes, so that an older copy never replaces a newer one.
 	store *semaphore.Weighted
-	// seen has only the revocations that this node knows. It is guarded by store.
+	// seen holds only the revocations known to this node. It is guarded by store.
 	seen recordpb.Teams
 
-	// background is the context of refreshes; Close ends it.
+	// background is the context for refreshes. Close cancels it.
 	background context.Context
 	cancel     context.CancelFunc
 
 	mu sync.Mutex
-	// last is the latest refresh. failed is the time at which the latest finished refresh failed.
+	// last is the most recent refresh. failed is when the last finished refresh failed, or zero if it succeeded.
 	last   *refresh
 	failed time.Time
 }
 
-// refresh is one read in the background.
+// refresh is a background read of the record.
 type refresh struct {
 	began time.Time
 	done  chan struct{}
@@ -109,7 +109,7 @@ func (r *Registry) Open(ctx context.Context, records *record.Store) error {
 	return r.Reload(ctx)
 }
 
-// Close ends a refresh that is in progress.
+// Close cancels any running refresh and waits for it.
 func (r *Registry) Close() {
 	r.cancel()
 	r.mu.Lock()
@@ -127,7 +127,7 @@ func (r *Registry) Reload(ctx context.Context) error {
 	return r.replace(storage.WithPriority(ctx, storage.PriorityLease), r.read)
 }
 
-// replace makes the result of a read or a change the node's copy.
+// replace calls fetch and stores its result as the cached record.
 func (r *Registry) replace(ctx context.Context, fetch func(context.Context) (*recordpb.Teams, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
@@ -148,7 +148,7 @@ func (r *Registry) replace(ctx context.Context, fetch func(context.Context) (*re
 	return nil
 }
 
-// change changes the record and tells the other nodes.
+// change updates the record and notifies the other nodes.
 func (r *Registry) change(ctx context.Context, change func(*recordpb.Teams) error) error {
 	err := r.replace(ctx, func(ctx context.Context) (*recordpb.Teams, error) { return r.write(ctx, change) })
 	if err != nil {
@@ -160,8 +160,8 @@ func (r *Registry) change(ctx context.Context, change func(*recordpb.Teams) erro
 	return nil
 }
 
-// startRefresh returns the running or very recent refresh, or starts a new one. The result failing
-// reports whether the store failed a moment ago.
+// startRefresh returns the running or very recent refresh, or starts a new one. failing reports whether a refresh
+// failed recently.
 func (r *Registry) startRefresh() (f *refresh, failing bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -192,13 +192,11 @@ func (r *Registry) noteResult(err error) {
 	r.failed = time.Now()
 }
 
-// Current returns a copy that is recent enough to check credentials. While the copy is in regular
-// use, Current needs no request to the store. It fails if the store has been unavailable for five
-// minutes.
+// Current returns a snapshot that is recent enough to check credentials. While the cache is in regular use, Current
+// does not wait for the store. It fails if the store has been unavailable for five minutes.
 func (r *Registry) Current(ctx context.Context) (*Snapshot, error) { return r.notOlder(ctx, maxAge) }
 
-// Latest is like Current, but the copy is at most a second old. It is for a caller whose lookup has
-// found nothing.
+// Latest is like Current, but the snapshot is at most a second old. Use it after a lookup found nothing.
 func (r *Registry) Latest(ctx context.Context) (*Snapshot, error) {
 	return r.notOlder(ctx, minInterval)
 }

@@ -9,10 +9,10 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// A state store that goes back in time revives tokens and bindings. A node therefore remembers all
-// revocations that it has seen, applies them to each record that it reads, and writes them again.
+// If the state store is rolled back, revoked tokens and bindings reappear. Each node therefore remembers all
+// revocations that it has seen, applies them to each record that it reads, and writes them back.
 
-// Remember adds revocations that an earlier process has seen. It must be called before [Registry.Open].
+// Remember adds revocations seen by an earlier process. It must be called before [Registry.Open].
 func (r *Registry) Remember(revoked []record.Fingerprint) { record.AddRevoked(&r.seen, revoked) }
 
 // noteRevocations remembers the revocations in a record.
@@ -26,14 +26,14 @@ func (r *Registry) noteRevocations(m *recordpb.Teams) {
 	}
 }
 
-// revokeAgain removes revived tokens and bindings from a record, and reports whether there were any.
+// revokeAgain removes revoked tokens and bindings that reappeared in m, and reports whether there were any.
 func (r *Registry) revokeAgain(m *recordpb.Teams) bool {
 	before := len(m.GetTokens()) + len(m.GetBindings())
 	record.Revoke(m, r.seen.GetRevoked())
 	return len(m.GetTokens())+len(m.GetBindings()) < before
 }
 
-// read returns the record without revived tokens and bindings, even if the store refuses their removal.
+// read returns the record without revoked tokens and bindings, even if removing them from the store fails.
 func (r *Registry) read(ctx context.Context) (*recordpb.Teams, error) {
 	m, _, err := r.records.Teams(ctx)
 	if err != nil || !r.revokeAgain(m) {
@@ -47,7 +47,7 @@ func (r *Registry) read(ctx context.Context) (*recordpb.Teams, error) {
 	return repaired, nil
 }
 
-// write changes the record, and removes revived tokens and bindings with the same write.
+// write updates the record. The same write removes any revoked tokens and bindings that reappeared.
 func (r *Registry) write(ctx context.Context, change func(*recordpb.Teams) error) (*recordpb.Teams, error) {
 	revived := false
 	m, err := r.records.ChangeTeams(ctx, func(m *recordpb.Teams) error {
@@ -60,14 +60,14 @@ func (r *Registry) write(ctx context.Context, change func(*recordpb.Teams) error
 	return m, err
 }
 
-// Reconcile makes all nodes read the record, so that each restores the revocations that it knows.
-// After an error, a node does that with its next read.
+// Reconcile makes all nodes reload the record, so that each restores the revocations known to it. A node that fails to
+// do so restores them on its next read.
 func (r *Registry) Reconcile(ctx context.Context) {
 	_ = r.Reload(ctx)
 	_ = r.cfg.Announce(ctx)
 }
 
-// HasCredentials reports whether the node's copy has any token or binding.
+// HasCredentials reports whether the cached record has any tokens or bindings.
 func (r *Registry) HasCredentials() bool {
 	m := r.current.Load().record
 	return len(m.GetTokens())+len(m.GetBindings()) > 0

@@ -23,17 +23,17 @@ const (
 	Root     Role = "root"
 )
 
-// Anonymous is the name of callers of a node without authentication.
+// Anonymous is the caller name used when authentication is disabled.
 const Anonymous = "api"
 
 // OfCluster reports whether a role applies to the cluster instead of one namespace.
 func (r Role) OfCluster() bool { return r == Monitor || r == Operator || r == Root }
 
-// Grant is a role in a namespace. The namespace is empty for roles of the cluster.
+// Grant is a role in a namespace. The namespace is empty for cluster roles.
 type Grant struct {
 	Namespace string
 	Role      Role
-	// Source is the token or the binding that gives the role, zero without authentication.
+	// Source identifies the token or binding that grants the role. It is zero if authentication is disabled.
 	Source record.Fingerprint
 }
 
@@ -47,7 +47,7 @@ type Identity struct {
 	Expires time.Time
 }
 
-// newGrant checks a role that is to be given by a call in the namespace ns. Errors have the given code.
+// newGrant validates a role that a call in the namespace ns wants to grant. Errors have the given code.
 func newGrant(ns string, role Role, code errcode.Code) (Grant, error) {
 	switch role {
 	case Viewer, Writer, Admin:

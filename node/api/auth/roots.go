@@ -11,14 +11,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// rootMode is the mode of a root that is created, before the umask.
+// rootMode is the mode of a newly created file root, before the umask.
 const rootMode = 0o777
 
 func invalidRoot(format string, args ...any) error {
 	return errcode.Invalid(errcode.NamespaceInvalid, "roots", format, args...)
 }
 
-// cleanRoots gives paths their canonical form.
+// cleanRoots validates the paths and cleans them in place.
 func cleanRoots(roots []string) error {
 	for i, root := range roots {
 		if !filepath.IsAbs(root) || strings.ContainsFunc(root, unicode.IsControl) {
@@ -29,7 +29,7 @@ func cleanRoots(roots []string) error {
 	return nil
 }
 
-// claimRoots checks the roots of a namespace of m, and creates those that do not exist.
+// claimRoots checks the file roots of n against the other namespaces in m, and creates the missing folders.
 func (r *Registry) claimRoots(m *recordpb.Teams, n *recordpb.Namespace) error {
 	if err := checkRoots(r.cfg.Roots, m, n); err != nil {
 		return err

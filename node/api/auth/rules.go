@@ -19,13 +19,13 @@ import (
 	"godwit/transfer/task"
 )
 
-// Rules refuse servers at forbidden literal addresses, files outside the roots, and the node's own
-// state. Host names are checked when they are dialed. Symbolic links that leave a root are checked
-// when files are opened. The engine applies the rules; see actors.Access.
+// Rules deny access to forbidden IP addresses, files outside the roots, and the node's own state. Host names are
+// checked when they are dialed. Symbolic links that leave a root are checked when files are opened. The engine applies
+// the rules; see actors.Access.
 type Rules struct {
 	Policy network.Policy
-	// Personal means that the node works for the user who runs it. Files may be anywhere, not only
-	// below the roots, and the AWS profiles may be used.
+	// Personal is set if the node serves only the user who runs it. Files may then be outside the roots, and AWS
+	// profiles may be used.
 	Personal bool
 	Roots    []string
 	// Spool is the URL, ending in a slash, where the node stores spooled sources, or "" if there is
@@ -34,19 +34,19 @@ type Rules struct {
 	// HoldsRecords reports whether the object "bucket/key" belongs to the state store. It is nil if
 	// the state store has no objects.
 	HoldsRecords func(name string) bool
-	// Private are the node's own folders and files, such as its state and its keys. They are refused
-	// even below a root. Paths that do not exist are ignored.
+	// Private lists the node's own folders and files, such as its state and keys. Access is denied even inside a root.
+	// Paths that do not exist are ignored.
 	Private []string
-	// Foreign are the roots of other namespaces. They are refused even below a root.
+	// Foreign lists the file roots of other namespaces. Access is denied even inside a root.
 	Foreign []string
 
 	// restricted is the namespace if the rules come from [Rules.Restrict]. commands are the
 	// commands that the namespace may run.
 	restricted string
 	commands   []string
-	// namesOnly means that paths are checked without accessing the file system.
+	// namesOnly checks paths without accessing the file system.
 	namesOnly bool
-	// lookups is set during a check that shares its lookups with others.
+	// lookups is the shared lookup cache for the current check, or nil.
 	lookups *lookups
 }
 
@@ -141,8 +141,7 @@ func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
 	case !spec.Outgoing.Spooled:
 		return r.checkNear(spec.Source.URL(), "source.url")
 	case !r.spooled(spec.Source.URL()) || r.isRecord(spec.Source.URL()):
-		// Accept only sources that really are in the spool, because a spooled source is deleted
-		// with its transfer.
+		// Accept only sources that really are in the spool, because a spooled source is deleted with its transfer.
 		return &errcode.Error{
 			Code:    errcode.PathDenied,
 			Op:      "create transfer",
@@ -153,18 +152,18 @@ func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
 	return nil
 }
 
-// spooled reports whether a place is in the node's spool.
+// spooled reports whether a location is in the node's spool.
 func (r Rules) spooled(place string) bool {
 	return r.Spool != "" && config.InSpool(place, r.Spool)
 }
 
-// isRecord reports whether a place is an object of the state store.
+// isRecord reports whether a location is a state store object.
 func (r Rules) isRecord(at string) bool {
 	name, isObject := place.S3Name(at)
 	return isObject && r.HoldsRecords != nil && r.HoldsRecords(name)
 }
 
-// checkFar checks the URLs whose hosts are IP addresses.
+// checkFar checks server URLs against the egress policy. Only hosts that are IP addresses are checked.
 func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 	for _, url := range urls {
 		if e := r.checkSource(url); e != nil {
@@ -175,8 +174,8 @@ func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 	return nil
 }
 
-// checkNear checks a file or object that a user names. It must not be part of the node's state or
-// spool, and a file must be below a root.
+// checkNear checks a user-supplied file or object URL. It must not be part of the node's state or spool, and a file
+// must be inside a root.
 func (r Rules) checkNear(at, field string) *errcode.Error {
 	if at == "" {
 		return nil
@@ -209,7 +208,7 @@ func (r Rules) checkNear(at, field string) *errcode.Error {
 	return new(denied)
 }
 
-// outside returns the message for a path that is in no root.
+// outside returns the error message for a path outside all roots.
 func (r Rules) outside(path string) string {
 	switch {
 	case len(r.Roots) > 0:
@@ -220,8 +219,8 @@ func (r Rules) outside(path string) string {
 	return path + " is not allowed: node was started without --file-root"
 }
 
-// isPrivate reports whether a path without links is a private path or is below one. A root inside a
-// private folder is an exception that the operator has made.
+// isPrivate reports whether a resolved path is a private path or is inside one. A root that the operator configured
+// inside a private folder is exempt.
 func (r Rules) isPrivate(path string) bool {
 	private := r.filesAt(r.Private)
 	roots := r.filesAt(r.Roots)
@@ -235,7 +234,7 @@ func (r Rules) isPrivate(path string) bool {
 	}
 }
 
-// filesAt describes the files that exist at the paths.
+// filesAt returns the file info for each path that exists.
 func (r Rules) filesAt(paths []string) []os.FileInfo {
 	files := make([]os.FileInfo, 0, len(paths))
 	for _, path := range paths {
@@ -255,7 +254,7 @@ func isOneOf(files []os.FileInfo, info os.FileInfo) bool {
 	return slices.ContainsFunc(files, func(file os.FileInfo) bool { return os.SameFile(file, info) })
 }
 
-// checkWebhook refuses a receiver to which the node would never deliver.
+// checkWebhook rejects a webhook URL that the egress policy forbids.
 func (r Rules) checkWebhook(url string) *errcode.Error {
 	err := r.Policy.CheckWebhook(url)
 	if err == nil {
@@ -279,11 +278,11 @@ func isBelow(roots []string, path string) bool {
 	})
 }
 
-// checkSource checks a URL whose host is an IP address.
+// checkSource checks a URL against the egress policy if its host is an IP address.
 func (r Rules) checkSource(source string) *errcode.Error {
 	u, err := url.Parse(source)
 	if err != nil {
-		// Normalize has accepted the URL, so the request will report any error.
+		// Normalize accepted the URL, so leave any error to the actual request.
 		return nil
 	}
 	addr, err := netip.ParseAddr(u.Hostname())
@@ -298,7 +297,7 @@ func (r Rules) checkSource(source string) *errcode.Error {
 	return denied
 }
 
-// CheckTask refuses a task that would certainly be refused when it runs.
+// CheckTask rejects a task that is certain to be denied when it runs.
 func (r Rules) CheckTask(spec *task.Spec) *errcode.Error {
 	switch {
 	case spec == nil:

@@ -24,7 +24,7 @@ func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
 		e = r.checkFar("url", m.Root)
 	case !root.IsAllBuckets():
 		if e = r.checkNear(place.BelowURL(m.Root, "file"), "url"); e != nil {
-			e = cmp.Or(r.checkNear(m.Root, "url"), e) // name the folder instead of the example
+			e = cmp.Or(r.checkNear(m.Root, "url"), e) // report the folder instead of the sample file
 		}
 	}
 	if e == nil {
@@ -36,7 +36,7 @@ func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
 	return e
 }
 
-// CheckAccount checks a normalized account. Parent is the path of its message, for errors.
+// CheckAccount checks a normalized account. parent is the prefix for field names in errors.
 func (r Rules) CheckAccount(a place.Account, parent string) *errcode.Error {
 	switch {
 	case a.S3.Profile != "" && !r.Personal:
@@ -76,7 +76,8 @@ func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
 	return nil
 }
 
-// reroutes reports whether the network settings of an end change how its remote is reached or verified.
+// reroutes reports whether the network settings of a source or destination change how its remote is reached or
+// verified.
 func reroutes(e *place.End) bool {
 	return e.Account.Remote != "" && e.Network != e.Network.WithoutRouting()
 }

@@ -10,9 +10,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Hidden returns a function that reports whether a path in the listing of a folder belongs to the
-// node itself or to another namespace, so that [Rules.CheckURL] would refuse it. Hidden returns nil
-// if the folder can have no such path.
+// Hidden returns a function that reports whether a path in a folder listing belongs to the node itself or to another
+// namespace, so that [Rules.CheckURL] would reject it. Hidden returns nil if the folder cannot contain such paths.
 func (r Rules) Hidden(folderURL string) func(path string) bool {
 	folder, e := place.ParseFolder(folderURL, "url")
 	switch {
@@ -36,8 +35,8 @@ func (r Rules) Hidden(folderURL string) func(path string) bool {
 	return func(path string) bool { return hidden[strings.TrimSuffix(path, "/")] }
 }
 
-// namesOf returns the paths at which a listing can find a file: its own, which may be that of a symbolic
-// link, and that of the link's target. The file need not exist yet.
+// namesOf returns the paths under which a file can appear in a listing: its own path and, if it is a symbolic link, the
+// target's path. The file need not exist yet.
 func namesOf(file string) []string {
 	absolute, err := filepath.Abs(file)
 	if err != nil || file == "" {
@@ -64,14 +63,14 @@ func (r Rules) NeedsLink(path string) bool {
 	})
 }
 
-// reserved returns the local paths that users may not name. Some may be empty.
+// reserved returns the local paths that users may not access. Some entries may be empty.
 func (r Rules) reserved() []string {
 	spool, _ := place.FilePath(r.Spool)
 	return slices.Concat([]string{spool}, r.Private, r.Foreign)
 }
 
-// leadsThrough reports whether the resolution of an absolute path follows a link. It skips the links in
-// seen, and adds the others.
+// leadsThrough reports whether resolving an absolute path follows the given symlink. It skips the symlinks in seen, and
+// adds the others to it.
 func leadsThrough(path string, link os.FileInfo, seen map[string]bool) bool {
 	for at := path; at != filepath.Dir(at); at = filepath.Dir(at) {
 		target, err := os.Readlink(at)

@@ -32,7 +32,7 @@ func (r Rules) Recheck(spec *request.Spec) *errcode.Error {
 	return r.check(spec)
 }
 
-// CheckCommand refuses a command that the namespace may not run.
+// CheckCommand returns an error if the namespace may not run the command.
 func (r Rules) CheckCommand(name string) *errcode.Error {
 	if r.restricted == "" || slices.Contains(r.commands, name) {
 		return nil
@@ -54,7 +54,7 @@ func (r Rules) isForeign(path string) bool {
 	})
 }
 
-// checkIdentity refuses the places of a transfer that need the credentials of the node.
+// checkIdentity rejects a transfer in a restricted namespace if any of its locations needs the node's own credentials.
 func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
 	switch {
 	case r.restricted == "":
@@ -76,8 +76,8 @@ func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
 	return nil
 }
 
-// usesNodeIdentity reports whether a service would sign the requests for an end with its own
-// credentials. Remotes are not checked here, but when they are changed and when they are used.
+// usesNodeIdentity reports whether a service would sign requests to e with its own credentials. Remotes are not checked
+// here, but when they are changed or used.
 func usesNodeIdentity(e place.End) bool {
 	a := e.Account
 	return e.Scheme().HasBuckets() && a.Remote == "" && a.S3.Endpoint == "" && !a.S3.Unsigned

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Snapshot is a copy of the record. It never changes.
+// Snapshot is an immutable copy of the teams record.
 type Snapshot struct {
 	record *recordpb.Teams
 	// read is when the request that returned the record began.
@@ -62,7 +62,7 @@ func (s *Snapshot) Lookup(name string) (namespace.Settings, bool) {
 	return s.settings[i], true
 }
 
-// Token returns the identity of a bearer token, even an expired token, and false if the token is
+// Token returns the identity for a bearer token, even if the token has expired. It returns false if the token is
 // unknown.
 func (s *Snapshot) Token(secret string) (Identity, bool) {
 	t, found := s.tokens[string(hash(secret))]

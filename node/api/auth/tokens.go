@@ -40,8 +40,8 @@ func checkTokenName(name string) error {
 	return nil
 }
 
-// CreateToken creates a token in the namespace ns, or for the cluster if the role is a cluster
-// role. The result has the secret, which cannot be read again. Creator is the name of the caller.
+// CreateToken creates a token in the namespace ns, or for the cluster if the role is a cluster role. The result
+// contains the secret, which cannot be retrieved later. creator is the caller's name.
 func (r *Registry) CreateToken(ctx context.Context, ns, creator string, req *pb.CreateTokenRequest) (*pb.Token, error) {
 	if err := checkTokenName(req.GetName()); err != nil {
 		return nil, err
@@ -118,7 +118,7 @@ func (r *Registry) RevokeToken(ctx context.Context, scope Scope, name string) er
 	})
 }
 
-// Tokens returns the tokens of a scope, in the order of their namespaces and names.
+// Tokens returns the tokens in a scope, sorted by namespace and name.
 func (s *Snapshot) Tokens(scope Scope) []*pb.Token {
 	var tokens []*pb.Token
 	for _, t := range s.record.GetTokens() {

@@ -57,10 +57,10 @@ func (t *FileTokens) Has(token string) bool {
 	return found == 1
 }
 
-// RootGrant returns the role of a token of the set.
+// RootGrant returns the grant for a token from the token file.
 func RootGrant(token string) Grant { return rootGrant(hash(token)) }
 
-// Grants returns the roles of all tokens of the set.
+// Grants returns the grants for all tokens in the set.
 func (t *FileTokens) Grants() (grants []Grant) {
 	for _, digest := range *t.digests.Load() {
 		grants = append(grants, rootGrant(digest[:]))

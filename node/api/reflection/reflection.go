@@ -24,7 +24,7 @@ var Procedures = []string{
 	"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
 }
 
-// maxRequest bounds a message, which holds only a name, in bytes.
+// maxRequest is the maximum size of a request in bytes. A request holds only a name.
 const maxRequest = 4 << 10
 
 // Handler serves one of the [Procedures]. It lists the given services and the health service. Streams end
@@ -32,7 +32,7 @@ const maxRequest = 4 << 10
 func Handler(procedure string, services []string, closing <-chan struct{}) http.Handler {
 	rpc := connect.NewBidiStreamHandler(procedure, server{services}.serve, connect.WithReadMaxBytes(maxRequest))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// Tools keep their stream open, and only closing the body interrupts the wait for a request.
+		// Tools keep their stream open, and closing the body is the only way to interrupt a blocked Receive.
 		panics.Start(r.Context(), func() error {
 			select {
 			case <-closing:

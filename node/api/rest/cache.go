@@ -13,20 +13,20 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxAge is how long a response is shared by several watchers. It is shorter than the poll
-// interval, so that each poll gets new data.
+// maxAge is how long a response is cached for watchers. It is shorter than the poll interval, so that each poll gets
+// new data.
 const maxAge = pollInterval * 9 / 10
 
-// cachedTransfers shares responses among the watchers of the same list, so that ten open pages cost
-// as much as one.
+// cachedTransfers shares responses among the watchers of the same list, so that ten open browser tabs cost as much as
+// one.
 type cachedTransfers struct {
 	Transfers
 	mu sync.Mutex
-	// answers are the latest responses, by namespace and request.
+	// answers caches the latest responses by namespace and request.
 	answers map[string]*cachedAnswer
 }
 
-// cachedAnswer is returned to all callers until it is too old.
+// cachedAnswer is a response that is shared by all callers until it expires.
 type cachedAnswer struct {
 	at    time.Time
 	ask   sync.Once
@@ -56,7 +56,7 @@ func cachedCall[Req, Res any](
 	}
 	a := s.answer(caller.Namespace(ctx) + " " + string(message.ProtoReflect().Descriptor().Name()) + " " + string(text))
 	a.ask.Do(func() {
-		// Other callers wait for the response even if this caller is gone.
+		// Other callers may be waiting for the response, so ignore this caller's cancellation.
 		a.value, a.err = call(context.WithoutCancel(ctx), req)
 	})
 	return a.value.(*connect.Response[Res]), a.err

@@ -20,7 +20,7 @@ const (
 	listInterval = 10 * time.Second
 )
 
-// overview watches the summary of a cluster and, if there is a list, one of its pages.
+// overview watches the cluster summary and, if list is set, one page of transfers.
 type overview struct {
 	transfers Transfers
 	list      *pb.ListTransfersRequest
@@ -31,7 +31,7 @@ type overview struct {
 	read    time.Time
 }
 
-// follow is an endless [source].
+// follow is a [source] that polls until ctx is done or an error occurs.
 func (o *overview) follow(ctx context.Context, send func(string, proto.Message) error) error {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
@@ -47,7 +47,7 @@ func (o *overview) follow(ctx context.Context, send func(string, proto.Message) 
 	}
 }
 
-// poll sends what has changed.
+// poll sends the changes since the last poll.
 func (o *overview) poll(ctx context.Context, send func(string, proto.Message) error) error {
 	res, err := o.transfers.GetSummary(ctx, connect.NewRequest(&pb.GetSummaryRequest{}))
 	if err != nil {

@@ -52,7 +52,7 @@ func requestBody(procedure string, params url.Values) ([]byte, *errcode.Error) {
 	return body, nil
 }
 
-// methodOf returns the method of a procedure.
+// methodOf returns the method descriptor for a procedure.
 func methodOf(procedure string) protoreflect.MethodDescriptor {
 	name := protoreflect.FullName(strings.ReplaceAll(strings.TrimPrefix(procedure, "/"), "/", "."))
 	found, err := protoregistry.GlobalFiles.FindDescriptorByName(name)
@@ -62,8 +62,7 @@ func methodOf(procedure string) protoreflect.MethodDescriptor {
 	return found.(protoreflect.MethodDescriptor)
 }
 
-// fieldByName finds a field by its name in JSON or in the .proto file; "status" matches "statuses"
-// too.
+// fieldByName finds a field by its JSON or .proto name. It also tries the plural, so "status" matches "statuses".
 func fieldByName(fields protoreflect.FieldDescriptors, name string) protoreflect.FieldDescriptor {
 	for _, name := range []string{name, name + "s", name + "es"} {
 		if f := fields.ByJSONName(name); f != nil {
@@ -86,7 +85,7 @@ func fieldNames(fields protoreflect.FieldDescriptors) string {
 
 // parseValue converts the values of a parameter to the JSON value of a field.
 func parseValue(field protoreflect.FieldDescriptor, texts []string) (any, *errcode.Error) {
-	if field.Cardinality() == protoreflect.Repeated { // lists and maps: generated clients send an empty one as name=
+	if field.Cardinality() == protoreflect.Repeated { // generated clients send an empty list or map as name=
 		texts = slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == "" })
 	}
 	switch {

@@ -18,11 +18,11 @@ import (
 // Prefix begins all paths of this package.
 const Prefix = "/v1/"
 
-// Config has the handlers and functions that this package needs.
+// Config holds the dependencies of the REST handler.
 type Config struct {
 	// Calls serves the methods of the API.
 	Calls http.Handler
-	// Authorize lets only the callers who may call a procedure reach next.
+	// Authorize wraps next so that it serves only callers who may call the procedure.
 	Authorize func(procedure string, next http.Handler) http.Handler
 	// Transfers provides the transfers that can be watched.
 	Transfers Transfers
@@ -30,16 +30,16 @@ type Config struct {
 	Completions Completions
 	// Entries calls send for each entry of a listing.
 	Entries func(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error
-	// Syncs is nil for a node that has none.
+	// Syncs is nil if the node does not support syncs.
 	Syncs Syncs
 	// Failure converts an error of Transfers to an API error.
 	Failure func(ctx context.Context, method string, err error) *connect.Error
 }
 
-// route is a path and the method that it stands for.
+// route maps a URL path to an API method.
 type route struct {
 	path, procedure string
-	// field is the request field that gets the last part of the path, or "" for a list.
+	// field is the request field that receives the path parameter, or "" for a list.
 	field string
 }
 
@@ -129,7 +129,7 @@ func (g get) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // Route describes a GET route for the OpenAPI document.
 type Route struct {
-	// Path may hold one field of the request in braces.
+	// Path may contain the name of one request field in braces.
 	Path string
 	// Procedure is the method of the API that the route calls.
 	Procedure string

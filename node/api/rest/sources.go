@@ -25,7 +25,7 @@ func errNoSyncs() *errcode.Error {
 	return errcode.Errorf(errcode.Path, "syncs are not available on this node")
 }
 
-// syncRun returns the source for the run of a sync that was requested last.
+// syncRun returns the source for a sync's most recently requested run.
 func (g get) syncRun(name string) (source, *errcode.Error) {
 	if g.Syncs == nil {
 		return nil, errNoSyncs()
@@ -59,7 +59,7 @@ type Completions interface {
 	GetCompletionGroup(context.Context, *connect.Request[pb.GetCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error)
 }
 
-// completion returns the source for a completion group, which ends with the group.
+// completion returns the source for a completion group. The source ends when the group finishes.
 func (g get) completion(id string) source {
 	return func(ctx context.Context, send func(string, proto.Message) error) error {
 		ticker := time.NewTicker(pollInterval)
@@ -92,8 +92,7 @@ func hasEnded(g *pb.CompletionGroup) bool {
 
 // entries returns the source for a listing: one message for each entry.
 func (g get) entries(r *http.Request, body []byte) (source, *errcode.Error) {
-	// Unlike other routes, this route makes the node contact a server, so no foreign page may call
-	// it.
+	// Unlike other routes, this one makes the node contact a server, so cross-origin requests are rejected.
 	if http.NewCrossOriginProtection().Check(rpcRequest(r, g.route.procedure, body)) != nil {
 		return nil, errcode.Errorf(errcode.Origin, "cross-origin requests are not allowed")
 	}

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// KeepAliveInterval is how often a quiet stream sends something that its reader ignores, because proxies and
-	// browsers close silent ones.
+	// KeepAliveInterval is how often an idle stream sends a keep-alive, because proxies and browsers close idle
+	// connections.
 	KeepAliveInterval = 15 * time.Second
-	// BufferingHeader with the value "no" keeps nginx from holding back the messages of a stream.
+	// BufferingHeader, when set to "no", stops nginx from buffering a stream's messages.
 	BufferingHeader = "X-Accel-Buffering"
 	// writeTimeout is how long a client may go without reading.
 	writeTimeout = time.Minute
@@ -30,8 +30,8 @@ type stream struct {
 	control *http.ResponseController
 	format  format
 	begun   bool
-	// list means that the stream may end without a further line. The spaces of keepAlive would then be a last line that
-	// is not JSON, so the line break after each message is held back, in the field held.
+	// list is set if the stream may end without another line. Keep-alive spaces would then form a last line that is not
+	// valid JSON, so the newline after each message is deferred in held.
 	list bool
 	held string
 }
@@ -71,7 +71,7 @@ func (s *stream) run(ctx context.Context, from source) error {
 		}
 		if err != nil {
 			cancel()
-			for range messages { // wait until the source has ended
+			for range messages { // wait for the source to finish
 			}
 			return err
 		}
@@ -99,7 +99,7 @@ func (s *stream) write(message []byte) error {
 	return s.send(text)
 }
 
-// keepAlive sends a comment, or a space that becomes part of a line. An empty line would break readers that
+// keepAlive sends an SSE comment, or a space that becomes part of a JSON line. An empty line would break clients that
 // parse each line as JSON.
 func (s *stream) keepAlive() error {
 	switch {
@@ -128,7 +128,7 @@ func (s *stream) send(text string) error {
 	return s.control.Flush()
 }
 
-// end completes the stream. It tells browsers so, which would reconnect otherwise.
+// end completes the stream. For server-sent events it sends an end event, because browsers would otherwise reconnect.
 func (s *stream) end() error {
 	if s.format == formatEvents {
 		return s.send("event: end\ndata: {}\n\n")
@@ -155,7 +155,7 @@ func (s *stream) sendHeld() error {
 	return s.send(s.held)
 }
 
-// explain returns the API's message for an error.
+// explain converts a Connect error to the API's error message.
 func explain(e *connect.Error) *pb.Error {
 	for _, detail := range e.Details() {
 		if value, err := detail.Value(); err == nil {

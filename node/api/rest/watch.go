@@ -22,12 +22,12 @@ import (
 type Transfers interface {
 	GetSummary(context.Context, *connect.Request[pb.GetSummaryRequest]) (*connect.Response[pb.Summary], error)
 	ListTransfers(context.Context, *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error)
-	// Follow sends nil, then the current state of each transfer, then each change, until all
-	// transfers have ended or send fails.
+	// Follow sends nil, then the current state of each transfer, then each change, until all transfers finish or send
+	// fails.
 	Follow(ctx context.Context, ids []string, send func(*pb.WatchTransfersResponse) error) error
 }
 
-// watchParam asks for a stream of lines.
+// watchParam is the query parameter that requests a stream of JSON lines.
 const watchParam = "watch"
 
 // format is the format of a response.
@@ -79,7 +79,7 @@ func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte
 		err = connect.NewErrorWriter().Write(w, r, g.Failure(r.Context(), method, err))
 	}
 	if err != nil {
-		panic(http.ErrAbortHandler) // a proxy that has only been slow would take the stream for complete
+		panic(http.ErrAbortHandler) // otherwise a slow proxy would consider the stream complete
 	}
 }
 
@@ -99,7 +99,7 @@ func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
 	case godwitv1connect.TransferServiceListTransfersProcedure:
 		list := &pb.ListTransfersRequest{}
 		e := translate.ReadJSON(body, list)
-		if list.GetAllNamespaces() { // all watchers of a namespace share their responses
+		if list.GetAllNamespaces() { // responses are cached per namespace
 			return nil, errcode.Invalid(errcode.Filter, "allNamespaces", "cannot watch transfers across all namespaces")
 		}
 		return (&overview{transfers: g.Transfers, list: list}).follow, e

@@ -12,8 +12,8 @@ import (
 // This file converts the parts of a transfer besides its request, such as its resolver and its
 // notifications.
 
-// fillAfter sets the fields of m that are not part of the transfer's request. It never includes the
-// secret of a webhook.
+// fillAfter sets the attention, history, notification and webhook fields of m, and its extra endpoints. It never
+// includes webhook secrets.
 func fillAfter(m *pb.Transfer, st *transfer.State) {
 	spec := &st.Spec
 	m.Notifications = fromNotifications(spec.Notifications)

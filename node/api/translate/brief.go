@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// ToBriefMessage is like [ToMessage] for a caller that shows totals. The message for an uneventful transfer
-// has only its id, status and sizes.
+// ToBriefMessage is like [ToMessage], but for callers that show only totals. If there is nothing notable about the
+// transfer, the message has only its id, status and sizes.
 func ToBriefMessage(view *record.View) *pb.Transfer {
 	st := &view.State
 	if !isUneventful(st) {
@@ -32,7 +32,7 @@ func ToBriefMessage(view *record.View) *pb.Transfer {
 	return m
 }
 
-// isUneventful reports whether a transfer has not begun, or has copied its content with nothing to remark.
+// isUneventful reports whether a transfer has not started yet, or completed with nothing notable to report.
 func isUneventful(st *transfer.State) bool {
 	if st.Err != nil || st.Restarts > 0 || st.Spec.Webhook != nil || st.Spec.Resolver.URL != "" {
 		return false
@@ -42,7 +42,7 @@ func isUneventful(st *transfer.State) bool {
 		return st.Attempts == 0 && st.Done() == 0 && st.WaitReason == "" && len(st.Pauses) == 0
 	case transfer.PhaseCompleted:
 		named := slices.ContainsFunc(st.Response.Headers, isDisposition)
-		// A repeated command needs the response to recognize a page that version 0.6.0 has saved.
+		// A repeated command needs the response to detect a web page saved by version 0.6.0.
 		mayBePage := st.Response.Page() && webpage.Applies(&st.Spec, st.Response.ContentType())
 		return !named && !mayBePage && !st.Skipped && !st.Spec.RemoveSource && st.Warning() == nil
 	default:

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// ToSelection returns a spec that has only a filter and a limit of connections.
+// ToSelection returns a spec with only a filter and a connection limit.
 func ToSelection(filter *pb.SyncFilter, connections int32) (spec plan.Spec, e *errcode.Error) {
 	if connections < 0 {
 		return spec, errcode.Invalid(errcode.Field, "connections", "number of connections must not be negative")
@@ -22,7 +22,7 @@ func ToSelection(filter *pb.SyncFilter, connections int32) (spec plan.Spec, e *e
 	return spec, e
 }
 
-// ToComparison returns the settings of a comparison, without its places.
+// ToComparison returns the settings for a comparison, without its source and destination.
 func ToComparison(m *pb.ComparePlacesRequest) (plan.Spec, *errcode.Error) {
 	spec, e := ToSelection(m.GetFilter(), m.GetConnections())
 	spec.SortFirst = m.GetSortFirst()
@@ -41,7 +41,7 @@ func ToComparison(m *pb.ComparePlacesRequest) (plan.Spec, *errcode.Error) {
 	return spec, e
 }
 
-// Differences adds findings to counts, and returns the messages for those that are differences.
+// Differences adds the findings to counts, and returns a message for each difference.
 func Differences(findings []check.Finding, counts *pb.ComparisonCounts) (differences []*pb.Difference) {
 	for _, f := range findings {
 		m := &pb.Difference{Path: validText(f.Path), RawPath: rawPath(f.Path)}

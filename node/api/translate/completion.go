@@ -17,8 +17,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// ToCompletionSpec reads and checks a requested completion group. An empty id and an empty webhook
-// secret are generated; made is the generated secret, or "".
+// ToCompletionSpec converts and validates a requested completion group. It generates the id and the webhook secret if
+// they are empty. made is the generated secret, or "".
 func (n Names) ToCompletionSpec(m *pb.CompletionGroup) (spec completion.Spec, made string, e *errcode.Error) {
 	if m == nil {
 		return spec, "", Missing("completionGroup")
@@ -57,7 +57,7 @@ func (n Names) ToCompletionSpec(m *pb.CompletionGroup) (spec completion.Spec, ma
 	return spec, made, CompletionField(e)
 }
 
-// toTaskSpec reads the task of a group, nil for none.
+// toTaskSpec returns the group's task, or nil if it has none.
 func (n Names) toTaskSpec(m *pb.CompletionGroup, group string) (*task.Spec, string, *errcode.Error) {
 	if e := oneTask(m); e != nil {
 		return nil, "", e
@@ -92,7 +92,7 @@ func (n Names) toTaskSpec(m *pb.CompletionGroup, group string) (*task.Spec, stri
 	return &spec, made, taskField(e)
 }
 
-// taskField renames the field of an error about a task to its name in the request.
+// taskField rewrites the field name in a task error to its path in the request.
 func taskField(e *errcode.Error) *errcode.Error {
 	if e == nil {
 		return nil
@@ -106,7 +106,7 @@ func taskField(e *errcode.Error) *errcode.Error {
 	return WithField(&named, templateParent)
 }
 
-// oneTask refuses a second task. The error names the extra field.
+// oneTask returns an error if the group has more than one task. The error names the extra field.
 func oneTask(m *pb.CompletionGroup) *errcode.Error {
 	field := ""
 	switch {
@@ -123,15 +123,14 @@ func oneTask(m *pb.CompletionGroup) *errcode.Error {
 // secretSize is the number of random bytes in a generated secret.
 const secretSize = 32
 
-// NewSecret generates a secret in the format of Standard Webhooks.
+// NewSecret generates a secret in the Standard Webhooks format.
 func NewSecret() string {
 	key := make([]byte, secretSize)
 	_, _ = rand.Read(key) // it never fails
 	return task.NewSecret(key)
 }
 
-// CompletionField renames the field of an error to its path in a request that creates a completion
-// group.
+// CompletionField rewrites an error's field name to its path in a CreateCompletionGroup request.
 func CompletionField(e *errcode.Error) *errcode.Error {
 	return fieldOf(e, (*pb.CompletionGroup)(nil), "completionGroup", nil)
 }
@@ -181,7 +180,7 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 	return m
 }
 
-// showTask sets the field for the kind of the group's task, which is one of three.
+// showTask sets the Webhook, Exec or Submit field, depending on the kind of the group's task.
 func showTask(m *pb.CompletionGroup, spec *task.Spec) {
 	if spec == nil {
 		return

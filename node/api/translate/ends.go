@@ -11,8 +11,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// directionOf returns the direction that a request names, or else the direction that its
-// destination implies.
+// directionOf returns the request's explicit direction, or else the direction implied by its destination.
 func directionOf(m *pb.Transfer) request.Direction {
 	return request.Direction(Word(m.GetDirection(), string(request.DirectionTo(place.Of(m.GetDestination().GetUrl())))))
 }
@@ -69,7 +68,7 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	return e
 }
 
-// repeatsProxy reports whether an end in S3 only names the proxy of the settings that apply to it anyway.
+// repeatsProxy reports whether an S3 endpoint only repeats the proxy from n, which applies to it anyway.
 func repeatsProxy(end *pb.Endpoint, n *pb.Network) bool {
 	sameProxy := n.GetProxy() != "" && n.GetProxy() == end.GetNetwork().GetProxy()
 	return sameProxy && place.SchemeOf(end.GetUrl()).S3 && len(end.GetHeaders()) == 0
@@ -80,7 +79,8 @@ func toConnection(c connection, parent string) ([]place.Header, place.Network, *
 	return toHeaders(c.GetHeaders()), network, WithField(e, parent)
 }
 
-// refuseConnections refuses headers, network settings, limits and accounts in endpoints that cannot have their own.
+// refuseConnections rejects headers, network settings, limits and accounts on endpoints other than the source and
+// destination.
 func refuseConnections(m *pb.Transfer) *errcode.Error {
 	const why = "headers, network, host limits, remote and S3 settings can only be set on source and destination"
 	hasOwn := func(m *pb.Endpoint) bool {
@@ -103,7 +103,7 @@ func refuseConnections(m *pb.Transfer) *errcode.Error {
 	return nil
 }
 
-// withSettings gives an endpoint, which may be nil, the settings of an end that are no secret. It returns the endpoint.
+// withSettings copies the non-secret settings of end to m, which may be nil, and returns m.
 func withSettings(m *pb.Endpoint, end place.End) *pb.Endpoint {
 	if m != nil {
 		m.HostLimits = fromHostLimits(hostlimit.Limits(end.HostLimits))

@@ -16,7 +16,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// ToLocation returns the location of a file or folder that a request names in a field.
+// ToLocation converts a request's endpoint to the location of a file or folder. field is the endpoint's name, for
+// errors.
 func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error) {
 	if e := refuseHiddenQuery(field, m); e != nil {
 		return backend.Location{}, e
@@ -41,8 +42,7 @@ func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error)
 	return at, WithField(e, field+".")
 }
 
-// EntryMessage returns the message for an entry of a listing. The argument failure is the error for
-// this entry, or nil.
+// EntryMessage returns the message for a listing entry. failure is the entry's error, or nil.
 func EntryMessage(info backend.Info, failure error) *pb.Entry {
 	m := &pb.Entry{Path: validText(info.Path), RawPath: rawPath(info.Path), Dir: info.Dir}
 	if failure != nil {
@@ -60,7 +60,7 @@ func EntryMessage(info backend.Info, failure error) *pb.Entry {
 	return m
 }
 
-// PlannedEntry is like EntryMessage, but has all that [ToInfo] needs to restore the version.
+// PlannedEntry is like EntryMessage, but includes everything that [ToInfo] needs to identify the file's version.
 func PlannedEntry(info backend.Info, failure error) *pb.Entry {
 	m := EntryMessage(info, failure)
 	if m.GetModTime() != nil {
@@ -90,7 +90,7 @@ func ToInfo(m *pb.Entry) backend.Info {
 	return info
 }
 
-// rawPath returns the bytes of a path that a string of a message cannot hold, and nil for any other path.
+// rawPath returns the bytes of a path that is not valid UTF-8, and nil for any other path.
 func rawPath(path string) []byte {
 	if utf8.ValidString(path) {
 		return nil

@@ -22,8 +22,8 @@ import (
 	"godwit/transfer/warm"
 )
 
-// These mappings copy the fields that have the tag "api" or "option". A secret has neither, unless its
-// mapping is used only for requests.
+// These mappings copy the fields tagged "api" or "option". Secret fields have neither tag, unless their mapping is used
+// only for requests.
 var (
 	transferFields     = protofield.New[request.Spec, pb.Transfer](protofield.API)
 	uploadFields       = protofield.New[request.Outgoing, pb.Upload](protofield.API)
@@ -34,14 +34,14 @@ var (
 	groupFields        = protofield.New[group.Spec, pb.Group](protofield.API)
 	warmFields         = protofield.New[warm.Spec, pb.WarmSet](protofield.API)
 
-	// Only for requests.
+	// These are used only for requests.
 	networkFields      = protofield.New[place.Network, pb.Network](protofield.API)
 	presignedFields    = protofield.New[request.Presigned, pb.Presigned](protofield.API)
 	remoteSecretFields = protofield.New[remote.Secret, pb.RemoteSecret](protofield.API)
 )
 
-// refuseOutputOnly refuses fields that only the server sets. Parent is the path of the message in
-// the request.
+// refuseOutputOnly returns an error if any of the named output-only fields is set. parent is the message's path in the
+// request.
 func refuseOutputOnly(m proto.Message, parent string, names ...protoreflect.Name) *errcode.Error {
 	msg := m.ProtoReflect()
 	for _, name := range names {
@@ -52,12 +52,12 @@ func refuseOutputOnly(m proto.Message, parent string, names ...protoreflect.Name
 	return nil
 }
 
-// Missing returns the error for a required message that a request lacks.
+// Missing returns the error for a missing required field.
 func Missing(field string) *errcode.Error {
 	return &errcode.Error{Code: errcode.JSON, Field: field, Message: "is required"}
 }
 
-// knownWord refuses an enum number that has no name. Such numbers occur only in binary messages.
+// knownWord rejects unknown enum numbers. They occur only in binary messages.
 func knownWord(value protoreflect.Enum, field string) *errcode.Error {
 	if value.Number() != 0 && !Named(value) {
 		return &errcode.Error{Code: errcode.Enum, Field: field, Message: "unknown value"}
@@ -65,8 +65,8 @@ func knownWord(value protoreflect.Enum, field string) *errcode.Error {
 	return nil
 }
 
-// checkValues refuses the unknown enum numbers and the overlong durations among the fields of a message, which
-// a mapping would read as other values. Parent is the path of the message in the request.
+// checkValues rejects unknown enum numbers and out-of-range durations in a message's fields, which a mapping would
+// silently convert to other values. parent is the message's path in the request.
 func checkValues(m proto.Message, parent string) (e *errcode.Error) {
 	m.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		path := parent + "." + field.JSONName()
@@ -106,7 +106,7 @@ func fieldOf(e *errcode.Error, m proto.Message, parent string, elsewhere map[str
 	return &renamed
 }
 
-// warnings returns a list with the warning w, which may be nil.
+// warnings returns a list that contains only w, or nil if w is nil.
 func warnings(w *errcode.Error) []*pb.Error {
 	if w == nil {
 		return nil
@@ -142,5 +142,5 @@ func ErrorMessage(e *errcode.Error) *pb.Error {
 	return m
 }
 
-// ErrorIn is [ErrorMessage] for an error that may name records of the namespace ns.
+// ErrorIn is like [ErrorMessage], but first converts qualified ids in the namespace ns to plain ids.
 func ErrorIn(ns string, e *errcode.Error) *pb.Error { return ErrorMessage(namespace.PlainError(ns, e)) }

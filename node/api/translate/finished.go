@@ -25,8 +25,8 @@ func FinishedMember(member *record.View) ([]byte, error) {
 	return JSONCodec("json").Marshal(ToMessage(member))
 }
 
-// FinishedSummary is like Finished, but omits the members. "transfersUrl" is the URL at which they
-// can be listed page by page. Address is the URL of the API.
+// FinishedSummary is like Finished, but omits the members. Instead, "transfersUrl" is the URL at which they can be
+// listed page by page. address is the API's base URL.
 func FinishedSummary(c actors.Completion, address string) ([]byte, error) {
 	group, err := JSONCodec("json").Marshal(ToCompletion(c))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// ToGroupSpec reads and checks a requested group.
+// ToGroupSpec converts and validates a requested group.
 func ToGroupSpec(m *pb.Group) (group.Spec, *errcode.Error) {
 	if m == nil {
 		return group.Spec{}, Missing("group")
@@ -28,12 +28,12 @@ func ToGroupSpec(m *pb.Group) (group.Spec, *errcode.Error) {
 	return spec, GroupField(e)
 }
 
-// GroupField renames the field of an error to its path in a request that creates a group.
+// GroupField rewrites an error's field name to its path in a CreateGroup request.
 func GroupField(e *errcode.Error) *errcode.Error {
 	return fieldOf(e, (*pb.Group)(nil), "group", map[string]string{"id": "name"})
 }
 
-// ToGroupChange reads the requested changes, and checks them like the settings of a new group.
+// ToGroupChange converts the requested changes, and validates them like the settings of a new group.
 func ToGroupChange(m *pb.UpdateGroupRequest) (group.Change, *errcode.Error) {
 	if e := knownWord(m.GetBehavior(), "behavior"); e != nil {
 		return group.Change{}, e
@@ -54,7 +54,7 @@ func ToGroupChange(m *pb.UpdateGroupRequest) (group.Change, *errcode.Error) {
 	return change, nil
 }
 
-// ToMove reads the new position of a member.
+// ToMove converts a request to move a group member to a new position.
 func ToMove(m *pb.MoveTransferRequest) (group.Move, *errcode.Error) {
 	if e := request.CheckID(m.GetId()); e != nil {
 		return group.Move{}, e

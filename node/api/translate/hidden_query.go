@@ -12,7 +12,7 @@ import (
 // RedactedEndpoint returns the endpoint for a URL without its query, which may be a secret.
 func RedactedEndpoint(url string) *pb.Endpoint { return shortened(url, place.RedactLocation(url)) }
 
-// shortened returns the endpoint for the shown part of a URL, and marks it if that part lacks the query.
+// shortened returns an endpoint for shown, the redacted form of url. It sets QueryHidden if the query was removed.
 func shortened(url, shown string) *pb.Endpoint {
 	m := &pb.Endpoint{Url: shown}
 	if strings.Contains(url, "?") && !strings.Contains(shown, "?") {
@@ -30,8 +30,8 @@ func refuseHiddenQueries(m *pb.Transfer) *errcode.Error {
 	)
 }
 
-// refuseHiddenQuery refuses endpoints that were read from a response and still lack their query. Otherwise a
-// program that repeats the download of /file?id=7 would get the content of /file.
+// refuseHiddenQuery rejects endpoints that were copied from a response with their query redacted. Otherwise a program
+// that repeats the download of /file?id=7 would get the content of /file.
 func refuseHiddenQuery(field string, endpoints ...*pb.Endpoint) *errcode.Error {
 	for _, m := range endpoints {
 		if m.GetQueryHidden() && !strings.Contains(m.GetUrl(), "?") {
@@ -42,8 +42,8 @@ func refuseHiddenQuery(field string, endpoints ...*pb.Endpoint) *errcode.Error {
 	return nil
 }
 
-// RejectRedactedURL refuses a new URL for a transfer if it is the stored URL as responses show it. An update has
-// no endpoint that could carry the mark.
+// RejectRedactedURL rejects a transfer's new URL if it is the redacted form of the stored URL. An update request has no
+// endpoint that could carry the QueryHidden flag.
 func RejectRedactedURL(url, stored string) error {
 	if shown := RedactedEndpoint(stored); !shown.GetQueryHidden() || shown.GetUrl() != url {
 		return nil

@@ -12,9 +12,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// JSONCodec is the API's JSON codec, and its value is the codec's name for Connect. Fields with default
-// values are written, and unknown fields are refused. Except for the messages of client streams,
-// requests have already passed [CheckJSON], which names the fault.
+// JSONCodec is the API's JSON codec; its value is the codec name for Connect. It emits fields with default values and
+// rejects unknown fields. Except for client stream messages, requests have already passed [CheckJSON], which reports
+// detailed errors.
 type JSONCodec string
 
 // Name implements [connect.Codec].
@@ -64,7 +64,7 @@ func ReadJSON(data []byte, m proto.Message) *errcode.Error {
 
 func decodeJSON(data []byte, m proto.Message) *errcode.Error {
 	if protojson.Unmarshal(data, m) != nil {
-		return refusedJSON("", "request does not match the API schema") // the cause would repeat what the client sent
+		return refusedJSON("", "request does not match the API schema") // protojson's error would echo the client's input
 	}
 	return nil
 }

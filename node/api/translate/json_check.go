@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxDepth bounds the nesting of messages. The API's messages need five levels.
+// maxDepth is the maximum nesting depth of messages. The API's messages need five levels.
 const maxDepth = 32
 
 // valueCodes are the error codes of fields that have a specific code for invalid values. All other
@@ -40,9 +40,8 @@ var valueCodes = map[protoreflect.FullName]errcode.Code{
 	"godwit.v1.ReadTransferRequest.offset":       errcode.SizeInvalid,
 }
 
-// CheckJSON checks that data is one JSON object that exactly fits the message md. protojson alone would
-// accept numbers in odd notations, and its errors contain values. The errors of Check name the
-// field, never its value.
+// CheckJSON checks that data is a single JSON object that strictly matches the message md. protojson alone would accept
+// numbers in unusual notations, and its errors contain values. CheckJSON's errors name the field, never its value.
 func CheckJSON(data []byte, md protoreflect.MessageDescriptor) *errcode.Error {
 	switch {
 	case len(data) == 0:
@@ -123,10 +122,10 @@ func fieldNamed(md protoreflect.MessageDescriptor, key string) protoreflect.Fiel
 	return md.Fields().ByTextName(key)
 }
 
-// wrappers are the fields that callers tend to leave out, writing their content one level too high.
+// wrappers are the message fields that callers often omit, putting their content one level too high.
 var wrappers = []protoreflect.Name{"transfer", "sync", "template", "filter", "warm_set", "download", "remote", "group", "completion_group"}
 
-// placeAdvice returns the end of a message that says where an unknown key belongs, or "".
+// placeAdvice returns an error message suffix that says where an unknown key belongs, or "".
 func placeAdvice(md protoreflect.MessageDescriptor, path, key string) string {
 	if fieldNamed(md, key) != nil {
 		return "; it belongs in " + path
@@ -148,7 +147,7 @@ func (c *jsonChecker) key(path string) (string, *errcode.Error) {
 	if e != nil {
 		return "", e
 	}
-	// Inside an object the decoder yields only strings here.
+	// Object keys are always strings.
 	key, _ := token.(string)
 	return key, nil
 }
@@ -290,7 +289,7 @@ func isFieldMask(fd protoreflect.FieldDescriptor) bool {
 	return fd.Message().FullName() == "google.protobuf.FieldMask"
 }
 
-// fieldMask accepts names of fields as JSON writes them, separated by commas.
+// fieldMask accepts a comma-separated list of JSON field names.
 func fieldMask(token json.Token) string {
 	text, isString := token.(string)
 	if !isString || !chars.Only(text, ",.") {
@@ -303,7 +302,7 @@ func isDuration(fd protoreflect.FieldDescriptor) bool {
 	return fd.Message() != nil && fd.Message().FullName() == "google.protobuf.Duration"
 }
 
-// durationPattern is how the JSON mapping of protobuf writes a duration.
+// durationPattern matches a duration in the protobuf JSON format.
 var durationPattern = lazyregexp.New(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]{1,9})?s$`)
 
 // duration accepts a number of seconds followed by "s". Eleven digits are more than any field
@@ -315,7 +314,7 @@ func duration(token json.Token) string {
 	return ""
 }
 
-// integer accepts a whole decimal number, or a string of one.
+// integer accepts a decimal integer, as a JSON number or a string.
 func integer(token json.Token, bits int) string {
 	text := ""
 	switch t := token.(type) {
@@ -346,7 +345,7 @@ func join(path, name string) string {
 	return path + "." + name
 }
 
-// shown makes an unknown key safe to include in an error.
+// shown truncates and escapes an unknown key for use in an error message.
 func shown(key string) string {
 	const most = 40
 	if len(key) > most {

@@ -47,7 +47,7 @@ func ToMessage(view *record.View) *pb.Transfer {
 	return m
 }
 
-// end returns the message for one end of a transfer, or nil for the source of a form.
+// end returns the redacted endpoint for a URL, or nil if it is empty, as for the source of a form upload.
 func end(url string) *pb.Endpoint {
 	if url == "" {
 		return nil
@@ -108,7 +108,7 @@ func progress(view *record.View) *pb.Progress {
 	st := &view.State
 	p := &pb.Progress{
 		BytesDone: st.Done(),
-		// For a transfer that is not running, only the record has the count.
+		// If the transfer is not running, the count is only in the stored state.
 		BytesOnWire:   max(view.OnWire, st.OnWire),
 		Restarts:      int32(st.Restarts),
 		Generation:    int32(st.Gen.Number),
@@ -173,8 +173,8 @@ func checksums(st *transfer.State) *pb.Checksums {
 	return out
 }
 
-// moment converts a time to a timestamp, or to nil for the zero time. It also returns nil for a year that JSON cannot
-// express, which a server may report.
+// moment converts a time to a timestamp. It returns nil for the zero time, and for years that JSON cannot represent,
+// which a server may report.
 func moment(t time.Time) *timestamppb.Timestamp {
 	if year := t.UTC().Year(); t.IsZero() || year < 1 || year > 9999 {
 		return nil
@@ -186,7 +186,7 @@ func moment(t time.Time) *timestamppb.Timestamp {
 // 0 (unspecified) means that a newer version wrote the record.
 func enumValue[E ~int32](values map[string]int32, name string) E { return E(values[name]) }
 
-// nonzero returns the value of an optional field that is omitted if v is the zero value.
+// nonzero returns a pointer to v for an optional field, or nil if v is the zero value.
 func nonzero[T comparable](v T) *T {
 	var zero T
 	if v == zero {

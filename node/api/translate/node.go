@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// ToNode returns the API message for a member.
+// ToNode returns the API message for a cluster member.
 func ToNode(n actors.NodeStatus) *pb.Node {
 	m := &pb.Node{
 		Name:        n.Name,
@@ -55,7 +55,7 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 	return m
 }
 
-// ToRateHistory returns the API message for past rates, or nil if nothing has moved.
+// ToRateHistory returns the API message for a rate history, or nil if no data was transferred.
 func ToRateHistory(h actors.RateHistory) *pb.RateHistory {
 	if h.Rates == nil {
 		return nil
@@ -95,7 +95,7 @@ func limit(rate int64) *int64 {
 	return &rate
 }
 
-// toHostLimits reads and checks limits, which may be nil. Parent is the path of the message that has them.
+// toHostLimits converts and validates host limits, which may be nil. parent is the path of the enclosing message.
 func toHostLimits(m *pb.HostLimits, parent string) (place.HostLimits, *errcode.Error) {
 	limits := hostlimit.Limits{Connections: int(m.GetConnections()), RequestRate: m.GetRequestRate()}
 	if err := limits.Validate(); err != nil {
@@ -104,7 +104,7 @@ func toHostLimits(m *pb.HostLimits, parent string) (place.HostLimits, *errcode.E
 	return place.HostLimits(limits), nil
 }
 
-// fromHostLimits returns the message for valid limits, or nil if none is stated.
+// fromHostLimits returns the message for valid limits, or nil if none are set.
 func fromHostLimits(l hostlimit.Limits) *pb.HostLimits {
 	if l == (hostlimit.Limits{}) {
 		return nil

@@ -12,17 +12,17 @@ import (
 	"godwit/transfer/request"
 )
 
-// logChannel is the channel that every node has.
+// logChannel is the built-in notification channel.
 const logChannel = "log"
 
-// Names reports whether a node's configuration has a task command or a notification channel with a
-// given name. A nil function means none. The channel "log" always exists.
+// Names checks task command and notification channel names against the node's configuration. A nil function means that
+// there are none. The channel "log" always exists.
 type Names struct {
 	Commands, Channels func(name string) bool
 }
 
-// ToNotifications reads notifications. Their texts are validated later, with the object that they
-// belong to. Parent is their JSON path in the request.
+// ToNotifications converts notifications. Their texts are validated later, together with the object that they belong
+// to. parent is their JSON path in the request.
 func (n Names) ToNotifications(in []*pb.Notification, parent string) ([]request.Notification, *errcode.Error) {
 	var out []request.Notification
 	for i, m := range in {
@@ -48,8 +48,8 @@ func fromNotifications(in []request.Notification) []*pb.Notification {
 	return out
 }
 
-// toDuration returns 0 for an absent duration. A duration that overflows is refused, because it
-// would silently become the maximum duration.
+// toDuration converts a duration, returning 0 if it is absent. It rejects a duration that overflows, because it would
+// silently become the maximum duration.
 func toDuration(m *durationpb.Duration, field string) (time.Duration, *errcode.Error) {
 	if m == nil {
 		return 0, nil
@@ -61,7 +61,7 @@ func toDuration(m *durationpb.Duration, field string) (time.Duration, *errcode.E
 	return d, nil
 }
 
-// span returns the message for a duration, or nil if there is no duration.
+// span returns the message for a duration, or nil if it is zero.
 func span(d time.Duration) *durationpb.Duration {
 	if d == 0 {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/remote"
 )
 
-// ToAccount reads the account of an endpoint.
+// ToAccount returns an endpoint's account.
 func ToAccount(m *pb.Endpoint) place.Account {
 	return place.Account{Remote: m.GetRemote(), S3: s3Fields.Value(m.GetS3())}
 }
@@ -31,7 +31,7 @@ func fromS3(s place.S3) *pb.S3Settings {
 	return s3Fields.Message(new(s))
 }
 
-// ToRemote reads a remote. Its values are checked by [remote.Remote.Normalize].
+// ToRemote converts a remote from its API message. Its values are validated by [remote.Remote.Normalize].
 func ToRemote(m *pb.Remote) (remote.Remote, *errcode.Error) {
 	if m == nil {
 		return remote.Remote{}, Missing("remote")
@@ -63,7 +63,7 @@ func FromRemote(r remote.Remote) *pb.Remote {
 	return m
 }
 
-// copyRemoteField copies the field with a path of an update mask, and reports whether that field can be changed.
+// copyRemoteField copies the field selected by an update mask path, and reports whether that field can be updated.
 func copyRemoteField(to, from *remote.Remote, path string) bool {
 	if path == "secret" {
 		to.Secret = from.Secret
@@ -91,8 +91,8 @@ func ToRemoteChange(m *pb.UpdateRemoteRequest) (func(*remote.Remote), *errcode.E
 	}, e
 }
 
-// InRemote sets an endpoint to a place in a remote, after checking that the remote allows it. An
-// endpoint without the field remote has a URL of the form NAME:PATH.
+// InRemote resolves an endpoint to a location in a remote, and checks that the remote allows the access. If the
+// endpoint's remote field is not set, its URL has the form NAME:PATH.
 func InRemote(m *pb.Endpoint, r *remote.Remote, write bool) (*pb.Endpoint, *errcode.Error) {
 	url := m.GetUrl()
 	if name, path, ok := remote.Cut(url); ok && name == r.Name {

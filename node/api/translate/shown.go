@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// fillShown sets the fields that follow from other fields. Commands call the functions below instead
-// of reading these fields, which requests lack.
+// fillShown sets the derived fields. Requests do not have these fields, so the CLI calls the functions below instead of
+// reading them.
 func fillShown(m *pb.Transfer) {
 	m.Kind = new(Kind(m))
 	if file := DestinationFile(m); file != m.GetDestination().GetUrl() {

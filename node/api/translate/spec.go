@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// outputOnly are the fields of a transfer that only the server sets. Those of [fillShown] are ignored
-// instead: an older client that submits a copy of a transfer does not know that it must clear them.
+// outputOnly lists the transfer fields that only the server may set. The fields set by [fillShown] are ignored instead
+// of rejected, because an older client that resubmits a transfer does not know to clear them.
 var outputOnly = []protoreflect.Name{
 	"status", "pause_reasons", "progress", "owner", "attempts", "response", "error",
 	"create_time", "update_time", "etag", "skipped", "retry_time", "wait_reason", "finish_time", "source_user_key",
@@ -23,8 +23,8 @@ var outputOnly = []protoreflect.Name{
 	"namespace",
 }
 
-// ToSpec reads a requested transfer. It refuses only input that a Spec cannot express;
-// request.Normalize validates the values.
+// ToSpec converts a requested transfer. It rejects only input that a Spec cannot represent; request.Normalize validates
+// the values.
 func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	var spec request.Spec
 	if e := ReadSpec(&spec, m); e != nil {
@@ -77,8 +77,8 @@ func ReadSpec(spec *request.Spec, m *pb.Transfer) *errcode.Error {
 	return readEnds(m, spec)
 }
 
-// expressible refuses fields that have no meaning in a request, and fields that this version cannot
-// honour, because ignoring them would mislead the caller.
+// expressible rejects fields that have no meaning in a request, and fields that this version does not support, because
+// ignoring them would mislead the caller.
 func expressible(m *pb.Transfer) *errcode.Error {
 	if e := refuseOutputOnly(m, "transfer", outputOnly...); e != nil {
 		return e
@@ -102,7 +102,7 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	return cmp.Or(knownWords(m), checkTotalRate(m), refuseHiddenQueries(m))
 }
 
-// maxTotalRate is the longest schedule in bytes.
+// maxTotalRate is the maximum length of a total rate schedule in bytes.
 const maxTotalRate = 4096
 
 // checkTotalRate validates the total rate and its key. request.Normalize cannot do that, because
@@ -150,7 +150,7 @@ func toNetwork(n *pb.Network) (place.Network, *errcode.Error) {
 	asked.SFTPMode = mode
 	checked := asked
 	if checked.Certificate == "" {
-		checked.Key = "" // of SSH, see request.Normalize
+		checked.Key = "" // an SSH key; see request.Normalize
 	}
 	return asked, network.Check(checked)
 }
@@ -165,8 +165,7 @@ func toSFTPMode(word, field string) (place.SFTPMode, *errcode.Error) {
 	return "", errcode.Invalid(errcode.Network, field, "invalid SFTP mode %.40q: expected auto, files or mailbox", word)
 }
 
-// specFields are the JSON paths, below the transfer, of the fields that request.Normalize names
-// differently.
+// specFields maps the field names used by request.Normalize to their JSON paths within a transfer, where they differ.
 var specFields = map[string]string{
 	"source":      "source.url",
 	"destination": "destination.url",
@@ -182,7 +181,7 @@ var specFields = map[string]string{
 	"form.parts":  "upload.form.parts.source.url",
 }
 
-// WithField renames the field of an error from its name in a spec to its name in a message.
+// WithField rewrites an error's field from its name in a spec to its path in a message.
 func WithField(e *errcode.Error, parent string) *errcode.Error {
 	if e == nil || e.Field == "" {
 		return e
@@ -195,7 +194,7 @@ func WithField(e *errcode.Error, parent string) *errcode.Error {
 	return &named
 }
 
-// Word returns the name of an enum value. For the zero value it returns the argument otherwise.
+// Word returns the name of an enum value, or otherwise if v is the zero value.
 func Word(v protoreflect.Enum, otherwise string) string {
 	if v.Number() == 0 {
 		return otherwise
@@ -211,7 +210,7 @@ func Named(v protoreflect.Enum) bool {
 	return v.Number() != 0 && v.Descriptor().Values().ByNumber(v.Number()) != nil
 }
 
-// toDeclared returns the declared digest in an algorithm other than SHA-256.
+// toDeclared returns the declared checksum, if it uses an algorithm other than SHA-256.
 func toDeclared(c *pb.Checksums) content.Checksum {
 	switch {
 	case c.GetSha512() != "":

@@ -17,9 +17,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// ToSyncSpec reads and normalizes the settings of a sync. If the webhook has no secret, it gets one
-// from secretOf, which is called with the name of the sync. The result made is that secret, or "".
-// The backends are those of the caller; their accounts are part of a derived name.
+// ToSyncSpec converts and normalizes a sync's settings. If the webhook has no secret, it gets one by calling secretOf
+// with the sync's name. made is that secret, or "". backends must be the caller's, because their accounts are part of a
+// derived sync name.
 func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(name string) string) (spec plan.Spec, made string, e *errcode.Error) {
 	if spec, e = n.readSync(m); e != nil {
 		return spec, "", e
@@ -35,7 +35,7 @@ func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(
 	return spec, made, nil
 }
 
-// readSync returns settings that are not normalized.
+// readSync converts a sync's settings without normalizing them.
 func (n Names) readSync(m *pb.Sync) (spec plan.Spec, e *errcode.Error) {
 	if m == nil {
 		return spec, Missing("sync")
@@ -107,7 +107,7 @@ func readSyncChecksums(m *pb.Sync, spec *plan.Spec) *errcode.Error {
 	return nil
 }
 
-// readSyncEnd reads the task and the notifications that follow the end of a run.
+// readSyncEnd converts the task and the notifications that are triggered when a run finishes.
 func (n Names) readSyncEnd(m *pb.Sync, spec *plan.Spec) (e *errcode.Error) {
 	if spec.Notifications, e = n.ToNotifications(m.GetNotifications(), "sync.notifications"); e != nil {
 		return e
@@ -129,7 +129,7 @@ func (n Names) readSyncEnd(m *pb.Sync, spec *plan.Spec) (e *errcode.Error) {
 	return nil
 }
 
-// SyncField renames the field of an error to its path in a request that creates a sync.
+// SyncField rewrites an error's field name to its path in a CreateSync request.
 func SyncField(e *errcode.Error) *errcode.Error {
 	field, inTemplate := strings.CutPrefix(e.Field, "template.")
 	if !inTemplate && !strings.HasPrefix(field, "source.") && !strings.HasPrefix(field, "destination.") {
@@ -144,10 +144,10 @@ func SyncField(e *errcode.Error) *errcode.Error {
 	return WithField(&inner, "sync.template.")
 }
 
-// ToSyncRules returns the rules by which a run of a requested sync selects its files, if it starts now.
+// ToSyncRules returns the file selection rules that a run of the requested sync would use if it started now.
 func ToSyncRules(m *pb.Sync) (*plan.Rules, *errcode.Error) {
 	m = proto.CloneOf(m)
-	m.Notifications = nil // only the node knows its channels
+	m.Notifications = nil // only the node can validate channel names
 	spec, e := Names{}.readSync(m)
 	if e == nil {
 		e = spec.NormalizeFilter()

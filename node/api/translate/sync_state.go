@@ -93,7 +93,7 @@ func ToSync(s *syncs.State, run *syncs.Run) *pb.Sync {
 	return m
 }
 
-// ToSyncRuns returns the summaries of the runs that a sync keeps.
+// ToSyncRuns returns summaries of a sync's retained runs.
 func ToSyncRuns(ns string, s *syncs.State) []*pb.SyncRun {
 	runs := s.KeptRuns()
 	all := make([]*pb.SyncRun, len(runs))
@@ -209,7 +209,7 @@ func syncSettings(spec *plan.Spec) *pb.Sync {
 	return m
 }
 
-// HiddenSettings returns the sorted names of the fields that are set, and that no response shows.
+// HiddenSettings returns the sorted names of the fields that are set but never included in responses.
 func HiddenSettings(spec *plan.Spec) (fields []string) {
 	t := &spec.Template
 	for field, set := range map[string]bool{
@@ -255,8 +255,8 @@ func ToSyncEntry(ns string, e *plan.Entry) *pb.SyncEntry {
 	return m
 }
 
-// SyncReasons says what a sync is doing or waiting for, the most important sentence first. The
-// limits are those that hold back the files of the run.
+// SyncReasons returns sentences that describe what a sync is doing or waiting for, most important first. limits lists
+// the limits that are delaying the run's files.
 func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	if s.BeingRemoved() {
 		return []string{"The sync is being deleted. It will be gone once its partial files are cleaned up."}
@@ -301,7 +301,8 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	return reasons
 }
 
-// failedBefore returns the run before an unfinished run if it has failed or is incomplete, and otherwise nil.
+// failedBefore returns the last finished real run if it failed or was incomplete and run is still unfinished. Otherwise
+// it returns nil.
 func failedBefore(s *syncs.State, run *syncs.Run) *syncs.Run {
 	i := slices.IndexFunc(s.Runs, func(r syncs.Run) bool { return r.Status.Ended() && !r.DryRun })
 	if i < 0 || run == nil || run.Status.Ended() {

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/task"
 )
 
-// WithFoldersOf returns a copy of the new values for a sync, with the folders of that sync.
+// WithFoldersOf returns a copy of values with the source and destination folders taken from spec.
 func WithFoldersOf(spec *plan.Spec, values *pb.Sync) *pb.Sync {
 	at := func(end place.End, given *pb.Endpoint) *pb.Endpoint {
 		return &pb.Endpoint{Url: end.URL(), Remote: end.Account.Remote, Headers: given.GetHeaders(), HostLimits: given.GetHostLimits()}
@@ -27,7 +27,8 @@ func WithFoldersOf(spec *plan.Spec, values *pb.Sync) *pb.Sync {
 	return m
 }
 
-// UpdateSyncSpec returns the normalized settings in which some fields have the values from [WithFoldersOf].
+// UpdateSyncSpec copies the listed fields from values into a copy of old, and normalizes the result. values must come
+// from [WithFoldersOf].
 func (n Names) UpdateSyncSpec(old *plan.Spec, values *pb.Sync, fields []string) (plan.Spec, *errcode.Error) {
 	if len(fields) == 0 {
 		return plan.Spec{}, Missing("updateMask")
@@ -45,7 +46,7 @@ func (n Names) UpdateSyncSpec(old *plan.Spec, values *pb.Sync, fields []string) 
 	return old.Updated(next, fields)
 }
 
-// WithProxyVariables returns the settings of a sync with other proxy variables.
+// WithProxyVariables returns a copy of a sync's settings with new proxy variables.
 func WithProxyVariables(old *plan.Spec, m *pb.Network) (*plan.Spec, error) {
 	variables, e := toNetwork(m)
 	if e != nil {
@@ -57,7 +58,7 @@ func WithProxyVariables(old *plan.Spec, m *pb.Network) (*plan.Spec, error) {
 	return &next, nil
 }
 
-// copySyncField copies the setting with a path of an update mask, and reports whether that setting can be changed.
+// copySyncField copies the setting selected by an update mask path, and reports whether that setting can be updated.
 func copySyncField(to, from *plan.Spec, path string) bool {
 	if set := syncSetters[path]; set != nil {
 		set(to, from)
@@ -69,8 +70,8 @@ func copySyncField(to, from *plan.Spec, path string) bool {
 	return protofield.Copy(to, from, protofield.API, path)
 }
 
-// syncSetters copy the settings that are not one tagged field. The folders and their network settings are missing,
-// because a change would send the stored logins to another server.
+// syncSetters copy the settings that do not map to a single tagged field. The folders and their network settings are
+// deliberately omitted, because changing them would send the stored credentials to another server.
 var syncSetters = map[string]func(to, from *plan.Spec){
 	"filter":        func(to, from *plan.Spec) { to.Filter = from.Filter },
 	"filter.files":  func(to, from *plan.Spec) { to.Filter.Files = from.Filter.Files },
@@ -105,7 +106,7 @@ var syncSetters = map[string]func(to, from *plan.Spec){
 	"template.total_rate":          setTotalRate,
 }
 
-// setTask replaces the task, or removes it if it is of the given kind.
+// setTask copies from's task if it has the given kind. Otherwise it removes to's task of that kind.
 func setTask(to, from *plan.Spec, kind task.Kind) {
 	switch {
 	case from.Task != nil && from.Task.Kind == kind:

@@ -70,7 +70,7 @@ func taskTarget(spec task.Spec) string {
 	return ""
 }
 
-// ToHook reads a webhook that a task calls; field is its name in the request.
+// ToHook converts a webhook to a task spec. field is its name in the request.
 func ToHook(m *pb.Webhook, field string) (task.Spec, *errcode.Error) {
 	spec := task.Spec{Kind: task.Webhook, URL: m.GetUrl(), Secret: m.GetSecret()}
 	if e := knownWord(m.GetFormat(), field+".format"); e != nil {
@@ -86,7 +86,7 @@ func ToHook(m *pb.Webhook, field string) (task.Spec, *errcode.Error) {
 	return spec, e
 }
 
-// ofTasksOnly reports whether a webhook has settings that only the webhooks of tasks support.
+// ofTasksOnly reports whether a webhook has settings that only task webhooks support.
 func ofTasksOnly(m *pb.Webhook) bool {
 	return len(m.GetHeaders()) > 0 || m.GetFormat() != 0 || m.GetSummary() || m.GetTimeout() != nil
 }

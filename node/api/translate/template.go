@@ -13,11 +13,11 @@ import (
 // templateParent is the path of the template in a request.
 const templateParent = "completionGroup.submit.transfer."
 
-// memberDestination is how a template names the whole destination of a member.
+// memberDestination is the template variable for a group member's full destination URL.
 const memberDestination = "{destination}"
 
-// toTemplate reads the template from which a transfer is created for each member. The template is
-// validated with the task. Group is the members' completion group.
+// toTemplate converts the template from which a transfer is created for each group member. The template is validated
+// later, with the task. group is the members' completion group.
 func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 	switch joins := m.GetCompletionGroup(); {
 	case m == nil:
@@ -36,7 +36,7 @@ func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 	return &spec, nil
 }
 
-// toTemplateSpec is [ToSpec] for a template of many transfers.
+// toTemplateSpec is like [ToSpec], but rejects the settings that a template cannot have.
 func toTemplateSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	switch {
 	case m.GetWebhook() != nil:
@@ -54,8 +54,7 @@ func inTemplate(e *errcode.Error, parent string) *errcode.Error {
 	return &named
 }
 
-// fromTemplate returns the API message for a template as it was requested, without possible
-// secrets.
+// fromTemplate returns the API message for a template as it was requested, with secrets redacted.
 func fromTemplate(spec *request.Spec) *pb.Transfer {
 	if spec == nil {
 		return nil
@@ -73,7 +72,7 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 	return m
 }
 
-// shownTemplate is [RedactedEndpoint] for a text that may begin with a variable.
+// shownTemplate is like [RedactedEndpoint], but the URL may begin with a template variable.
 func shownTemplate(url string) *pb.Endpoint {
 	rest, found := strings.CutPrefix(url, memberDestination)
 	if !found {

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// ToUpdate reads the requested changes of a transfer.
+// ToUpdate converts an update request to a transfer event.
 func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
 	ev := transfer.Update{
 		Source:        m.Url,
@@ -60,8 +60,8 @@ func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
 	return headerChange(m, ev)
 }
 
-// headerChange adds the changes of the headers. They are checked together with the existing headers
-// only when the update is applied.
+// headerChange adds the requested header changes to ev. They are validated together with the existing headers only when
+// the update is applied.
 func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Update, *errcode.Error) {
 	set, e := place.NormalizeHeaders(toHeaders(m.GetHeaders()))
 	if e != nil {

@@ -14,8 +14,8 @@ import (
 // outputOnlyUpload are the fields of an upload that only the server sets.
 var outputOnlyUpload = []protoreflect.Name{"chosen_protocol", "chosen_reason", "maybe_duplicate", "expire_time", "source_time", "source_etag"}
 
-// expressibleUpload refuses fields that have no meaning in a request: upload settings on a
-// download, and fields that only the server sets.
+// expressibleUpload rejects fields that have no meaning in a request: upload settings on a download, and output-only
+// fields.
 func expressibleUpload(m *pb.Transfer) *errcode.Error {
 	if m.GetUpload() == nil {
 		return nil
@@ -36,7 +36,7 @@ func expressibleUpload(m *pb.Transfer) *errcode.Error {
 	return refuseOutputOnly(m.GetUpload(), "transfer.upload", outputOnlyUpload...)
 }
 
-// toOutgoing reads how an upload is to be sent.
+// toOutgoing converts the upload settings.
 func toOutgoing(m *pb.Upload) request.Outgoing {
 	out := uploadFields.Value(m)
 	out.Spooled = m.GetSpooled() || m.GetStream()
@@ -59,8 +59,8 @@ func toForm(m *pb.Form) request.Form {
 	return form
 }
 
-// fromUpload returns the API message for the settings of an upload, or nil for a download. It omits
-// the texts and headers of a form, and any URL that acts as a signature.
+// fromUpload returns the API message for an upload's settings, or nil for a download. It omits a form's texts and
+// headers, and presigned URLs.
 func fromUpload(st *transfer.State) *pb.Upload {
 	if st.Spec.Direction != request.Upload {
 		if st.Spec.Outgoing.Spooled { // a stream to a folder or a bucket
@@ -81,7 +81,7 @@ func fromUpload(st *transfer.State) *pb.Upload {
 	return m
 }
 
-// fillStream shows a stream as it was requested, without its source in the spool.
+// fillStream marks m as a stream and hides its spool source, so that it matches the request.
 func fillStream(m *pb.Transfer) {
 	if m.Upload == nil {
 		m.Upload = &pb.Upload{Spooled: true}
@@ -114,8 +114,7 @@ func fromForm(f *request.Form) *pb.Form {
 	return out
 }
 
-// sentRanges are the bytes of the content that the server is known to have,
-// in order.
+// sentRanges returns the sorted byte ranges that the server is known to have received.
 func sentRanges(st *transfer.State) (out []*pb.Range) {
 	add := func(offset, length int64) {
 		if last := len(out) - 1; last >= 0 && out[last].GetOffset()+out[last].GetLength() == offset {

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/warm"
 )
 
-// ToWarmSpec reads a requested warm set. warm.Normalize validates the values.
+// ToWarmSpec converts a requested warm set. warm.Normalize validates the values.
 func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	if m == nil {
 		return spec, Missing("warmSet")
@@ -56,7 +56,7 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	return spec, nil
 }
 
-// WarmField renames the field of an error to its path in the request.
+// WarmField rewrites an error's field name to its path in the request.
 func WarmField(e *errcode.Error) *errcode.Error {
 	if field, found := strings.CutPrefix(e.Field, "download."); found {
 		inner := *e

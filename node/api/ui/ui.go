@@ -22,20 +22,20 @@ import (
 	"time"
 )
 
-// Path is where a node serves the page.
+// Path is the URL path of the web UI.
 const Path = "/ui/"
 
 //go:embed static
 var static embed.FS
 
-// policy restricts the page to its own files and to the API of its node.
+// policy is the Content-Security-Policy. It restricts the UI to its own files and its node's API.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"form-action 'none'; frame-ancestors 'none'; base-uri 'none'"
 
-// file is a file of the page, ready to be served.
+// file is a static file, ready to be served.
 type file struct {
 	plain, gzipped []byte
-	// digest is the base of the entity tags of both encodings.
+	// digest is the base of the ETags for both encodings.
 	digest string
 }
 
@@ -58,7 +58,7 @@ var files = sync.OnceValue(func() map[string]file {
 		return err
 	})
 	if err != nil {
-		panic(err) // reading and writing happen in memory
+		panic(err) // cannot fail, because all I/O is in memory
 	}
 	return all
 })

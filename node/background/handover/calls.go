@@ -17,7 +17,8 @@ const op = "hand over to the background"
 // call sends a request to the node.
 type call = func() (proto.Message, error)
 
-// Intercept makes a call, and gives the worker a ticket for the work that it starts. See [client.Config.Intercept].
+// Intercept makes a call and gives the worker a ticket for any jobs that the call starts. See
+// [client.Config.Intercept].
 func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) (proto.Message, error) {
 	if lasting := needsLastingProcess(request); lasting != "" {
 		message := lasting + " requires a service or an engine without Options.Background"
@@ -42,7 +43,7 @@ func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) 
 	return n.start(ctx, request, call)
 }
 
-// start makes a call, and then writes a ticket if the call has started work.
+// start makes a call, and then writes a ticket if the call started any jobs.
 func (n *Node) start(ctx context.Context, request proto.Message, call call) (proto.Message, error) {
 	response, err := call()
 	if err != nil {
@@ -51,7 +52,7 @@ func (n *Node) start(ctx context.Context, request proto.Message, call call) (pro
 		}
 		return nil, err
 	}
-	ctx = context.WithoutCancel(ctx) // the work has started, and would stop with the worker if it got no ticket
+	ctx = context.WithoutCancel(ctx) // the jobs have started; without a ticket they would stop with the worker
 	work := n.newWork(ctx)
 	if err = n.addStarted(ctx, work, request, response); err == nil && !work.Empty() {
 		err = n.handover.Commit(ctx, work)
@@ -63,7 +64,7 @@ func (n *Node) newWork(ctx context.Context) *background.Work {
 	return &background.Work{HasSecret: background.RemotesWithSecret(ctx, n.Client.Remote)}
 }
 
-// handoverError describes a failure to use the data folder. It returns nil for nil.
+// handoverError wraps a data folder error in a client error. It returns nil if err is nil.
 func handoverError(err error) error {
 	if err == nil {
 		return nil
@@ -71,8 +72,8 @@ func handoverError(err error) error {
 	return &client.Error{Op: op, Code: string(errcode.StoreUnavailable), Message: err.Error(), Retryable: true, Err: err}
 }
 
-// needsLastingProcess names what a request asks for that would never happen, because the worker exits when the
-// work that it was given has ended. It returns "" for all other requests.
+// needsLastingProcess returns the name of a requested feature that needs a long-running process, or "" if there is
+// none. A worker cannot provide such features, because it exits when its jobs finish.
 func needsLastingProcess(request proto.Message) string {
 	switch r := request.(type) {
 	case interface{ GetSync() *pb.Sync }:
@@ -90,7 +91,7 @@ func needsLastingProcess(request proto.Message) string {
 	return ""
 }
 
-// addStarted adds the work that a request has started.
+// addStarted adds the jobs that a request started to work.
 func (n *Node) addStarted(ctx context.Context, work *background.Work, request, response proto.Message) error {
 	switch request := request.(type) {
 	case *pb.CreateTransferRequest, *pb.StartTransferRequest, *pb.ResumeTransferRequest, *pb.RetryTransferRequest:
@@ -98,7 +99,7 @@ func (n *Node) addStarted(ctx context.Context, work *background.Work, request, r
 		addUnfinished(work, t, t)
 	case *pb.CreateTransfersRequest:
 		for i, result := range response.(*pb.CreateTransfersResponse).GetResults() {
-			addUnfinished(work, result.GetTransfer(), request.GetTransfers()[i]) // a brief result has no places
+			addUnfinished(work, result.GetTransfer(), request.GetTransfers()[i]) // a brief result has no endpoints
 		}
 	case *pb.CreateSyncRequest, *pb.RunSyncRequest, *pb.ResumeSyncRequest, *pb.ApproveSyncRequest:
 		if m := response.(*pb.Sync); client.SyncActive(m) && !m.GetDryRun() {
@@ -119,7 +120,8 @@ func (n *Node) addStarted(ctx context.Context, work *background.Work, request, r
 		isMember := func(t *pb.Transfer) bool { return t.GetCompletionGroup() == group.GetId() }
 		canceledWhileOpen := HasFired(group) && group.GetEnableTime() == nil
 		if group.GetStartOnEnable() && !canceledWhileOpen {
-			// The group starts its members after its response. One that is still idle would otherwise get no ticket.
+			// The group starts its members after it responds, so include idle members, which would otherwise get no
+			// ticket.
 			return n.addProceeding(ctx, work, isMember, pb.Transfer_IDLE)
 		}
 		return n.addProceeding(ctx, work, isMember)
@@ -133,8 +135,8 @@ func addUnfinished(work *background.Work, state, places *pb.Transfer) {
 	}
 }
 
-// addProceeding adds the selected transfers that run, or that will run without a further request. Transfers with
-// a status in starting count as such.
+// addProceeding adds the selected transfers that are running or will run without another request. The statuses in
+// starting also count as running.
 func (n *Node) addProceeding(ctx context.Context, work *background.Work, selects func(*pb.Transfer) bool, starting ...pb.Transfer_Status) error {
 	statuses := append([]pb.Transfer_Status{pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}, starting...)
 	for t, err := range n.Client.List(ctx, &pb.ListTransfersRequest{Statuses: statuses}) {

@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// shellCommands returns each command in the syntax of a shell.
+// shellCommands converts each command to a quoted shell command line.
 func shellCommands(commands map[string][]string) (map[string]string, error) {
 	all := map[string]string{}
 	for name, words := range commands {
@@ -38,11 +38,11 @@ func shellCommands(commands map[string][]string) (map[string]string, error) {
 	return all, nil
 }
 
-// setCommand gives the ticket of a group the command with a name, to run in the working folder of this process.
+// setCommand sets the named command on a group's ticket. The command runs in this process's working directory.
 func (n *Node) setCommand(t *background.Ticket, name string) {
 	t.Group.Run = name
-	// The variables are those of a service's task. An ID needs no quotes. Without a program, the command does nothing,
-	// but still keeps the ticket through a pause.
+	// Set the same variables as a service does for a task. IDs need no quoting. Without a program the command does
+	// nothing, but it still preserves the ticket during a pause.
 	t.Then = fmt.Sprintf("unset NETRC; GODWIT_GROUP=%[1]s GODWIT_TASK_ID=task_%[1]s-$GODWIT_TASK_ID%s", t.Group.ID, n.commands[name])
 	t.Dir = n.workingDir
 	t.Group.Paths = slices.DeleteFunc(strings.Split(n.commands[name], "'"), func(word string) bool {
@@ -51,8 +51,8 @@ func (n *Node) setCommand(t *background.Ticket, name string) {
 	})
 }
 
-// updateCommands gives the commands of this process to the groups whose own have moved, as by an upgrade, and
-// have not run yet. Other groups keep theirs, whose arguments may belong to that group alone.
+// updateCommands updates the tickets of groups whose command has not run yet and whose files have moved, for example in
+// an upgrade. Other groups keep their commands, whose arguments may be specific to the group.
 func (n *Node) updateCommands(ctx context.Context) error {
 	unlock, err := n.folder().LockGroups(ctx)
 	if err != nil {
@@ -64,7 +64,7 @@ func (n *Node) updateCommands(ctx context.Context) error {
 			continue
 		}
 		name := t.Group.Run
-		if name == "" { // the tickets of version 0.7.0 lack the name
+		if name == "" { // tickets from version 0.7.0 have no name
 			g, _ := n.Client.CompletionGroup(ctx, t.Group.ID)
 			name = g.GetLabels()[runLabel]
 		}
@@ -76,10 +76,10 @@ func (n *Node) updateCommands(ctx context.Context) error {
 	return err
 }
 
-// hasMoved reports whether the command of a ticket names a file that is gone where a newer command names one that exists.
-// An argument that has never existed is not gone: it may be the destination of this group, and the newer one that of another.
+// hasMoved reports whether a file in a ticket's command no longer exists, while the same argument of the newer command
+// does. Arguments that never existed are ignored, because they may be the destinations of two different groups.
 func hasMoved(t *background.Ticket, newer string) bool {
-	const program = 1 // the first word in quotes; the tickets of version 0.7.0 list no paths
+	const program = 1 // the first quoted word; tickets from version 0.7.0 list no paths
 	before := strings.Split(t.Then, "'")
 	after := strings.Split(newer, "'")
 	for i := range min(len(before), len(after)) {
@@ -93,8 +93,8 @@ func hasMoved(t *background.Ticket, newer string) bool {
 	return false
 }
 
-// withFailure makes a call that gets a group. If the group's command has failed, which only its ticket tells, it
-// returns a copy of the response that needs attention.
+// withFailure makes a GetCompletionGroup call. If the group's command failed, which only its ticket records, it returns
+// a copy of the response with Attention set.
 func (n *Node) withFailure(id string, call call) (proto.Message, error) {
 	response, err := call()
 	problem := n.folder().FailureOf(id)

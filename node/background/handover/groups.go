@@ -17,15 +17,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// A node without a configuration has neither commands nor channels. A completion group therefore keeps the name of its
-// command and the texts of its notification in these labels, which its retry inherits, and a worker acts on them.
+// A node without a configuration has no commands or channels. A completion group therefore stores its command name and
+// notification texts in these labels, which a retry of the group inherits. The worker acts on them.
 const (
 	runLabel     = "godwit/run"
 	successLabel = "godwit/success"
 	failureLabel = "godwit/failure"
 )
 
-// desktop is the channel of the notifications that a worker shows.
+// desktop is the channel for desktop notifications, which the worker shows.
 const desktop = "desktop"
 
 func isForDesktop(n *pb.Notification) bool { return n.GetChannel() == desktop }
@@ -34,7 +34,7 @@ func refuseGroup(g *pb.CompletionGroup, code errcode.Code, message string) error
 	return &client.Error{Op: "hand over completion group", ID: g.GetId(), Code: string(code), Message: message}
 }
 
-// createGroup creates a group with labels in place of its command and its desktop notification.
+// createGroup creates a group, replacing its command and desktop notification with labels.
 func (n *Node) createGroup(ctx context.Context, req *pb.CreateCompletionGroupRequest, call call) (proto.Message, error) {
 	g := proto.CloneOf(req.GetCompletionGroup())
 	at := slices.IndexFunc(g.GetNotifications(), isForDesktop)
@@ -76,8 +76,8 @@ func (n *Node) checkCommand(g *pb.CompletionGroup) error {
 	return nil
 }
 
-// closeGroup makes a call that enables the group with an id, or that creates its retry. If the group has a command or a
-// desktop notification, only one ticket for it is ever finished (TestGroupEndsOnce).
+// closeGroup makes a call that enables or retries the group with the given id. If the group has a command or a desktop
+// notification, at most one of its tickets ever runs to completion (TestGroupEndsOnce).
 func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, call call) (proto.Message, error) {
 	unlock, err := n.folder().LockGroups(ctx)
 	if err != nil {
@@ -97,8 +97,9 @@ func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, cal
 	if _, retries := req.(*pb.RetryCompletionGroupRequest); retries {
 		return n.retryGroup(ctx, g, call)
 	}
-	// The ticket comes first, and its worker enables the group too, so a crash cannot come between the two. An enabled
-	// group gets no other ticket. Otherwise a program that repeats its calls at each start would start itself for ever.
+	// Write the ticket first. Its worker also enables the group, so a crash between the two steps is harmless. An
+	// enabled group gets no new ticket, or a program that repeats its calls at each start would relaunch itself
+	// forever.
 	if !g.GetEnabled() {
 		if err := n.commitGroup(ctx, g, &background.Group{ID: id}); err != nil {
 			return nil, err
@@ -107,10 +108,10 @@ func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, cal
 	return call()
 }
 
-// retryGroup makes a call that creates the retry of a group, or that finds the retry which an earlier call has created.
+// retryGroup makes a call that creates a group's retry, or that finds the retry created by an earlier call.
 func (n *Node) retryGroup(ctx context.Context, parent *pb.CompletionGroup, call call) (proto.Message, error) {
-	// The members of the retry are not known yet. If this process dies before it has written their ticket, the worker of
-	// this earlier ticket makes the call too (TestKeeperRetriesAGroup).
+	// The retry's members are not known yet, so write a preliminary ticket. If this process dies before it writes the
+	// final one, the worker makes the retry call itself (TestKeeperRetriesAGroup).
 	id := completion.RetryID(completion.Spec{ID: parent.GetId(), Parent: parent.GetParent()})
 	if _, err := n.Client.CompletionGroup(ctx, id); HasFired(parent) && client.CodeOf(err) == string(errcode.CompletionNotFound) {
 		if err := n.commitGroup(ctx, parent, &background.Group{ID: id, Retries: parent.GetId()}); err != nil {
@@ -129,8 +130,8 @@ func (n *Node) retryGroup(ctx context.Context, parent *pb.CompletionGroup, call 
 	return g, n.commitGroup(context.WithoutCancel(ctx), g, &background.Group{ID: g.GetId()})
 }
 
-// cancelGroup makes a call that cancels a group, and replaces the group's ticket with one that only has its members.
-// The worker could not tell that the group was canceled once it is removed or replaced.
+// cancelGroup makes a call that cancels a group, and replaces the group's ticket with one that lists only its members.
+// Once the group is removed or replaced, the worker could not tell that it was canceled.
 func (n *Node) cancelGroup(ctx context.Context, req *pb.CancelCompletionGroupRequest, call call) (proto.Message, error) {
 	response, err := n.start(ctx, req, call)
 	for _, t := range n.folder().All() {
@@ -144,11 +145,11 @@ func (n *Node) cancelGroup(ctx context.Context, req *pb.CancelCompletionGroupReq
 // ticketPoll is the interval at which awaitCommand reads the tickets.
 const ticketPoll = 50 * time.Millisecond
 
-// awaitCommand waits until the worker has begun the command of a group that has ended. A new group with the same ID would
-// otherwise replace the ticket, and that command would never run (TestAcknowledgedGroupRunsAgain).
+// awaitCommand waits until the worker starts a finished group's command. Otherwise a new group with the same ID would
+// replace the ticket, and the command would never run (TestAcknowledgedGroupRunsAgain).
 func (n *Node) awaitCommand(ctx context.Context, id string) {
 	if g, err := n.Client.CompletionGroup(ctx, id); err != nil || !HasFired(g) {
-		return // the node refuses the deletion, or the group has no command to run
+		return // the node will reject the deletion, or there is no command to run
 	}
 	isDue := func(t *background.Ticket) bool { return t.Group != nil && t.Group.ID == id && !n.folder().BeganThen(t) }
 	for tick := time.Tick(ticketPoll); ctx.Err() == nil; <-tick {
@@ -159,12 +160,13 @@ func (n *Node) awaitCommand(ctx context.Context, id string) {
 	}
 }
 
-// HasFired reports whether a completion group has seen the end of all its members.
+// HasFired reports whether a completion group has stopped waiting for its members.
 func HasFired(g *pb.CompletionGroup) bool {
 	return g.GetStatus() != pb.CompletionGroup_OPEN && g.GetStatus() != pb.CompletionGroup_ENABLED
 }
 
-// commitGroup writes the ticket for the end of a group, with the labels and the members of g. It replaces any earlier one.
+// commitGroup writes a completion group's ticket, with the labels and members of g. It replaces any earlier ticket for
+// the group.
 func (n *Node) commitGroup(ctx context.Context, g *pb.CompletionGroup, end *background.Group) error {
 	labels := g.GetLabels()
 	end.Success = labels[successLabel]
@@ -179,13 +181,13 @@ func (n *Node) commitGroup(ctx context.Context, g *pb.CompletionGroup, end *back
 		work.AddTransfer(t.GetId(), t)
 	}
 	if work.Empty() {
-		return nil // a program that finds nothing to update at each start would otherwise start itself for ever
+		return nil // or a program with nothing to update would relaunch itself forever
 	}
 	return handoverError(n.handover.Commit(ctx, work))
 }
 
-// settleGroups finishes the groups whose tickets were parked by a pause, and whose members have ended since. A worker
-// does so when it has followed a resumed member to its end, but it follows no member that is canceled during its pause.
+// settleGroups resumes the paused tickets of groups whose members have all finished since. A worker does this after
+// watching a resumed member finish, but no worker watches a member that is canceled while paused.
 func (n *Node) settleGroups(ctx context.Context) {
 	n.resumeTickets(ctx, func(t *background.Ticket) bool {
 		return t.Group != nil && t.Owner == background.Paused && !slices.ContainsFunc(t.Transfers, func(id string) bool {

@@ -19,23 +19,23 @@ import (
 	"godwit/node/background"
 )
 
-// Node is the connection to the node of a data folder, which runs in another process. If that process ends, the next
-// request starts another. It is safe for concurrent use.
+// Node is a connection to a data folder's node, which runs in another process. If that process exits, the next request
+// starts a new one. It is safe for concurrent use.
 type Node struct {
 	// Client sends its calls through [Node.Intercept] and [Node.Do].
 	Client *client.Client
 
-	// commands has the shell command for each name that a completion group may have as its exec.
+	// commands maps each name that a completion group may use as its exec to a shell command.
 	commands map[string]string
-	// workingDir is where the commands run, so that a relative name means the same to them as to this process.
+	// workingDir is the commands' working directory, so that they resolve relative paths like this process.
 	workingDir string
 	config     node.EmbedConfig
 	launcher   background.Launcher
 	handover   *background.Handover
-	// open ends with Close.
+	// open is canceled by Close.
 	open     context.Context
 	endCalls context.CancelFunc
-	// interrupted reports that a context has ended during a call, whose work may have started without a ticket.
+	// interrupted is set if a call was canceled. Its jobs may have started without a ticket.
 	interrupted atomic.Bool
 
 	mu sync.Mutex // guards at; held while attaching
@@ -43,8 +43,8 @@ type Node struct {
 	at *node.Attachment
 }
 
-// Join starts the background process unless it runs, and resumes the background work of the data folder. The commands
-// are programs with their arguments, by the names that completion groups use.
+// Join starts the background worker if necessary, and resumes the data folder's background jobs. commands maps the
+// names used by completion groups to programs and their arguments.
 func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands map[string][]string) (_ *Node, err error) {
 	if program, err = exec.LookPath(program); err != nil {
 		return nil, fmt.Errorf("Options.Background must be a godwit executable: %w", err)
@@ -57,7 +57,7 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	if n.Client, err = client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: n, Intercept: n.Intercept}); err != nil {
 		return nil, err
 	}
-	// The worker runs in the folder /.
+	// Use absolute paths, because the worker runs in /.
 	if n.launcher.Program, err = filepath.Abs(program); err != nil {
 		return nil, err
 	}
@@ -77,15 +77,16 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	n.resumeTickets(ctx, func(t *background.Ticket) bool { return t.Resumable(ctx, true) })
 	n.settleGroups(ctx)
 	n.warn(ctx, n.adopt(ctx))
-	// This only waits for the workers. A transfer that the program adds to a queue would otherwise overtake the others.
+	// This call only waits for the workers. Otherwise a transfer that the program adds to a queue would overtake the
+	// interrupted ones.
 	ResumeQueues(ctx, n.Client, n.folder(), func(*background.Ticket) bool { return false })
 	return n, nil
 }
 
 func workerVariables() background.Variables {
 	variables := background.OwnVariables()
-	variables["NETRC"] = os.DevNull // an engine reads no .netrc file, but a command would
-	// A program that a group has started would otherwise get a worker of its own each time.
+	variables["NETRC"] = os.DevNull // unlike the CLI, an engine does not read .netrc
+	// Otherwise a program launched by a group would get a new worker each time.
 	for _, name := range []string{"GODWIT_GROUP", "GODWIT_STATUS", "GODWIT_ATTENTION", "GODWIT_TASK_ID"} {
 		delete(variables, name)
 	}
@@ -94,20 +95,20 @@ func workerVariables() background.Variables {
 
 func (n *Node) folder() background.Folder { return background.Folder{DataDir: n.config.DataDir} }
 
-// resumeTickets gives a worker to the selected tickets among those that have none.
+// resumeTickets assigns the selected idle tickets to a worker.
 func (n *Node) resumeTickets(ctx context.Context, selects func(*background.Ticket) bool) {
 	_, err := n.folder().Resume(ctx, n.launcher, selects)
 	n.warn(ctx, err)
 }
 
-// warn logs an error of resuming work, unless it is nil.
+// warn logs a failure to resume jobs, unless err is nil.
 func (n *Node) warn(ctx context.Context, err error) {
 	if err != nil && n.config.Logger != nil {
 		n.config.Logger.WarnContext(ctx, "failed to resume some background jobs", slog.Any("error", err))
 	}
 }
 
-// current returns a live attachment.
+// current returns the attachment to the node, and reattaches if it was closed.
 func (n *Node) current(ctx context.Context) (*node.Attachment, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -131,7 +132,7 @@ func (n *Node) current(ctx context.Context) (*node.Attachment, error) {
 
 // Do sends a request to the node.
 func (n *Node) Do(r *http.Request) (*http.Response, error) {
-	// The node outlasts this connection, so nothing else would end a wait after Close.
+	// The node outlives this connection, so Close must cancel pending requests itself.
 	ctx, cancel := context.WithCancelCause(r.Context())
 	stop := context.AfterFunc(n.open, func() { cancel(http.ErrServerClosed) })
 	context.AfterFunc(ctx, func() { stop() }) // the client cancels each request when it has the response
@@ -142,7 +143,7 @@ func (n *Node) Do(r *http.Request) (*http.Response, error) {
 	return at.HTTPClient().Do(r.WithContext(ctx))
 }
 
-// Close leaves the node, and lets the worker exit when its work has ended.
+// Close detaches from the node, and allows the worker to exit when its jobs finish.
 func (n *Node) Close() error {
 	if n.interrupted.Swap(false) {
 		n.warn(n.open, n.adopt(n.open))

@@ -13,18 +13,20 @@ import (
 	"godwit/transfer/request"
 )
 
-// queueTimeout is how long ResumeQueues waits for other workers in all.
+// queueTimeout is the total time that ResumeQueues waits for other workers.
 const queueTimeout = 5 * time.Second
 
-// safeLead is how many members of a queue must be ready to run before the order of further reports no longer matters.
+// safeLead is the number of queued members after which the order in which a queue sees further resumed members no
+// longer matters.
 const safeLead = 100
 
 func isInterrupted(t *pb.Transfer) bool {
 	return t.GetAttention().GetCode() == string(errcode.WorkInterrupted)
 }
 
-// adopt writes a ticket for the transfers of package godwit that have none. A process may die, or a context may end,
-// between a call and its ticket. Such a transfer would stay paused after a reboot (TestOpenAdoptsWorkWithoutTicket).
+// adopt writes a ticket for transfers created through package godwit that have none. This happens if a process dies or
+// a context is canceled between a call and its ticket. Such a transfer would stay paused after a reboot
+// (TestOpenAdoptsWorkWithoutTicket).
 func (n *Node) adopt(ctx context.Context) error {
 	ticketOf := n.folder().ByTransfer()
 	work := n.newWork(ctx)
@@ -43,9 +45,9 @@ func (n *Node) adopt(ctx context.Context) error {
 	return n.handover.Commit(ctx, work)
 }
 
-// ResumeQueues resumes the interrupted members of each queue in their order, because the first to be resumed takes the
-// turn (TestQueueKeepsItsOrderAfterAReboot). If owns rejects the ticket of a member, it waits for the worker of that
-// ticket, which has its credentials. It ignores errors, because a worker resumes each member in any case.
+// ResumeQueues resumes the interrupted members of each queue in order, because the first one resumed gets the queue's
+// permit (TestQueueKeepsItsOrderAfterAReboot). If owns returns false for a member's ticket, it waits for that ticket's
+// worker, which has the credentials. It ignores errors, because a worker resumes each member anyway.
 func ResumeQueues(ctx context.Context, c *client.Client, folder background.Folder, owns func(*background.Ticket) bool) {
 	queues := interruptedQueues(ctx, c)
 	if len(queues) == 0 {
@@ -70,7 +72,8 @@ func ResumeQueues(ctx context.Context, c *client.Client, folder background.Folde
 					<-tick
 				}
 			}
-			// A queue hears of resumed members in any order. Reading it makes it count them before the next is resumed.
+			// A queue is notified of resumed members in arbitrary order. Reading the queue makes it register this
+			// member before the next is resumed.
 			if ready < safeLead {
 				queue, _ := c.Group(ctx, name)
 				ready = queue.GetMembers().GetQueued()
@@ -79,7 +82,7 @@ func ResumeQueues(ctx context.Context, c *client.Client, folder background.Folde
 	}
 }
 
-// interruptedQueues returns the IDs of the interrupted members of each queue, in the order in which they are to run.
+// interruptedQueues returns the IDs of each queue's interrupted members, in execution order.
 func interruptedQueues(ctx context.Context, c *client.Client) map[string][]string {
 	queues := map[string][]string{}
 	for t, err := range c.List(ctx, &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{pb.Transfer_PAUSED}}) {
@@ -89,7 +92,7 @@ func interruptedQueues(ctx context.Context, c *client.Client) map[string][]strin
 	}
 	for name, oldestFirst := range queues {
 		queue, _ := c.Group(ctx, name)
-		rank := map[string]int{} // a long queue shows only its first members, whose ranks are negative
+		rank := map[string]int{} // a long queue lists only its first members; they get negative ranks
 		for i, id := range queue.GetMembers().GetOrder() {
 			rank[id] = i - len(queue.GetMembers().GetOrder())
 		}

@@ -22,8 +22,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// proxy sends requests to a node, and shows the unary calls to the handover. It forwards the original bytes in both
-// directions, because the program and the node may know fields that this version does not.
+// proxy forwards requests to a node, and passes unary calls through the handover. It forwards the original bytes in
+// both directions, because the program and the node may use fields that this version does not know.
 type proxy struct{ node *handover.Node }
 
 func newProxy(n *handover.Node) http.Handler {
@@ -37,20 +37,22 @@ func newProxy(n *handover.Node) http.Handler {
 		Transport:     proxy{n},
 		FlushInterval: -1,
 		ErrorHandler:  writeError,
-		ErrorLog:      slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // the client sees each broken stream
+		ErrorLog:      slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // the client already sees broken streams
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		control := http.NewResponseController(w)
-		// Otherwise the first message of a stream would close a body that the transport still reads.
+		// Without full duplex, sending a stream's first message would close the request body while the transport is
+		// still reading it.
 		_ = control.EnableFullDuplex()
-		// Otherwise content that the program has stopped reading would hold up its Close (TestCloseEndsUnreadContent).
+		// Set a deadline on cancellation, or unread content would block the program's Close
+		// (TestCloseEndsUnreadContent).
 		stop := context.AfterFunc(r.Context(), func() { _ = control.SetWriteDeadline(time.Now().Add(time.Second)) })
 		defer stop()
 		forward.ServeHTTP(w, r)
 	})
 }
 
-// errRefused means that the node has responded with an error.
+// errRefused means that the node responded with an error.
 var errRefused = errors.New("node rejected the request")
 
 // RoundTrip implements [http.RoundTripper].
@@ -60,7 +62,7 @@ func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	if request == nil || (contentType != "application/proto" && contentType != "application/json") {
 		return p.node.Do(r)
 	}
-	// If the program is killed during a call, the work that the call has started must still get its ticket.
+	// If the program is killed during a call, the jobs that the call started must still get a ticket.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	defer cancel()
 	body, err := reread(&r.Body)
@@ -71,7 +73,7 @@ func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 		return p.node.Do(r)
 	}
 	r = r.Clone(ctx)
-	r.Header.Del("Connect-Timeout-Ms") // the same holds if its deadline passes
+	r.Header.Del("Connect-Timeout-Ms") // likewise if the call's deadline passes
 	var forwarded *http.Response
 	answer, err := p.node.Intercept(ctx, request, func() (_ proto.Message, err error) {
 		if forwarded, err = p.node.Do(r); err != nil {
@@ -90,7 +92,7 @@ func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	case forwarded != nil && (err != nil || answer == response):
 		return forwarded, nil
-	case contentType == "application/json": // the handover has changed the response, or has made another call
+	case contentType == "application/json": // the handover changed the response or made a different call
 		body, err = protojson.Marshal(answer)
 	default:
 		body, err = proto.Marshal(answer)
@@ -99,10 +101,11 @@ func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Header: header, Body: io.NopCloser(bytes.NewReader(body))}, err
 }
 
-// messagesOf returns an empty request and response of the method with a path, or nil if this version knows no such method.
+// messagesOf returns an empty request and response for the method at path, or nil if this version does not know the
+// method.
 func messagesOf(path string) (request, response proto.Message) {
 	name := strings.ReplaceAll(strings.TrimPrefix(path, "/"), "/", ".")
-	found, _ := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name)) // an error leaves nil
+	found, _ := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name)) // nil on error
 	method, isMethod := found.(protoreflect.MethodDescriptor)
 	if !isMethod {
 		return nil, nil
@@ -115,7 +118,7 @@ func messagesOf(path string) (request, response proto.Message) {
 	return in.New().Interface(), out.New().Interface()
 }
 
-// reread returns the bytes of a body, which may be nil, and replaces it with one that has them again.
+// reread reads a body, which may be nil, and replaces it with a new reader for the same bytes.
 func reread(body *io.ReadCloser) ([]byte, error) {
 	if *body == nil {
 		return nil, nil
@@ -130,12 +133,14 @@ func decode(contentType string, data []byte, m proto.Message) error {
 	if contentType == "application/proto" {
 		return proto.Unmarshal(data, m)
 	}
-	// The handover sends a group anew, which would drop an unknown field. The node refuses such a request instead.
+	// The handover re-encodes this request, which would drop unknown fields. Fail instead, so that the node sees and
+	// rejects the original.
 	_, sentAnew := m.(*pb.CreateCompletionGroupRequest)
 	return protojson.UnmarshalOptions{DiscardUnknown: !sentAnew}.Unmarshal(data, m)
 }
 
-// writeError responds with an error of the handover as the node would. After any other error the client tries again.
+// writeError sends a handover error in the same format as the node. Any other error is sent as Unavailable, so that the
+// client retries.
 func writeError(w http.ResponseWriter, r *http.Request, err error) {
 	failure := connect.NewError(connect.CodeUnavailable, err)
 	if e, ok := errors.AsType[*client.Error](err); ok {

@@ -20,25 +20,25 @@ import (
 )
 
 const (
-	// protocol is the version of the exchange with package godwit. Programs that are never rebuilt depend on it, so
-	// the options and the greeting change only by additions.
+	// protocol is the version of the protocol spoken with package godwit. Programs that are never rebuilt depend on it,
+	// so options and greeting may only gain fields.
 	protocol = 1
-	// grace is how long a relay waits for the calls that its program has left behind, and for their tickets.
+	// grace is how long a relay waits at shutdown for pending calls and their tickets.
 	grace = 30 * time.Second
-	// maxTempDir is the longest name of a temporary folder that leaves room for the name of a socket.
+	// maxTempDir is the longest temporary folder path that leaves enough space for the socket's name.
 	maxTempDir = 60
 )
 
-// ErrProtocol means that the input of a relay does not begin with options of its protocol.
+// ErrProtocol is returned if a relay's input does not start with valid options for its protocol version.
 var ErrProtocol = fmt.Errorf("--relay is for internal use by package godwit and requires protocol version %d", protocol)
 
-// options is the line that a relay reads from its standard input.
+// options is the JSON line that a relay reads from standard input.
 type options struct {
 	Protocol int                 `json:"protocol"`
 	Commands map[string][]string `json:"commands"`
 }
 
-// greeting is the line that a relay prints. It has a socket or an error.
+// greeting is the JSON line that a relay prints at startup. It contains either a socket path or an error.
 type greeting struct {
 	Protocol int    `json:"protocol"`
 	Version  string `json:"version"`
@@ -46,8 +46,8 @@ type greeting struct {
 	Error    string `json:"error,omitempty"`
 }
 
-// Serve serves the API to the program that has started this process, until stdin ends. version is that of godwit.
-// An error at the start, other than [ErrProtocol], also reaches that program through stdout.
+// Serve serves the API to the parent process until stdin is closed. version is the godwit version. Startup errors other
+// than [ErrProtocol] are also reported to the parent through stdout.
 func Serve(ctx context.Context, stdin io.Reader, stdout io.Writer, dataDir, version string) error {
 	var opts options
 	if err := json.NewDecoder(stdin).Decode(&opts); err != nil || opts.Protocol != protocol {
@@ -57,7 +57,7 @@ func Serve(ctx context.Context, stdin io.Reader, stdout io.Writer, dataDir, vers
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		_, _ = io.Copy(io.Discard, stdin) // an error ends the input too
+		_, _ = io.Copy(io.Discard, stdin) // treat an error like EOF
 		cancel(io.EOF)
 	}()
 	greet := func(g greeting) error {
@@ -86,7 +86,7 @@ func joinForParent(ctx context.Context, cfg node.EmbedConfig, opts options) (*ha
 	return handover.Join(ctx, program, cfg, opts.Commands)
 }
 
-// serveSocket serves on a socket that only this user can reach, until ctx ends.
+// serveSocket serves on a socket that only this user can access, until ctx is done.
 func serveSocket(ctx context.Context, n *handover.Node, greet func(greeting) error) error {
 	temp := os.TempDir()
 	if len(temp) > maxTempDir || !filepath.IsAbs(temp) {
@@ -97,9 +97,10 @@ func serveSocket(ctx context.Context, n *handover.Node, greet func(greeting) err
 		return err
 	}
 	defer func() {
-		// After a signal the program still connects to this path, where another user could otherwise put a socket.
+		// Keep the folder after a signal. The program still connects to this path, and another user could otherwise
+		// create a socket there.
 		if errors.Is(context.Cause(ctx), io.EOF) {
-			_ = os.RemoveAll(private) // an empty folder does no harm
+			_ = os.RemoveAll(private) // a leftover empty folder is harmless
 		}
 	}()
 	socket := filepath.Join(private, "api.sock")
@@ -109,10 +110,10 @@ func serveSocket(ctx context.Context, n *handover.Node, greet func(greeting) err
 	}
 	server := &http.Server{
 		Handler:           newProxy(n),
-		BaseContext:       func(net.Listener) context.Context { return ctx }, // its end ends the streams
+		BaseContext:       func(net.Listener) context.Context { return ctx }, // canceling it closes the streams
 		ReadHeaderTimeout: grace,
 	}
-	go func() { _ = server.Serve(listener) }() // if it fails, the program cannot connect, and starts another relay
+	go func() { _ = server.Serve(listener) }() // on failure, the program cannot connect and starts another relay
 	if err = greet(greeting{Socket: socket}); err == nil {
 		<-ctx.Done()
 	}

@@ -10,22 +10,23 @@ import (
 )
 
 const (
-	// A new diagnosis must hold for minRounds comparisons and for minTime. By then all nodes have noticed the beginning
-	// or the end of a fault that they share. A server that restarts or fails at random hardly ever passes.
+	// A new diagnosis must be stable for minRounds comparisons and for minTime. By then all nodes have noticed the
+	// start or end of a shared fault. A server that restarts or fails intermittently rarely passes this threshold.
 	minRounds  = 3
 	minTime    = 5 * time.Second
 	roundPause = 500 * time.Millisecond
-	// followInterval is how often Follow compares without a signal.
+	// followInterval is how often Follow checks if it gets no signal.
 	followInterval = 10 * time.Second
 )
 
-// Error is among the causes of a failure that is the fault of this node, so that another node may succeed.
+// Error marks a failure as caused by this node, so that another node may succeed. It is wrapped in the failure's error
+// chain.
 type Error string
 
 func (e Error) Error() string { return string(e) }
 
-// Confirm calls judge until it returns current, or has returned another diagnosis for long enough, and returns
-// that diagnosis. If ctx ends, it returns current.
+// Confirm calls judge until it returns current, or until it returns the same new diagnosis for long enough, and returns
+// that diagnosis. If ctx is done, it returns current.
 func Confirm[V comparable](ctx context.Context, current V, judge func(context.Context) V) V {
 	since := time.Now()
 	next := judge(ctx)
@@ -42,8 +43,8 @@ func Confirm[V comparable](ctx context.Context, current V, judge func(context.Co
 	return next
 }
 
-// Follow calls report with each confirmed change of a diagnosis until ctx ends. It judges regularly, and after each
-// signal on soon.
+// Follow calls report with each confirmed change of diagnosis until ctx is done. It calls judge periodically, and after
+// each signal on soon.
 func Follow[V comparable](ctx context.Context, current V, soon <-chan struct{}, judge func(context.Context) V, report func(V)) {
 	for {
 		select {

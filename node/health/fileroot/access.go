@@ -38,8 +38,8 @@ func (w *Watcher) HoldsRoot(folder string) bool {
 	return slices.ContainsFunc(w.roots, func(r *root) bool { return contains(folder, r.path) && hasMarker(r.state.Load().ID) })
 }
 
-// blocks reports whether a use of a root must wait. A write to a root that was never writable fails instead,
-// unless another node can do it.
+// blocks reports whether access to a root must wait. A write to a root that was never writable fails instead, unless
+// another node can perform it.
 func (w *Watcher) blocks(s *state, write bool) bool {
 	if s.condition == readOnly {
 		return write && (hasMarker(s.ID) || w.sidelined.Load())
@@ -47,7 +47,7 @@ func (w *Watcher) blocks(s *state, write bool) bool {
 	return s.condition != usable
 }
 
-// check returns an error if a root is known to have a fault, or has one now.
+// check returns an error if a root has a known fault, or if a new check finds one.
 func (w *Watcher) check(r *root, path string, test writeTest) error {
 	s := *r.state.Load()
 	write := test != nil
@@ -77,8 +77,8 @@ func (w *Watcher) Check(path string, write bool) error {
 	}
 }
 
-// Await implements file.Mounts. Work waits until the root is back or its shard has moved. A call of the API gets
-// an error instead, so that its client tries another node.
+// Await implements file.Mounts. A job waits until the root recovers or its shard moves. An API call gets an error
+// instead, so that the client tries another node.
 func (w *Watcher) Await(ctx context.Context, path string, write bool) error {
 	r := w.rootOf(path)
 	if r == nil {
@@ -107,11 +107,11 @@ func (w *Watcher) Await(ctx context.Context, path string, write bool) error {
 	}
 }
 
-// Responds returns an error if a look at any root would hang.
+// Responds returns an error if accessing any root would hang.
 func (w *Watcher) Responds(ctx context.Context) error {
 	for _, r := range w.roots {
 		err := r.unlessFrozen(ctx, func() error {
-			_ = w.check(r, r.path, nil) // other faults make nothing hang
+			_ = w.check(r, r.path, nil) // other faults do not cause hangs
 			return nil
 		})
 		if err != nil {
@@ -121,7 +121,7 @@ func (w *Watcher) Responds(ctx context.Context) error {
 	return nil
 }
 
-// unlessFrozen returns the result of work, or an error as soon as the root counts as frozen.
+// unlessFrozen runs work and returns its result, or an error as soon as the root is considered frozen.
 func (r *root) unlessFrozen(ctx context.Context, work func() error) error {
 	done := panics.Start(ctx, work)
 	for {
@@ -137,7 +137,7 @@ func (r *root) unlessFrozen(ctx context.Context, work func() error) error {
 	}
 }
 
-// Why returns the fault for which a transfer must wait, or "". It does not block.
+// Why describes the file root fault that blocks a transfer, or returns "". It does not block.
 func (w *Watcher) Why(spec *request.Spec) string {
 	return cmp.Or(w.why(spec.Destination, true), w.why(spec.Source, spec.RemoveSource))
 }
@@ -156,8 +156,8 @@ func (w *Watcher) why(end place.End, write bool) string {
 	return ""
 }
 
-// Diagnose examines a root without changing it, for a Watcher that is loaded but not started. It returns an
-// error unless the root can be read and has its identity, if the store has one.
+// Diagnose checks a root without modifying it. The Watcher must be loaded but not started. It returns an error if the
+// root is unreadable or does not match its stored identity, if there is one.
 func (w *Watcher) Diagnose(ctx context.Context, path string) (isReadOnly bool, err error) {
 	r := w.rootOf(path)
 	panics.Go(ctx, func() { w.look(r) })

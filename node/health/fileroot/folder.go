@@ -17,23 +17,23 @@ import (
 	"godwit/storage/disk"
 )
 
-// MarkerPrefix and the id of a root form the name of its marker. Listings omit names that begin with
+// MarkerPrefix followed by a root's id is the name of its marker file. Listings omit names that begin with
 // ".godwit-hello-". With another prefix, syncs would copy or delete the marker.
 const MarkerPrefix = ".godwit-hello-root-"
 
-// markerText keeps cleanups of empty files from removing a marker.
+// markerText is the marker's content. It protects the marker from tools that delete empty files.
 const markerText = "godwit recognizes its file root by this file. Do not remove or copy it.\n"
 
 const (
-	// acceptID names the file with which an operator accepts a folder.
+	// acceptID is the id in the name of the file that an operator creates to accept a folder.
 	acceptID = "accept"
-	// copySuffix follows the id in the name of the file that marks a folder as a copy.
+	// copySuffix is appended to the id to name the file that marks a folder as a copy.
 	copySuffix = "-copy"
-	// renewAfter is the age at which a marker is written again, so that no cleanup by age removes it.
+	// renewAfter is the age at which a marker is rewritten, to protect it from tools that delete old files.
 	renewAfter = time.Hour
 )
 
-// The ids of folders in which no marker can be created.
+// These ids are used for folders in which no marker can be created.
 const (
 	// inodePrefix is followed by the folder's inode number.
 	inodePrefix = "inode-"
@@ -41,15 +41,15 @@ const (
 	emptyID = "empty"
 )
 
-// hasMarker reports whether a root was writable when it got an id.
+// hasMarker reports whether an id has a marker file, which means that the root was writable when it got the id.
 func hasMarker(id string) bool { return id != emptyID && !strings.HasPrefix(id, inodePrefix) }
 
-// folder is the path of a root. All its methods may block for ever.
+// folder is the path of a root. All its methods may block indefinitely.
 type folder string
 
 func (f folder) marker(id string) string { return filepath.Join(string(f), MarkerPrefix+id) }
 
-// verify returns nil if the folder has an identity, and fs.ErrNotExist if it is another folder.
+// verify returns nil if the folder matches id, and fs.ErrNotExist if it is a different folder.
 func (f folder) verify(id string) error {
 	_, err := os.Lstat(f.marker(id))
 	if !errors.Is(err, fs.ErrNotExist) || hasMarker(id) {
@@ -58,7 +58,8 @@ func (f folder) verify(id string) error {
 	if own, err := f.inodeID(); err != nil || own == id {
 		return err
 	}
-	// Inode numbers may differ among nodes and mounts, so a read-only folder is also judged by its content.
+	// Inode numbers may differ between nodes and mounts, so also accept a read-only folder based on whether it is
+	// empty.
 	if disk.IsReadOnly(string(f)) && f.isEmpty() == (id == emptyID) {
 		return nil
 	}
@@ -72,7 +73,7 @@ func (f folder) mark() (id string, err error) {
 		_ = disk.SyncDir(string(f)) // some file systems cannot sync a folder
 		return id, nil
 	}
-	_ = f.remove(id) // a full disk may have accepted the name
+	_ = f.remove(id) // a full disk may have left an empty file
 	if disk.IsReadOnly(string(f)) && f.isEmpty() {
 		return emptyID, nil
 	}
@@ -83,7 +84,8 @@ func (f folder) write(id string) error { return os.WriteFile(f.marker(id), []byt
 
 func (f folder) remove(id string) error { return os.Remove(f.marker(id)) }
 
-// unmark removes the marker of an id, and what a denial has left. Other markers may belong to another cluster.
+// unmark removes an id's marker and any files left by a failed comparison with other nodes. Other markers are kept,
+// because they may belong to another cluster.
 func (f folder) unmark(id string) error {
 	names, err := fs.Glob(os.DirFS(string(f)), MarkerPrefix+id+"-*")
 	for _, name := range names {
@@ -92,27 +94,29 @@ func (f folder) unmark(id string) error {
 	return errors.Join(err, f.remove(id))
 }
 
-// takeAcceptance returns nil if an operator has accepted the folder, and on only one of the nodes that share it.
+// takeAcceptance removes the acceptance file and returns nil if an operator accepted the folder. It succeeds on only
+// one of the nodes that share the folder.
 func (f folder) takeAcceptance() error { return f.remove(acceptID) }
 
-// knownFolder is a folder in which this node has found the marker.
+// knownFolder is a folder in which this node found the marker.
 type knownFolder struct {
 	info fs.FileInfo
-	// born is zero if the file system does not tell when it created the folder.
+	// born is the folder's creation time, or zero if the file system does not report it.
 	born time.Time
-	// since is when the node found the folder. witnesses have seen a fresh file in it; only the root's goroutine uses them.
+	// since is when the node found the folder. confirmedBy lists the members that saw a new probe file in it; only the
+	// root's goroutine uses it.
 	since       time.Time
 	confirmedBy []actors.Member
 }
 
-// recognize returns the folder if it has the marker of an id.
+// recognize returns the folder's metadata, and an error unless it has the marker for id.
 func (f folder) recognize(id string) (*knownFolder, error) {
 	info, err := os.Stat(string(f))
 	known := &knownFolder{info: info, born: disk.BirthTime(string(f)), since: time.Now()}
 	return known, cmp.Or(err, f.verify(id))
 }
 
-// isStill returns nil if the path leads to a known folder, whether or not a cleanup has removed its marker.
+// isStill returns nil if the path still refers to the known folder, even if its marker was deleted.
 func (f folder) isStill(known *knownFolder, id string) error {
 	info, err := os.Stat(string(f))
 	switch {
@@ -123,19 +127,22 @@ func (f folder) isStill(known *knownFolder, id string) error {
 	case known.born.Unix() > 0:
 		return nil
 	}
-	// The numbers alone are weak evidence: they are reused, and FUSE keeps them when its server loses the disk.
+	// Device and inode numbers alone are unreliable: they are reused, and FUSE keeps them when its server loses the
+	// disk.
 	if err := f.verify(id); !errors.Is(err, fs.ErrNotExist) || f.isEmpty() {
 		return err
 	}
 	return nil
 }
 
-// renewMarker writes the marker of a known folder again if it is old or missing. It fails only for another folder.
+// renewMarker rewrites a known folder's marker if it is old or missing. It fails only if the path no longer refers to
+// that folder.
 func (f folder) renewMarker(known *knownFolder, id string) error {
 	if info, err := os.Lstat(f.marker(id)); err == nil && time.Since(info.ModTime()) < renewAfter {
 		return f.isStill(known, id)
 	}
-	// A mount that is lost after the check would leave the marker in the mount point, were the folder not open.
+	// Open the folder first. Otherwise, if the mount were lost after the check, the marker would be written to the
+	// mount point.
 	dir, err := os.OpenRoot(string(f))
 	if err != nil {
 		return err
@@ -144,7 +151,7 @@ func (f folder) renewMarker(known *knownFolder, id string) error {
 	if err := f.isStill(known, id); err != nil {
 		return err
 	}
-	_ = dir.WriteFile(MarkerPrefix+id, []byte(markerText), 0o644) // a read-only or full disk works without
+	_ = dir.WriteFile(MarkerPrefix+id, []byte(markerText), 0o644) // a read-only or full disk works without the marker
 	return nil
 }
 
@@ -176,14 +183,14 @@ func deniesAccess(f folder, id string) bool {
 
 // refusesRemoval is a writeTest that also blocks in a frozen file system whose cache still serves reads.
 func refusesRemoval(f folder, _ string) bool {
-	if dir, err := os.Open(string(f)); err == nil { // NFS asks its server
+	if dir, err := os.Open(string(f)); err == nil { // forces NFS to contact its server
 		_ = dir.Close()
 	}
 	return errors.Is(syscall.Unlink(f.marker("absent")), syscall.EROFS)
 }
 
-// refusesWriter is a writeTest that also notices a file system that refuses writes although it is mounted
-// writable. It is used only after a failure, because programs that watch the root see a written file.
+// refusesWriter is a writeTest that also detects a file system that rejects writes although it is mounted read-write.
+// It is used only after a failure, because programs that watch the root see it as a file write.
 func refusesWriter(f folder, id string) bool {
 	marker, err := os.OpenFile(f.marker(id), os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	if err == nil {

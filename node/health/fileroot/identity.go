@@ -10,7 +10,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Load reads the identities from the state store. A root keeps an identity that the store has lost.
+// Load reads the root identities from the state store. If the store lost an identity, the root keeps its current one.
 func (w *Watcher) Load(ctx context.Context) error {
 	if len(w.roots) == 0 {
 		return nil
@@ -24,7 +24,7 @@ func (w *Watcher) Load(ctx context.Context) error {
 	return err
 }
 
-// identify sets the identity of a root. With a new id, the folder in use must be proved again.
+// identify sets a root's identity. If the id changes, the folder in use must be verified again.
 func (r *root) identify(identity record.RootIdentity) {
 	r.update(func(s *state) {
 		if s.ID != identity.ID {
@@ -34,11 +34,12 @@ func (r *root) identify(identity record.RootIdentity) {
 	})
 }
 
-// settle gives a root an identity if it has none or an operator has accepted its folder, and then proves the folder.
+// settle assigns a new identity to a root if it has none or an operator accepted its folder, and then verifies the
+// folder.
 func (w *Watcher) settle(ctx context.Context, r *root) error {
 	accepted := w.inFolder(r, folder.takeAcceptance) == nil
 	if s := r.state.Load(); accepted || (s.condition == lost && len(w.Members()) > 0) {
-		_ = w.Load(ctx) // this node may have missed that another one has stored an identity
+		_ = w.Load(ctx) // another node may have stored an identity unnoticed
 	}
 	if known := r.state.Load().RootIdentity; accepted || known.ID == "" || known.ID == emptyID {
 		if err := w.claim(ctx, r, known); err != nil {
@@ -49,8 +50,8 @@ func (w *Watcher) settle(ctx context.Context, r *root) error {
 	return nil
 }
 
-// claim stores a new identity for this node's folder in place of old, unless another node is first. An accepted
-// folder cannot keep the id, because the old marker is still on the old disk, or hidden beneath the mount.
+// claim replaces the identity old with a new one for this node's folder, unless another node does so first. An accepted
+// folder needs a new id, because the old marker is still on the old disk, or hidden beneath the mount.
 func (w *Watcher) claim(ctx context.Context, r *root, old record.RootIdentity) error {
 	var next record.RootIdentity
 	err := w.inFolder(r, func(f folder) (err error) {
@@ -61,7 +62,7 @@ func (w *Watcher) claim(ctx context.Context, r *root, old record.RootIdentity) e
 		r.update(func(s *state) { s.ID = cmp.Or(s.ID, next.ID) })
 		return err
 	}
-	// Without waiting for the store, each new attempt would leave another marker.
+	// Wait for the store, because each new attempt would leave another marker behind.
 	var stored record.RootIdentity
 	err = statestore.Await(ctx, w.logger, func() (err error) {
 		stored, err = record.SwapRoot(ctx, w.Records, r.path, old, next)
@@ -73,7 +74,7 @@ func (w *Watcher) claim(ctx context.Context, r *root, old record.RootIdentity) e
 	w.logger.InfoContext(ctx, "recorded file root ID", slog.String("root", r.path), slog.String("id", stored.ID))
 	r.identify(stored)
 	w.AskEach(ctx, w.Members(), &clusterpb.Hello{RootsChanged: true})
-	_ = w.inFolder(r, func(f folder) error { // a marker that is left over does no harm
+	_ = w.inFolder(r, func(f folder) error { // a leftover marker is harmless
 		if stored != next {
 			return f.remove(next.ID)
 		}

@@ -11,15 +11,15 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Diagnosis is the impairment that follows from the roots of a node, if any, and its cause.
+// Diagnosis is the impairment, if any, that a node's file roots cause, and its reason.
 type Diagnosis struct {
 	Impairment placement.Impairment
 	Cause      string
 }
 
-// Severity returns how serious the faults are of the roots that another node has too; 0 if there is none. Other
-// roots do not count, or a rolling restart that adds or removes a read-only root would impair the nodes that have it
-// (TestRootThatOthersLackMovesNoShard).
+// Severity returns the total severity of the faults in the roots that another node also has, or 0 if there are none.
+// Other roots are ignored, because otherwise a rolling restart that adds or removes a read-only root would mark the
+// nodes that have it as degraded (TestRootThatOthersLackMovesNoShard).
 func (w *Watcher) Severity(theirs []string) (sum uint32) {
 	for _, r := range w.roots {
 		isSame := func(path string) bool { return filepath.Clean(path) == r.path }
@@ -30,7 +30,7 @@ func (w *Watcher) Severity(theirs []string) (sum uint32) {
 	return sum
 }
 
-// HoldsWork reports whether calls may hang in a root, or wait for one.
+// HoldsWork reports whether any root has a fault that may block calls.
 func (w *Watcher) HoldsWork() bool {
 	return slices.ContainsFunc(w.roots, func(r *root) bool { return w.blocks(r.state.Load(), true) })
 }
@@ -44,7 +44,7 @@ func (w *Watcher) worst() (worst fault) {
 	return worst
 }
 
-// judge compares the roots of this node with those of the others. It asks nobody if there is no fault.
+// judge compares this node's roots with those of the other nodes. It contacts them only if there is a fault.
 func (w *Watcher) judge(ctx context.Context) Diagnosis {
 	worst := w.worst()
 	if worst.condition == usable {
@@ -70,7 +70,7 @@ func (w *Watcher) judge(ctx context.Context) Diagnosis {
 	return Diagnosis{placement.NoRootAnywhere, worst.text}
 }
 
-// Report calls report with the first verdict before it returns, and then with each change until ctx ends.
+// Report calls report with the initial diagnosis before it returns, and then with each change until ctx is done.
 func (w *Watcher) Report(ctx context.Context, report func(Diagnosis)) {
 	if len(w.roots) == 0 {
 		return

@@ -17,12 +17,12 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// A marker is copied with its folder, so it proves nothing to other nodes. A node that begins to use a folder
-// writes a fresh file, and the members that use the root must see it. If none responds, the node works, and asks
-// those that were there before it when it meets them.
+// A marker is copied along with its folder, so it does not prove that two nodes share the folder. A node that starts
+// using a folder therefore writes a new probe file, which the other members that use the root must be able to see. If
+// none responds, the node uses the folder anyway, and checks with the older members once it reaches them.
 
-// prove keeps the marker of the folder in use, or begins to use a folder that has the marker. It then compares
-// the folder with those of the members. An error leaves the root as it is, and the next examination reports it.
+// prove renews the marker of the folder in use, or starts using a folder that has the marker. It then checks that the
+// other members see the same folder. An error leaves the root unchanged, and the next check reports it.
 func (w *Watcher) prove(ctx context.Context, r *root) {
 	s := r.state.Load()
 	if !hasMarker(s.ID) {
@@ -43,21 +43,23 @@ func (w *Watcher) prove(ctx context.Context, r *root) {
 	if err != nil {
 		return
 	}
-	// The folder is in use before the question, so that of two nodes that start together, one finds the other.
+	// Start using the folder before querying the others, so that if two nodes start together, at least one sees the
+	// other.
 	if denial == nil {
 		r.use(s.ID, found)
 	}
-	// A member that does not use the root would deny any file.
+	// Query only members that use the root, because the others would report any file as missing.
 	users, _ := w.askFor(ctx, others, r, s.ID)
 	if len(users) > 0 {
 		w.showFreshFile(ctx, r, s.ID, found, users, denial)
 	}
 }
 
-// showFreshFile uses a folder if the members see a new file in it, and stops using it if one does not.
+// showFreshFile writes a probe file to a folder. It uses the folder if the members see the file, and stops using it if
+// any does not.
 //
-// The denial is then kept in the folder. Otherwise the last node of a rolling change of mounts would find nobody
-// to object. The file stays too, and is asked for again, because a cache may only have hidden it for a while.
+// A mismatch is recorded in the folder. Otherwise the last node in a rolling change of mounts would find no member that
+// disagrees. The probe file is also kept and checked again later, because a cache may have hidden it only temporarily.
 func (w *Watcher) showFreshFile(ctx context.Context, r *root, id string, found *knownFolder, users []actors.Member, denial []byte) {
 	text := denial
 	if text == nil {
@@ -68,9 +70,9 @@ func (w *Watcher) showFreshFile(ctx context.Context, r *root, id string, found *
 	if w.inFolder(r, func(f folder) error { return f.write(fresh) }) == nil {
 		seen, denied = w.askFor(ctx, users, r, fresh)
 	}
-	_ = w.inFolder(r, func(f folder) error { // the next round repeats what has failed
+	_ = w.inFolder(r, func(f folder) error { // failures are retried in the next round
 		switch {
-		case len(denied) > 0 && f.verify(fresh) == nil: // a cleanup may have removed the file
+		case len(denied) > 0 && f.verify(fresh) == nil: // a cleanup tool may have removed the file
 			w.setFault(r, faultOf(r.path, id, errCopy))
 			return os.WriteFile(f.marker(id+copySuffix), text, 0o644)
 		case len(denied) == 0 && len(seen) > 0:
@@ -84,7 +86,7 @@ func (w *Watcher) showFreshFile(ctx context.Context, r *root, id string, found *
 	})
 }
 
-// use makes a folder the one in use, unless the root has got another id meanwhile.
+// use sets the folder in use, unless the root's id changed in the meantime.
 func (r *root) use(id string, found *knownFolder) {
 	r.update(func(s *state) {
 		if s.ID == id {
@@ -93,14 +95,16 @@ func (r *root) use(id string, found *knownFolder) {
 	})
 }
 
-// needsNoProofFor reports whether a member has seen a fresh file in the folder, or has come later and must ask itself.
+// needsNoProofFor reports whether a member already saw a probe file in the folder, or started later and must run the
+// check itself.
 func (k *knownFolder) needsNoProofFor(m actors.Member) bool {
 	started, err := ulid.Parse(m.Incarnation)
 	isSame := func(other actors.Member) bool { return other.Incarnation == m.Incarnation }
 	return err != nil || started.Timestamp().After(k.since) || slices.ContainsFunc(k.confirmedBy, isSame)
 }
 
-// askFor returns the members that find the marker of an id in a root, and those that respond that they do not.
+// askFor asks the members to look for an id's marker in a root. It returns those that found it and those that responded
+// that they did not.
 func (w *Watcher) askFor(ctx context.Context, members []actors.Member, r *root, id string) (seen, denied []actors.Member) {
 	for i, res := range w.AskEach(ctx, members, &clusterpb.Hello{Roots: []string{r.path}, Marker: MarkerPrefix + id}) {
 		if len(res.GetShared()) > 0 {
@@ -112,8 +116,8 @@ func (w *Watcher) askFor(ctx context.Context, members []actors.Member, r *root, 
 	return seen, denied
 }
 
-// Sees reports whether a root has the marker for which another node asks. The root's own marker counts only if
-// this node writes to the folder, because a node with a read-only snapshot must not object to the share.
+// Sees reports whether a root contains the marker that another node asks about. The root's own marker counts only if
+// this node can write to the folder, because a node with a read-only snapshot must not dispute the real share.
 func (w *Watcher) Sees(path, marker string) bool {
 	r := w.rootOf(path)
 	id, isMarker := strings.CutPrefix(marker, MarkerPrefix)
@@ -127,8 +131,8 @@ func (w *Watcher) Sees(path, marker string) bool {
 	return err == nil && f.verify(id) == nil
 }
 
-// learnRoots notes the roots that only other members have, as during a rolling restart that adds one. It takes and
-// returns the responses of the members by incarnation.
+// learnRoots records the roots that only other members have, as during a rolling restart that adds one. It takes and
+// returns a cache of the members' responses, keyed by incarnation.
 func (w *Watcher) learnRoots(ctx context.Context, known map[string]*clusterpb.HelloResult) map[string]*clusterpb.HelloResult {
 	members := w.Members()
 	present := map[string]*clusterpb.HelloResult{}
@@ -150,7 +154,7 @@ func (w *Watcher) learnRoots(ctx context.Context, known map[string]*clusterpb.He
 	return present
 }
 
-// lacks returns why a path that is in no root of this node must wait, or "" if it is in no root of another node either.
+// lacks returns a wait reason if a path is in a root that only other nodes have, and otherwise "".
 func (w *Watcher) lacks(path string) string {
 	for _, root := range *w.lacked.Load() {
 		if contains(filepath.Clean(root), path) {
@@ -160,7 +164,7 @@ func (w *Watcher) lacks(path string) string {
 	return ""
 }
 
-// Lacking returns an error if other members have a root that this node lacks.
+// Lacking returns an error if other members have a root that this node does not.
 func (w *Watcher) Lacking() error {
 	if lacked := *w.lacked.Load(); len(lacked) > 0 {
 		return errors.New(lackOf(lacked[0]))

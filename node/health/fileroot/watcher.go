@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	// interval is the time between two examinations of a root.
+	// interval is the time between two checks of a root.
 	interval = 2 * time.Second
-	// frozenAfter is how long an examination may take before the root counts as frozen.
+	// frozenAfter is how long a check may take before the root is considered frozen.
 	frozenAfter = 10 * time.Second
 )
 
@@ -31,8 +31,8 @@ const (
 type Watcher struct {
 	// Records must be set before Load.
 	Records storage.RecordStore
-	// Members returns the other members. AskEach sends them a hello, and returns their responses in the same order,
-	// with nil for each that is missing. Both must be set before Start.
+	// Members returns the other members. AskEach sends each of them a Hello, and returns their responses in the same
+	// order, with nil for those that did not respond. Both must be set before Start.
 	Members func() []actors.Member
 	AskEach func(context.Context, []actors.Member, *clusterpb.Hello) []*clusterpb.HelloResult
 
@@ -40,13 +40,13 @@ type Watcher struct {
 	host    config.Host
 	logger  *slog.Logger
 	changed func()
-	// lacked are the roots that only other members have.
+	// lacked lists the roots that only other members have.
 	lacked atomic.Pointer[[]string]
 	// met is closed and replaced when the members change.
 	met atomic.Pointer[chan struct{}]
-	// judgeSoon signals that a fault has begun or ended.
+	// judgeSoon signals that a fault appeared or cleared.
 	judgeSoon chan struct{}
-	// sidelined means that the node's work is moving to a node whose roots are in a better condition.
+	// sidelined is set while the node's jobs are moved to a node with healthier roots.
 	sidelined atomic.Bool
 }
 
@@ -57,17 +57,17 @@ type root struct {
 	state atomic.Pointer[state]
 }
 
-// state is the state of a root at one time.
+// state is an immutable snapshot of a root's state.
 type state struct {
 	record.RootIdentity
 	fault
-	// inUse is the folder that the node takes for a root with a marker, or nil.
+	// inUse is the folder that the node currently accepts as the root, or nil. It is used only for roots with a marker.
 	inUse *knownFolder
 	// replaced is closed when the root has a newer state.
 	replaced chan struct{}
 }
 
-// New returns a Watcher for the roots of a configuration. It calls changed when a fault begins or ends.
+// New returns a Watcher for the configured roots. It calls changed when a fault appears or clears.
 func New(cfg config.Config, changed func()) *Watcher {
 	w := &Watcher{host: cfg.Host, logger: cfg.Logger, changed: changed, judgeSoon: make(chan struct{}, 1)}
 	w.lacked.Store(new([]string))
@@ -80,8 +80,8 @@ func New(cfg config.Config, changed func()) *Watcher {
 	return w
 }
 
-// Start returns when each root has been examined once. The examinations continue until ctx ends. Nothing waits
-// for their end, because a call into a frozen mount cannot be canceled.
+// Start returns once each root was checked. The checks continue until ctx is done. They are never waited for, because a
+// call into a frozen mount cannot be canceled.
 func (w *Watcher) Start(ctx context.Context) {
 	for _, r := range w.roots {
 		panics.Go(ctx, func() { w.repeat(ctx, func() { w.watch(ctx, r) }) })
@@ -93,7 +93,7 @@ func (w *Watcher) Start(ctx context.Context) {
 	}
 }
 
-// MembersChanged makes the node compare its roots with those of new members at once, before work moves.
+// MembersChanged triggers an immediate comparison of this node's roots with those of new members, before jobs move.
 func (w *Watcher) MembersChanged() { close(*w.met.Swap(new(make(chan struct{})))) }
 
 // repeat calls step at each interval, and when the members change.
@@ -116,7 +116,7 @@ func (w *Watcher) watch(ctx context.Context, r *root) {
 	w.look(r)
 }
 
-// look examines a root. Only look ends a fault.
+// look checks a root. It is the only function that clears a fault.
 func (w *Watcher) look(r *root) {
 	before := r.state.Load()
 	test := refusesRemoval
@@ -125,19 +125,19 @@ func (w *Watcher) look(r *root) {
 	}
 	timer := w.startTimer(r)
 	found := w.examine(r.path, before, test)
-	if timer.Stop() { // otherwise a very slow mount would get work after each response
+	if timer.Stop() { // otherwise a very slow mount would get jobs after each response
 		w.setFault(r, found)
 	}
 }
 
-// startTimer makes a root count as frozen unless the timer is stopped in time.
+// startTimer marks a root as frozen unless the timer is stopped in time.
 func (w *Watcher) startTimer(r *root) *time.Timer {
 	return time.AfterFunc(frozenAfter, panics.Guard(context.Background(), func() {
 		w.setFault(r, newFault(frozen, r.path, "is not responding; check the mount"))
 	}))
 }
 
-// inFolder works in the folder of a root, and notices if that hangs.
+// inFolder calls work with a root's folder, and marks the root as frozen if the call hangs.
 func (w *Watcher) inFolder(r *root, work func(folder) error) error {
 	defer w.startTimer(r).Stop()
 	f, err := w.folder(r.path, false)
@@ -154,7 +154,7 @@ func (w *Watcher) folder(path string, write bool) (_ folder, err error) {
 	return folder(path), err
 }
 
-// examine returns the fault that a root has now. If test is nil, the root need not be writable.
+// examine returns a root's current fault. If test is nil, the root need not be writable.
 func (w *Watcher) examine(path string, s *state, test writeTest) fault {
 	f, err := w.folder(path, test != nil)
 	switch {
@@ -170,7 +170,7 @@ func (w *Watcher) examine(path string, s *state, test writeTest) fault {
 	default:
 		err = cmp.Or(f.verify(s.ID), fs.ErrNotExist)
 	}
-	// A damaged disk does not recover by itself, so writes to it must fail instead of waiting.
+	// A corrupted disk does not recover without repair, so writes to it must fail instead of waiting.
 	if err == nil && test != nil && test(f, s.ID) && !disk.NeedsFsck(string(f)) {
 		err = syscall.EROFS
 	}
@@ -180,7 +180,7 @@ func (w *Watcher) examine(path string, s *state, test writeTest) fault {
 func (w *Watcher) setFault(r *root, f fault) {
 	before := r.update(func(s *state) {
 		s.fault = f
-		if f.condition == lost { // a copy that is mounted next may get the same numbers
+		if f.condition == lost { // a copy mounted later may get the same inode number
 			s.inUse = nil
 		}
 	})
@@ -216,7 +216,7 @@ func (r *root) update(change func(*state)) *state {
 	return before
 }
 
-// awaitState waits for a state that is wanted. It returns false if ctx ends first.
+// awaitState waits until the state satisfies wanted. It returns false if ctx is done first.
 func (r *root) awaitState(ctx context.Context, wanted func(*state) bool) bool {
 	for s := r.state.Load(); !wanted(s); s = r.state.Load() {
 		select {

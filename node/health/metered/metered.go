@@ -9,35 +9,34 @@ import (
 	"time"
 )
 
-// NetworkManager is asked every pollInterval, and gets askTimeout to respond.
+// NetworkManager is polled every pollInterval, with a timeout of askTimeout.
 const (
 	pollInterval = 10 * time.Second
 	askTimeout   = 3 * time.Second
 )
 
-// Watcher tracks whether the connection is metered, but only while some work depends on that. It is safe for
+// Watcher tracks whether the connection is metered. It polls only while a job needs the result. It is safe for
 // concurrent use.
 type Watcher struct {
 	ask     func(context.Context) bool
 	changed func()
-	// answer is nil while NetworkManager is not being polled.
+	// answer is the cached result, or nil while NetworkManager is not being polled.
 	answer atomic.Pointer[bool]
-	// wanted means that Metered was called since the last poll.
+	// wanted is set if Metered was called since the last poll.
 	wanted atomic.Bool
-	// asking has a value while a caller of Metered asks, and started wakes Watch.
+	// asking is a mutex held while Metered queries NetworkManager. started wakes Watch.
 	asking, started chan struct{}
 }
 
-// New returns a Watcher. It calls changed when waiting work must call [Watcher.Metered] again.
+// New returns a Watcher. It calls changed when waiting jobs should call [Watcher.Metered] again.
 func New(changed func()) *Watcher {
 	return &Watcher{ask: askNetworkManager, changed: changed, asking: make(chan struct{}, 1), started: make(chan struct{}, 1)}
 }
 
-// Metered reports whether the connection is metered. It is false without NetworkManager or busctl.
+// Metered reports whether the connection is metered. It returns false without NetworkManager or busctl.
 //
-// The first call waits for NetworkManager, usually for a few milliseconds. With a guess instead, a transfer
-// would either begin on a metered connection or pause on every free one. Later calls return the result of
-// the last poll.
+// The first call waits for NetworkManager, usually for a few milliseconds. Guessing instead would either start a
+// transfer on a metered connection or pause it on every unmetered one. Later calls return the result of the last poll.
 func (w *Watcher) Metered() bool {
 	w.wanted.Store(true)
 	if answer := w.answer.Load(); answer != nil {
@@ -45,7 +44,7 @@ func (w *Watcher) Metered() bool {
 	}
 	w.asking <- struct{}{}
 	defer func() { <-w.asking }()
-	if answer := w.answer.Load(); answer != nil { // another caller has asked meanwhile
+	if answer := w.answer.Load(); answer != nil { // another caller got the result in the meantime
 		return *answer
 	}
 	metered := w.ask(context.Background())
@@ -57,7 +56,7 @@ func (w *Watcher) Metered() bool {
 	return metered
 }
 
-// Watch polls NetworkManager whenever work depends on it, until ctx ends.
+// Watch polls NetworkManager while jobs need the result, until ctx is done.
 func (w *Watcher) Watch(ctx context.Context) error {
 	for {
 		select {
@@ -69,8 +68,8 @@ func (w *Watcher) Watch(ctx context.Context) error {
 	}
 }
 
-// poll returns when Metered has not been called for a whole interval. Running work calls it regularly, and
-// waiting work does so in response to changed.
+// poll returns once Metered was not called for a whole interval. Running jobs call it regularly, and waiting jobs call
+// it in response to changed.
 func (w *Watcher) poll(ctx context.Context) {
 	defer w.answer.Store(nil)
 	ticker := time.NewTicker(pollInterval)
@@ -94,15 +93,14 @@ func (w *Watcher) poll(ctx context.Context) {
 	}
 }
 
-// askNetworkManager reads the property Metered, which is 1 for "yes" and 3 for "guessed yes", as on the hotspot
-// of a phone.
+// askNetworkManager reads the Metered property, which is 1 for "yes" and 3 for "guessed yes", as on a phone's hotspot.
 func askNetworkManager(ctx context.Context) bool {
 	const name = "org.freedesktop.NetworkManager"
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "busctl", "--system", "get-property", name, "/org/freedesktop/NetworkManager", name, "Metered")
 	cmd.WaitDelay = time.Second
-	out, _ := cmd.Output() // it is empty after an error
+	out, _ := cmd.Output() // the output is empty on error
 	value := strings.TrimSpace(string(out))
 	return value == "u 1" || value == "u 3"
 }

@@ -10,9 +10,9 @@ import (
 	"godwit/node/health/diagnosis"
 )
 
-// Cluster is what [Servers] needs of the node and the other members.
+// Cluster gives [Servers] access to this node and the other members.
 type Cluster interface {
-	// ProbingPeers returns the other members that could take the work of this node.
+	// ProbingPeers returns the other members that could take over this node's jobs.
 	ProbingPeers() []string
 	// Connect makes a test connection from this node, and ConnectFrom from a probing peer.
 	Connect(ctx context.Context, to Target) error
@@ -21,19 +21,21 @@ type Cluster interface {
 	UsedBy(ctx context.Context, probingPeer string) []Target
 	// Divert is [actors.System.Divert].
 	Divert([]actors.Stuck)
-	// SetNoRoute impairs this node, or ends its impairment if cause is "".
+	// SetNoRoute marks this node as degraded, or clears the mark if cause is "".
 	SetNoRoute(cause string)
 }
 
-// finding is the result of a test. The zero value means that nothing is wrong, or nothing is known.
+// finding is the result of a connection test. The zero value means that the server is reachable or the result is
+// unknown.
 type finding struct {
-	// down means that the other nodes fail too.
+	// down is set if the other nodes cannot connect either.
 	down bool
-	// probingPeer is a node that reaches the server although this one does not, or "". cause then says so.
+	// probingPeer is a node that can reach the server although this one cannot, or "". If it is set, cause describes
+	// the problem.
 	probingPeer, cause string
 }
 
-// compare finds out whether a server fails here and works elsewhere.
+// compare determines whether a server is unreachable from this node but reachable from another.
 func (ss *Servers) compare(s *server) (last finding) {
 	progress := s.progress.Load()
 	probingPeers := ss.cluster.ProbingPeers()
@@ -41,7 +43,7 @@ func (ss *Servers) compare(s *server) (last finding) {
 		before := last
 		last = ss.test(ctx, s.target, probingPeers)
 		if s.progress.Load() != progress {
-			last = finding{} // a server that limits the connections of each client refuses the test, and still serves this node
+			last = finding{} // the server still serves this node; it may limit connections per client
 		}
 		if last.probingPeer != "" && before.probingPeer == "" {
 			ss.suspectSelf()
@@ -52,7 +54,7 @@ func (ss *Servers) compare(s *server) (last finding) {
 	return last
 }
 
-// test connects to a server, and lets the probing peers try if that fails.
+// test connects to a server. If that fails, it asks the probing peers to try.
 func (ss *Servers) test(ctx context.Context, to Target, probingPeers []string) finding {
 	if len(probingPeers) == 0 {
 		return finding{}
@@ -71,7 +73,7 @@ func (ss *Servers) test(ctx context.Context, to Target, probingPeers []string) f
 	return finding{probingPeer: probingPeer, cause: fmt.Sprintf("node cannot connect to %s, but node %s can: %s", to.Address, probingPeer, why)}
 }
 
-// firstToConnect returns one of the probing peers that reach a server, or "".
+// firstToConnect returns the first probing peer that can connect to a server, or "".
 func (ss *Servers) firstToConnect(ctx context.Context, probingPeers []string, to Target) string {
 	ctx, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()

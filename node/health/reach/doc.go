@@ -10,10 +10,10 @@ import (
 	"godwit/internal/retry"
 )
 
-// testTimeout bounds one test of a path.
+// testTimeout is the timeout for one connection test.
 const testTimeout = 3 * time.Second
 
-// everySecond calls step until ctx ends.
+// everySecond calls step once per second until ctx is done.
 func everySecond(ctx context.Context, step func(context.Context)) {
 	for retry.Sleep(ctx, time.Second) == nil {
 		step(ctx)

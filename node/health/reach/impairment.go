@@ -12,15 +12,17 @@ import (
 )
 
 const (
-	// minLost is how many servers must fail only here to impair a node. One may just have a list of allowed addresses.
+	// minLost is how many servers must be unreachable only from this node before it is marked as degraded. A single
+	// server may just have an IP allowlist.
 	minLost = 2
-	// maxUsed is how many servers a node names, and maxAsked how many probing peers are asked for theirs.
+	// maxUsed is the maximum number of servers that Used returns. maxAsked is how many probing peers are asked for
+	// theirs.
 	maxUsed  = 4
 	maxAsked = 3
 )
 
-// Used returns some of the servers that have responded to this node in the last minute. The operator's own stores
-// are left out, because a node without a route to the outside still reaches them.
+// Used returns some of the servers that responded to this node in the last minute. The operator's own stores are
+// omitted, because a node without an external route can still reach them.
 func (ss *Servers) Used() (used []Target) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -32,7 +34,7 @@ func (ss *Servers) Used() (used []Target) {
 	return used
 }
 
-// suspectSelf makes the node find out whether it reaches anything.
+// suspectSelf triggers a check of whether this node can reach any server.
 func (ss *Servers) suspectSelf() {
 	ss.suspectedAt.Store(new(time.Now()))
 	select {
@@ -41,7 +43,7 @@ func (ss *Servers) suspectSelf() {
 	}
 }
 
-// followRoute impairs the node for as long as it reaches none of the servers that the cluster uses.
+// followRoute marks the node as degraded while it cannot reach any of the servers that the cluster uses.
 func (ss *Servers) followRoute(ctx context.Context) {
 	var cause, reported string
 	judge := func(ctx context.Context) bool {
@@ -61,7 +63,8 @@ func (ss *Servers) followRoute(ctx context.Context) {
 	})
 }
 
-// whyNoRoute returns "" unless this node reaches none of the servers in use, and others reach enough of them.
+// whyNoRoute returns a cause if this node reaches none of the servers in use, while other nodes reach at least enough
+// of them. Otherwise it returns "".
 func (ss *Servers) whyNoRoute(ctx context.Context, enough int) (cause string) {
 	probingPeers := ss.cluster.ProbingPeers()
 	used := map[Target]bool{}
@@ -76,7 +79,8 @@ func (ss *Servers) whyNoRoute(ctx context.Context, enough int) (cause string) {
 		}
 	}
 	targets := slices.Collect(maps.Keys(used))
-	// In an idle cluster, two servers with lists of allowed addresses would otherwise be all that is tested.
+	// Also test a previously used server. In an idle cluster, the only targets might otherwise be two servers with IP
+	// allowlists.
 	if former := ss.former.Load(); former != nil {
 		targets = append(targets, *former)
 	}
@@ -85,7 +89,7 @@ func (ss *Servers) whyNoRoute(ctx context.Context, enough int) (cause string) {
 	lost := map[string]bool{}
 	for i, f := range findings[:len(used)] {
 		if f.probingPeer != "" {
-			// One URL may lead from HTTP to HTTPS.
+			// Count ports 80 and 443 as one server, because a URL may redirect from HTTP to HTTPS.
 			lost[strings.TrimSuffix(strings.TrimSuffix(targets[i].Address, ":80"), ":443")] = true
 			cause = max(cause, f.cause)
 		}

@@ -20,50 +20,51 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// The kinds of the requests that [Members.ServeEcho] and [Members.ServeAlert] handle.
+// The request kinds handled by [Members.ServeEcho] and [Members.ServeAlert].
 const (
 	KindEcho  = "echo"
 	KindAlert = "alert"
 )
 
 const (
-	// echoInterval is the time between two routine echoes of a node.
+	// echoInterval is the time between a node's routine echo requests.
 	echoInterval = 5 * time.Second
-	// echoSize, in bytes, is more than a jumbo frame holds.
+	// echoSize is the size of an echo in bytes. It is larger than a jumbo frame.
 	echoSize = 10_000
-	// A path is broken after maxFailures failed echoes in a row.
+	// A path is considered broken after maxFailures consecutive failed echoes.
 	maxFailures = 2
-	// alertInterval is the least time between two alerts about a member. Each alert causes echoes, so a member that
-	// fails some of them would otherwise keep the whole cluster testing.
+	// alertInterval is the minimum time between two alerts about a member. Each alert triggers echoes, so a flaky
+	// member would otherwise keep the whole cluster testing.
 	alertInterval = 30 * time.Second
 )
 
-// Members sends calls to other members, and knows to which of them calls fail although their port is open.
-// A failed call may be the fault of its handler, so it only causes an echo, which decides. Members is
-// safe for concurrent use.
+// Members sends calls to other members, and tracks the members to which calls fail although their port is open. A call
+// may also fail because of its handler, so a failure only triggers an echo request, which determines whether the path
+// is broken. Members is safe for concurrent use.
 type Members struct {
 	// Self is the name of this node.
 	Self   string
 	Client *peers.Client
-	// Changed is called when the result of Mark has changed.
+	// Changed is called when the result of Mark changes.
 	Changed func()
 
 	mu    sync.Mutex
 	paths map[string]*path
-	// nextRoutine is when the path with the oldest echo is tested again.
+	// nextRoutine is when the least recently tested path is tested again.
 	nextRoutine time.Time
 }
 
-// path is the state of the direct calls between this node and a member.
+// path is the state of the direct connection between this node and a member.
 type path struct {
 	to placement.Member
-	// tested is when the last echo began. due means that another one is needed, and testing is set during one.
+	// tested is when the last echo started. due is set if another echo is needed, and testing is set while one is in
+	// progress.
 	tested       time.Time
 	due, testing bool
 	// alerted is when this node last sent or received an alert about the member.
 	alerted  time.Time
 	failures int
-	// outbound is why calls to the member fail, and inbound why its calls to this node fail.
+	// outbound is why calls to the member fail. inbound is why the member's calls to this node fail.
 	outbound, inbound string
 }
 
@@ -75,7 +76,7 @@ func (p *path) failure() string {
 	return cmp.Or(p.outbound, p.inbound)
 }
 
-// Mark sets the members, and returns a copy of t in which those with a broken path are suspect.
+// Mark updates the list of members, and returns a copy of t in which members with a broken path are marked as suspect.
 func (ms *Members) Mark(t placement.Topology) placement.Topology {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
@@ -111,8 +112,8 @@ func (ms *Members) Failure() string {
 	return ""
 }
 
-// Call is [peers.Client.Call] for a member. It refuses to use a broken path. Otherwise the small calls, or
-// those in one direction, would still succeed, and no node would count as cut off.
+// Call is like [peers.Client.Call], but fails immediately if the path to the member is broken. Otherwise small calls,
+// or calls in one direction, would still succeed, and no node would be considered cut off.
 func (ms *Members) Call(ctx context.Context, to placement.Member, kind string, body []byte) ([]byte, error) {
 	ms.mu.Lock()
 	p := ms.paths[to.Name]
@@ -143,14 +144,14 @@ func (ms *Members) startEchoes(ctx context.Context) {
 		ms.startEcho(ctx, oldest)
 	}
 	for _, p := range ms.paths {
-		// A broken path may be the fault of this node, which only the other paths show.
+		// If any path is broken, test all of them to find out whether this node is at fault.
 		if p.due || p.failures > 0 || anyBroken {
 			ms.startEcho(ctx, p)
 		}
 	}
 }
 
-// startEcho begins to test a path, unless an echo is in progress. The caller holds mu.
+// startEcho starts testing a path, unless an echo is in progress. The caller holds mu.
 func (ms *Members) startEcho(ctx context.Context, p *path) {
 	if p.testing {
 		return
@@ -161,7 +162,8 @@ func (ms *Members) startEcho(ctx context.Context, p *path) {
 	panics.Go(ctx, func() { ms.echo(ctx, p) })
 }
 
-// echo tests a path. Any response of the member counts, even an error, but not one of another process at its address.
+// echo tests a path. Any response from the member counts as success, even an error. A response from another process at
+// its address does not.
 func (ms *Members) echo(ctx context.Context, p *path) {
 	soon, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()
@@ -173,7 +175,7 @@ func (ms *Members) echo(ctx context.Context, p *path) {
 	}
 }
 
-// record notes the result of an echo, and reports whether the failure of the path has changed.
+// record stores the result of an echo, and reports whether the path's failure changed.
 func (ms *Members) record(ctx context.Context, p *path, err error, inbound string) (changed bool) {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
@@ -200,9 +202,8 @@ func (ms *Members) record(ctx context.Context, p *path, err error, inbound strin
 	return p.failure() != before
 }
 
-// alertOthers tells the other members that an echo on a path has failed. A node is cut off only when none of
-// them relays calls to it. With routine echoes alone, that would take longer the more members there are.
-// The caller holds mu.
+// alertOthers notifies the other members that an echo failed on a path. A node is cut off only when none of them relays
+// calls to it. With routine echoes alone, detecting that would take longer in larger clusters. The caller holds mu.
 func (ms *Members) alertOthers(ctx context.Context, failed *path) {
 	for _, p := range ms.paths {
 		if p == failed || p.failures > 0 {
@@ -211,13 +212,13 @@ func (ms *Members) alertOthers(ctx context.Context, failed *path) {
 		panics.Go(ctx, func() {
 			ctx, cancel := context.WithTimeout(ctx, testTimeout)
 			defer cancel()
-			_, _ = ms.Call(ctx, p.to, KindAlert, []byte(failed.to.Name)) // routine echoes make up for a lost alert
+			_, _ = ms.Call(ctx, p.to, KindAlert, []byte(failed.to.Name)) // routine echoes compensate for a lost alert
 		})
 	}
 }
 
-// ServeAlert tests the paths to both ends of an echo that has failed, because either may have the fault. It does
-// not wait for the tests, so ctx must outlast the request.
+// ServeAlert tests the paths to both ends of a failed echo, because either may be at fault. It does not wait for the
+// tests, so ctx must outlive the request.
 func (ms *Members) ServeAlert(ctx context.Context, from string, body []byte) {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
@@ -230,8 +231,8 @@ func (ms *Members) ServeAlert(ctx context.Context, from string, body []byte) {
 	}
 }
 
-// ServeEcho responds to the echo of a member. A node whose certificate names another address can still call
-// the others, and learns of its fault only from this response.
+// ServeEcho responds to a member's echo, and includes why calls to that member fail, if they do. A node whose
+// certificate has the wrong address can still call the others, so this response is its only way to detect the problem.
 func (ms *Members) ServeEcho(from string) []byte {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()

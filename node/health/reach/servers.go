@@ -20,16 +20,16 @@ import (
 )
 
 const (
-	// A server is compared when it has been silent for slowDial during a dial, or for slowResponse during
-	// a request.
+	// Connectivity to a server is compared with that of other nodes if the server sends nothing for slowDial during a
+	// dial, or for slowResponse during a request.
 	slowDial     = 3 * time.Second
 	slowResponse = 20 * time.Second
-	// comparisonTTL is how long the result of a comparison is valid, and forgetTime how long it is remembered.
+	// comparisonTTL is how long a comparison's result is valid. forgetTime is how long an idle server is remembered.
 	comparisonTTL = 10 * time.Second
 	forgetTime    = time.Minute
-	// maxComparisons is how many servers are compared at a time.
+	// maxComparisons is the maximum number of concurrent comparisons.
 	maxComparisons = 64
-	// minContent is the size in bytes from which a write counts as the progress of an upload.
+	// minContent is the minimum size in bytes at which a write counts as upload progress.
 	minContent = 4 << 10
 )
 
@@ -39,9 +39,9 @@ type Target struct {
 	network.Target
 }
 
-// Servers observes the connections of a node. When a server fails, Servers compares this node with others,
-// and diverts the work for that server if only they reach it. The zero value compares nothing until Watch is
-// called. Servers is safe for concurrent use.
+// Servers monitors a node's connections to remote servers. When a server fails, it checks whether other nodes can reach
+// that server, and if so reroutes its jobs to them. The zero value does nothing until Watch is called. Servers is safe
+// for concurrent use.
 type Servers struct {
 	// Logger must be set before Watch.
 	Logger *slog.Logger
@@ -52,9 +52,10 @@ type Servers struct {
 	cluster     Cluster
 	servers     map[Target]*server
 	comparisons int
-	// former is the last forgotten server that had responded, or nil.
+	// former is the most recently evicted server that had responded, or nil.
 	former atomic.Pointer[Target]
-	// suspectedAt is when a server last began to fail only here, or nil. judgeSoon signals that.
+	// suspectedAt is when a server last started failing only from this node, or nil. judgeSoon is signaled at that
+	// time.
 	suspectedAt atomic.Pointer[time.Time]
 	judgeSoon   chan struct{}
 }
@@ -62,26 +63,28 @@ type Servers struct {
 // server is the state of the connections to a target.
 type server struct {
 	target Target
-	// progress grows when bytes arrive from the server, or content is sent to it.
+	// progress is incremented when bytes arrive from the server or content is sent to it.
 	progress atomic.Uint64
 
 	dialing, open int
-	// waiting has the dials and connections of work that has not ended.
+	// waiting holds the dials and connections of unfinished jobs.
 	waiting map[*observedConn]struct{}
-	// pass belongs to some request to the server, or is nil.
+	// pass is the host limiter pass of a recent request to the server, or nil.
 	pass *hostgate.Pass
-	// silence is how long work has waited while progress was equal to seen, which it has been since responded.
+	// silence is how long jobs have waited without progress. seen is the last observed value of progress, and responded
+	// is when it last changed.
 	silence   time.Duration
 	seen      uint64
 	responded time.Time
-	// comparing is nil, or is closed at the end of the current comparison. compared is when the last one ended.
+	// comparing is closed when the current comparison finishes, and is nil if there is none. compared is when the last
+	// one finished.
 	comparing chan struct{}
 	compared  time.Time
-	// finding is the result of the last comparison, if the server has been silent since.
+	// finding is the result of the last comparison. It is cleared when the server responds.
 	finding
 }
 
-// Watch compares this node with the others until ctx ends.
+// Watch compares this node's connectivity with that of the others until ctx is done.
 func (ss *Servers) Watch(ctx context.Context, cluster Cluster) {
 	ss.mu.Lock()
 	ss.ctx = ctx
@@ -93,7 +96,8 @@ func (ss *Servers) Watch(ctx context.Context, cluster Cluster) {
 	everySecond(ctx, ss.review)
 }
 
-// review compares the servers that are silent, and diverts the work for those that only other nodes reach.
+// review starts comparisons for unresponsive servers, and reroutes the jobs for servers that only other nodes can
+// reach.
 func (ss *Servers) review(context.Context) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -126,13 +130,13 @@ func (ss *Servers) review(context.Context) {
 	}
 }
 
-// stuckAt returns the work that waits for a server which only other nodes reach. The caller holds ss.mu.
+// stuckAt returns the jobs that are waiting for a server that only other nodes can reach. The caller holds ss.mu.
 func (ss *Servers) stuckAt(s *server) (stuck []actors.Stuck) {
 	switch {
 	case s.probingPeer == "":
 		return nil
 	case len(s.waiting) > 0:
-		ss.startComparison(s) // the fault may end, and the probing peer may leave
+		ss.startComparison(s) // the fault may clear, or the probing peer may leave
 	case time.Since(s.compared) > comparisonTTL:
 		s.finding = finding{}
 	}
@@ -160,7 +164,7 @@ func (ss *Servers) Observer(namespace string) network.Observer {
 			return nil, err
 		}
 		if cause := ss.delayFailure(ctx, c); cause != "" {
-			e := network.Describe(ctx, err, to.Address) // other errors lose their causes on the way
+			e := network.Describe(ctx, err, to.Address) // other error types lose their causes further up
 			e.Err = errors.Join(e.Err, diagnosis.Error(cause))
 			return nil, e
 		}
@@ -168,10 +172,10 @@ func (ss *Servers) Observer(namespace string) network.Observer {
 	}
 }
 
-// isDenied reports whether the egress rules forbid a connection, which is no fault of the node.
+// isDenied reports whether the egress rules forbid a connection, which is not a node fault.
 func isDenied(err error) bool { return errcode.Has(err, errcode.Egress) }
 
-// beginDial returns nil before Watch.
+// beginDial registers a dial. It returns nil if Watch was not called yet.
 func (ss *Servers) beginDial(ctx context.Context, to Target) *observedConn {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -204,9 +208,9 @@ func (ss *Servers) endDial(s *server, err error) {
 	}
 }
 
-// delayFailure returns when a failed dial is known not to be the fault of this node, or when its work has moved or
-// will not move. If the work got the error at once, a transfer without retries would fail, and a webhook would
-// wait for minutes on the next node. It returns the cause if another node reaches the server.
+// delayFailure holds back a dial error until it is known that this node is not at fault, or until the job has moved or
+// will not move. If the job got the error immediately, a transfer without retries would fail, and a webhook would back
+// off for minutes on the next node. It returns the cause if another node can reach the server.
 func (ss *Servers) delayFailure(ctx context.Context, c *observedConn) (cause string) {
 	for {
 		ss.mu.Lock()
@@ -231,7 +235,7 @@ func (ss *Servers) delayFailure(ctx context.Context, c *observedConn) (cause str
 	}
 }
 
-// startComparison compares this node with others, if that is due. The caller holds ss.mu.
+// startComparison starts a connectivity comparison for s if one is due. The caller holds ss.mu.
 func (ss *Servers) startComparison(s *server) {
 	if s.comparing != nil || time.Since(s.compared) < comparisonTTL || ss.comparisons >= maxComparisons {
 		return
@@ -259,13 +263,13 @@ func (ss *Servers) endComparison(s *server, f finding) {
 	s.finding = f
 }
 
-// observedConn reports its progress to its server.
+// observedConn is a connection that reports its progress to its server entry.
 type observedConn struct {
 	net.Conn
 	all    *Servers
 	server *server
-	// record is the id of the record whose work has dialed, or "" for a call of the API. work ends with that
-	// work, or when release is called.
+	// record is the id of the job that dialed, or "" for an API call. work is canceled when that job stops or release
+	// is called.
 	record  string
 	work    context.Context
 	release context.CancelFunc
@@ -296,8 +300,8 @@ func (c *observedConn) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Close implements io.Closer. A request that has got no byte counts as a failure, because a dead proxy may
-// still accept connections.
+// Close implements io.Closer. A request that received no bytes counts as a failure, because a dead proxy may still
+// accept connections.
 func (c *observedConn) Close() error {
 	if !c.closed.Swap(true) {
 		c.release()

@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// freeMemory is how many bytes programs can still get without swapping.
+// freeMemory returns how many bytes programs can allocate without swapping.
 func freeMemory() (float64, error) {
 	content, err := os.ReadFile("/proc/meminfo")
 	if err != nil {

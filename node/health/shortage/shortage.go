@@ -29,7 +29,7 @@ type Watcher struct {
 	now                    atomic.Pointer[shortage]
 }
 
-// shortage lists the scarce resources: memory, and disk space below folders.
+// shortage lists the resources that are low: memory, and the folders that are low on disk space.
 type shortage struct {
 	memory  bool
 	folders []string
@@ -52,7 +52,7 @@ func New(cfg config.Config, changed func()) *Watcher {
 	}
 }
 
-// Watch looks for shortages until ctx ends.
+// Watch checks for shortages until ctx is done.
 func (s *Watcher) Watch(ctx context.Context) error {
 	if s.leastDisk > 0 || s.leastMemory > 0 {
 		panics.Go(ctx, func() { s.keepLooking(ctx) }) // a frozen mount must not keep the node from stopping
@@ -117,7 +117,7 @@ func (s *Watcher) Any() bool {
 	return now != nil && (now.memory || len(now.folders) > 0)
 }
 
-// Why returns what a transfer must wait for, or "" if it need not wait.
+// Why describes the shortage that blocks a transfer, or returns "".
 func (s *Watcher) Why(spec *request.Spec) string {
 	now := s.now.Load()
 	if now == nil {
@@ -136,7 +136,7 @@ func (s *Watcher) Why(spec *request.Spec) string {
 // Space calls [disk.Space].
 func Space(folder string) (free, size float64, err error) { return disk.Space(folder) }
 
-// FreeSpace returns the first result of [Space].
+// FreeSpace is like [Space], but returns only the free space.
 func FreeSpace(folder string) (float64, error) {
 	free, _, err := Space(folder)
 	return free, err

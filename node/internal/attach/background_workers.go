@@ -12,10 +12,10 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// A worker is a command that follows background work; see package background.
+// This file handles background workers; see package background.
 
-// errNoBackgroundWorker makes a command wait until its worker is attached. If the command started the work with
-// its own backends, they would close under that work when the command exits.
+// errNoBackgroundWorker makes a command wait until its worker is attached. If the command started jobs with its own
+// backends, the backends would be closed under those jobs when it exits.
 var errNoBackgroundWorker = errors.New("background worker is not connected yet")
 
 // Guests returns the number of attached commands besides the one that runs the node.
@@ -25,12 +25,12 @@ func (r *Registry) Guests() int {
 	return max(len(r.attached)-1, 0)
 }
 
-// abandonedBy forgets a command that has ended, and returns the work on which no other command works. It must
-// be called with mu held.
+// abandonedBy removes a command that exited, and returns its jobs that no other attached command uses. It must be
+// called with mu held.
 //
-// Among ordinary commands it returns nothing, because such work stops with the node soon. A worker may run the
-// node for hours, so the work of a command that was killed would continue unasked. The work of a worker that
-// was stopped would continue without its credentials, and fail.
+// If only ordinary commands are involved it returns nothing, because such jobs soon stop with the node. But a
+// background worker may host the node for hours, so a killed command's jobs would keep running unwanted. And a stopped
+// worker's jobs would continue without its credentials, and fail.
 func (r *Registry) abandonedBy(c *caller) (ids []string) {
 	if r.Abandoned == nil || r.byDefault != nil || (!r.HostedByBackgroundWorker && c.settings.Keeper == "") {
 		return nil
@@ -44,7 +44,7 @@ func (r *Registry) abandonedBy(c *caller) (ids []string) {
 	return ids
 }
 
-// Work is the part of a node that [Interrupt] needs.
+// Work holds the node functions that [Interrupt] needs.
 type Work struct {
 	Get           func(ctx context.Context, id string) (*record.View, error)
 	Command       func(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error)
@@ -54,8 +54,8 @@ type Work struct {
 // interruptCalls is how many transfers are interrupted at a time.
 const interruptCalls = 64
 
-// Interrupt leaves abandoned work as the end of the node would: it waits until a command resumes it. Errors are
-// ignored, because they mean that the work has ended or must not be interrupted, or that the node is stopping.
+// Interrupt pauses abandoned jobs as a node shutdown would, so that they wait until a command resumes them. Errors are
+// ignored, because they mean that the job is finished or must not be interrupted, or that the node is stopping.
 func Interrupt(ctx context.Context, w Work, ids []string) {
 	panics.ForEach(ctx, interruptCalls, ids, func(_ int, id string) {
 		if name, isSync := record.SyncOfWorkID(id); isSync {

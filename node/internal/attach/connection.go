@@ -17,7 +17,7 @@ import (
 	"godwit/storage/backend/s3/aws"
 )
 
-// Header names the command that makes a request.
+// Header is the HTTP header that identifies the command making a request.
 const Header = "Godwit-Caller"
 
 // Protocol is the protocol to which a command upgrades its request for [api.AttachPath]. Both sides
@@ -25,13 +25,13 @@ const Header = "Godwit-Caller"
 // node sends queries, and the command replies to each.
 const Protocol = "godwit-caller"
 
-// loginTimeout bounds the wait for a command that is suspended.
+// loginTimeout limits the wait for a reply from a command, which may be suspended.
 const loginTimeout = 10 * time.Second
 
 type (
 	welcome struct{ ID string }
-	// query is a message from the node to a command. It requests the credentials for Server, a token for
-	// Scheme or the login at Host, or reports the cookies that a response for URL has set.
+	// query is a message from the node to a command. It requests the credentials for Server, a token for Scheme or the
+	// login for Host, or reports the cookies set by a response from URL.
 	query struct {
 		Number    int
 		Server    *aws.Server
@@ -76,7 +76,7 @@ func (r *Registry) Handler(next http.Handler, closing <-chan struct{}) http.Hand
 	})
 }
 
-// serve keeps a command attached until its connection ends.
+// serve keeps a command attached until its connection closes.
 func (r *Registry) serve(conn io.ReadWriter) error {
 	if _, err := io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: "+Protocol+"\r\n\r\n"); err != nil {
 		return err
@@ -127,7 +127,7 @@ func (c *remote) ask(ctx context.Context, q query) (reply, error) {
 	c.waiting[c.sent] = replied
 	err := c.out.Encode(q)
 	c.mu.Unlock()
-	defer c.deliver(reply{Number: q.Number}) // removes the entry if no reply has
+	defer c.deliver(reply{Number: q.Number}) // removes the entry if no reply arrived
 	if err == nil {
 		select {
 		case r := <-replied:
@@ -186,7 +186,8 @@ func (c *remote) login(host string) (name, password string, ok bool) {
 	return l.Name, l.Password, l.Found
 }
 
-// storeCookies waits for the command, so that the command has the cookies when the transfer ends.
+// storeCookies sends cookies to the command and waits for its reply, so that the command has them when the transfer
+// finishes.
 func (c *remote) storeCookies(u *url.URL, setCookie []string) {
 	q := query{URL: u.String()}
 	for _, value := range setCookie {
@@ -194,7 +195,7 @@ func (c *remote) storeCookies(u *url.URL, setCookie []string) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), loginTimeout)
 	defer cancel()
-	_, _ = c.ask(ctx, q) // a command that has ended needs no cookies
+	_, _ = c.ask(ctx, q) // a command that exited needs no cookies
 }
 
 func (c Cookies) store(q query) {

@@ -38,10 +38,9 @@ func (e engine) Replace(ctx context.Context, spec request.Spec, start bool) (sna
 	return snap, err
 }
 
-// create calls do and assigns the transfer to the calling command. A new transfer is assigned
-// before do, so that it cannot start unassigned. If another command already works on a transfer
-// with that ID, the transfer is assigned only after do has succeeded, which shows that the request
-// refers to that transfer.
+// create calls do and assigns the transfer to the calling command. A new transfer is assigned before do, so that it
+// cannot start unassigned. If another command is already assigned to that ID, the transfer is assigned only after do
+// succeeds, which shows that the request refers to the same transfer.
 func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do func() error) error {
 	c := callerOf(ctx)
 	if c == nil {
@@ -70,7 +69,7 @@ func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do
 	return err
 }
 
-// otherVersion is the message for a request whose settings cannot reach the node.
+// otherVersion is the error message for a request from a command whose settings the node did not receive.
 const otherVersion = "cannot apply this command's AWS and SSH settings: data folder is in use by another version of godwit; wait " +
 	"for the other command to finish, or choose another folder with --data-dir"
 
@@ -85,18 +84,18 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 	case transfer.Purge:
 		deletes = true
 	case transfer.Pause, transfer.Acknowledge:
-		c = nil // they need no settings
+		c = nil // these events need no settings
 	}
 	if c == nil {
 		return e.Engine.Command(ctx, id, ev, etag)
 	}
 	there, err := e.Get(ctx, id)
 	switch {
-	case err != nil: // the command reports it
+	case err != nil: // Engine.Command reports the error
 	case runs && !isActive(there) && c.reaches(there.State.Spec.Places()...) != nil:
 		return nil, c.reaches(there.State.Spec.Places()...)
 	case !c.credentialsMismatch(&there.State.Spec):
-		_, start := ev.(transfer.Start) // it leaves a paused transfer as it is
+		_, start := ev.(transfer.Start) // Start does not resume a paused transfer
 		wakes := !isActive(there) && (!start || there.State.Phase == transfer.PhaseIdle)
 		e.registry.assign(c, id, runs && (wakes || hasLapsed(there.State.Err)))
 	case runs || (deletes && there.State.HasLeftovers()):
@@ -109,19 +108,18 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 	return e.Engine.Command(ctx, id, ev, etag)
 }
 
-// credentialsMismatch reports whether the credentials of a command are for a different server than the
-// transfer's server.
+// credentialsMismatch reports whether a command's credentials are for a different server than the transfer's.
 func (c *caller) credentialsMismatch(spec *request.Spec) bool {
 	identity := spec.Settings.Identity
 	return identity != "" && c.namesOtherServer(spec) && identity != c.settings.fingerprint(spec).Identity
 }
 
-// isActive reports whether a transfer proceeds without a further request.
+// isActive reports whether a transfer will make progress without another request.
 func isActive(snap *record.View) bool {
 	phase := snap.State.Phase
 	return phase != transfer.PhaseIdle && phase != transfer.PhasePaused && !phase.Terminal()
 }
 
-// hasLapsed reports whether work waits for a new login. A later command then takes it over, because the keys in the
-// variables of the earlier one can never be renewed.
+// hasLapsed reports whether a job is waiting for a new login. A later command then takes it over, because the keys in
+// the earlier command's environment can never be renewed.
 func hasLapsed(err *errcode.Error) bool { return err != nil && err.Reason.ConcernsLogin() }

@@ -4,7 +4,7 @@ package attach
 
 import "syscall"
 
-// grantingGroup returns the group of a file if it gives a user more access than others have, and otherwise -1.
+// grantingGroup returns a file's group if that group gives the user more access than others have, and otherwise -1.
 func grantingGroup(path string, uid int) int {
 	var stat syscall.Stat_t
 	if syscall.Stat(path, &stat) != nil || int(stat.Uid) == uid {

@@ -18,26 +18,25 @@ import (
 // Opener creates the backends for the settings of a command.
 type Opener func(Settings, Secrets) (*backend.Resolver, error)
 
-// Registry knows the commands of a node and the transfers that each works on. It implements
-// [ends.Callers] and is safe for concurrent use.
+// Registry tracks the commands attached to a node and the transfers assigned to each. It implements [ends.Callers] and
+// is safe for concurrent use.
 type Registry struct {
-	// HostedByBackgroundWorker reports that a worker runs the node. Abandoned, if not nil, is called with the work
-	// that must stop because its command has ended. Both are set before the first command attaches.
+	// HostedByBackgroundWorker is set if a background worker hosts the node. Abandoned, if not nil, is called with the
+	// jobs that must stop because their command exited. Both must be set before the first command attaches.
 	HostedByBackgroundWorker bool
 	Abandoned                func(ids []string)
 
 	open Opener
-	// nobody is the resolver without the credentials of any command.
+	// nobody is the fallback resolver, which has no command's credentials.
 	nobody *backend.Resolver
 
 	mu       sync.Mutex // guards the fields below
 	attached map[string]*caller
 	// backgroundWorkers has the attached workers by name.
 	backgroundWorkers map[string]*caller
-	// workers maps a transfer ID to the commands that have worked on the transfer, in order of
-	// precedence.
+	// workers maps a transfer ID to the commands assigned to it, in order of precedence.
 	workers map[string][]*caller
-	// byDefault gets the work that no command claims. It may be nil.
+	// byDefault runs the jobs that no command claims. It may be nil.
 	byDefault *caller
 }
 
@@ -45,16 +44,15 @@ type caller struct {
 	id       string
 	settings Settings
 	backends *backend.Resolver
-	node     View // of this process, when the command attached
+	node     View // this process's view when the command attached
 }
 
-// reaches returns an error if this process would not find at some places what the command does.
+// reaches returns an error if any of the locations resolves differently for this process than for the command.
 func (c *caller) reaches(places ...place.Place) error {
 	return c.settings.View.check(c.node, places...)
 }
 
-// NewRegistry returns an empty Registry. The argument nobody is the fallback resolver, for work
-// whose command is not attached.
+// NewRegistry returns an empty Registry. nobody is the fallback resolver for jobs whose command is not attached.
 func NewRegistry(open Opener, nobody *backend.Resolver) *Registry {
 	return &Registry{
 		open:              open,
@@ -65,8 +63,8 @@ func NewRegistry(open Opener, nobody *backend.Resolver) *Registry {
 	}
 }
 
-// Attach adds a command and returns the value of [Header] for its requests, and a function to call
-// when the command has ended.
+// Attach adds a command. It returns the value of [Header] for the command's requests, and a function to call when the
+// command exits.
 func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach func(), err error) {
 	backends, err := r.open(settings, secrets)
 	if err != nil {
@@ -102,8 +100,8 @@ func (r *Registry) detach(c *caller) {
 	c.backends.Close()
 }
 
-// SetDefault gives an attached caller the work that no command claims, even if the caller's settings have
-// changed since the work was created. Work for another server than the caller's is excepted.
+// SetDefault makes an attached caller run the jobs that no command claims, even if its settings changed since they were
+// created. Jobs for a different server than the caller's are excluded.
 func (r *Registry) SetDefault(id string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -112,8 +110,8 @@ func (r *Registry) SetDefault(id string) {
 
 type callerKey struct{}
 
-// withCaller returns the context for a request of a command. If the command hands its work to a worker, the
-// request counts as one of that worker.
+// withCaller returns the context for a command's request. If the command hands its jobs to a background worker, the
+// request is attributed to that worker.
 func (r *Registry) withCaller(ctx context.Context, id string) context.Context {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -138,15 +136,14 @@ func (r *Registry) OfRequest(ctx context.Context) *backend.Resolver {
 	return r.nobody
 }
 
-// OfTransfer implements [ends.Callers]. It returns the backends of one command. The first choice
-// is a running command that works on the transfer. The second is a running command with the
-// settings that the transfer was created with. The third is a command that has ended, but worked on
-// the transfer until then.
+// OfTransfer implements [ends.Callers]. It returns the backends of one command. In order of preference, that is a
+// running command assigned to the transfer, a running command with the settings that the transfer was created with, or
+// an assigned command that has exited.
 func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// Skip commands whose credentials are for a different server. Such a command is briefly among
-	// the workers, while its request for the same ID is being refused.
+	// Skip commands whose credentials are for a different server. Such a command is briefly assigned while its request
+	// for the same ID is being rejected.
 	workers := r.workers[spec.ID]
 	if credentialsMismatch := func(c *caller) bool { return c.credentialsMismatch(spec) }; slices.ContainsFunc(workers, credentialsMismatch) {
 		workers = slices.DeleteFunc(slices.Clone(workers), credentialsMismatch)
@@ -162,7 +159,7 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 			return c.backends, true
 		case f.Identity != "" && f.Identity == spec.Settings.Identity:
 			fallback = c
-		case spec.Settings == request.Fingerprint{} && !c.namesOtherServer(spec): // a record of an earlier version
+		case spec.Settings == request.Fingerprint{} && !c.namesOtherServer(spec): // a record from an earlier version
 			fallback = c
 		}
 	}
@@ -177,7 +174,8 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 	return r.nobody, false
 }
 
-// SlotsOf returns the command that works on a transfer, and its limit. The group of a batch names the sync of that batch.
+// SlotsOf returns the command assigned to a transfer, and its slot limit. For a batch, group identifies the batch's
+// sync.
 func (r *Registry) SlotsOf(id, group string) (command string, slots int) {
 	if name, ok := syncid.SyncOf(id); ok {
 		id = record.SyncWorkID(name)
@@ -199,9 +197,8 @@ func (c *caller) namesOtherServer(spec *request.Spec) bool {
 	return place.IsOtherSite(spec.Site, actors.Stores{Backends: c.backends}.SiteOf(spec))
 }
 
-// assign records that a command works on a transfer. Unless first is set, commands that already work
-// on the transfer keep their precedence. Commands that have ended are forgotten. It reports whether
-// the command is new to the transfer.
+// assign assigns a transfer to a command. Unless first is set, commands that are already assigned keep their
+// precedence. Commands that exited are removed. It reports whether the command was newly added.
 func (r *Registry) assign(c *caller, id string, first bool) (added bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

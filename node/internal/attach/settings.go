@@ -29,18 +29,18 @@ import (
 
 // SSH holds a user's ssh setup, or the SFTP settings of a service.
 type SSH struct {
-	// User is the login name if a URL has no user name.
+	// User is the default user name for URLs without one.
 	User string
 	// KnownHosts are files with trusted host keys, and Keys are files with private keys. Files that
 	// do not exist are ignored.
 	KnownHosts, Keys []string
-	// Agent is the socket of an agent, "" for none.
+	// Agent is the ssh agent's socket, or "" if there is none.
 	Agent string
 }
 
 // Cookies are the cookies of a command.
 type Cookies struct {
-	// File has the cookies to begin with, as [cookies.Jar.Load] reads them.
+	// File holds the initial cookies, in the format that [cookies.Jar.Load] reads.
 	File []byte
 	// Shared has the same meaning as in [cookies.Jar].
 	Shared bool
@@ -55,8 +55,8 @@ func (c Cookies) Jar() *cookies.Jar {
 	return jar
 }
 
-// Settings are the settings that a command reads from its process. All paths are absolute. Package background
-// lists how each of them outlasts a crash.
+// Settings are the settings that a command reads from its process environment. All paths are absolute. Package
+// background defines how each of them is restored after a crash.
 type Settings struct {
 	AWS aws.Settings
 	// AWSError is the reason why the AWS settings cannot be read, or "".
@@ -74,28 +74,28 @@ type Settings struct {
 	Trust   Trust
 	Umask   fs.FileMode
 	View    View
-	// Slots is how many files of the command are copied at a time; 0 is no limit.
+	// Slots is how many of the command's files are copied at a time; 0 means no limit.
 	Slots int
-	// Keeper is the name of a command that follows background work. HandsOverTo is the name of the worker
-	// that takes the work of this command. Other commands have neither.
+	// Keeper is the command's name if it is a background worker. HandsOverTo is the name of the worker that takes over
+	// this command's jobs. Ordinary commands set neither.
 	Keeper, HandsOverTo string
 
-	// local, if set, is the result of localHash.
+	// local caches the result of localHash, if set.
 	local string
 }
 
-// A TokenFinder runs the default credential chain of the object store with a scheme.
+// A TokenFinder runs the default credential chain of the object store with the given scheme.
 type TokenFinder func(ctx context.Context, scheme string) (account.Token, error)
 
 // Secrets are the functions that return the secrets of a command.
 type Secrets struct {
 	Credentials aws.Finder
 	Token       TokenFinder
-	// Login returns the user's login at a host that a mirror or redirect leads to. It may be nil.
+	// Login returns the user's credentials for a host reached through a mirror or redirect. It may be nil.
 	Login func(host string) (name, password string, ok bool)
 }
 
-// fingerprint returns the hashes of the settings that concern a transfer.
+// fingerprint returns the hashes of the settings that affect a transfer.
 func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 	var identities []any
 	if actors.Uses(spec, func(s place.Scheme) bool { return s.S3 }) {
@@ -119,7 +119,7 @@ func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 	return f
 }
 
-// localHash returns the hash of the settings that concern every transfer.
+// localHash returns the hash of the settings that affect every transfer.
 func (s *Settings) localHash() string {
 	if s.local != "" {
 		return s.local

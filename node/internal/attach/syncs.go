@@ -20,8 +20,8 @@ type callerSyncs struct {
 	registry *Registry
 }
 
-// assign assigns a sync to the command that made the request. The command replaces other commands
-// if it sets the sync's settings. It is refused if the node does not reach its places.
+// assign assigns a sync to the command that made the request. If first is set, as when the command replaces the sync's
+// settings, it takes precedence over other commands. assign fails if the node cannot access the command's locations.
 func (s callerSyncs) assign(ctx context.Context, name string, first bool, places ...place.Place) error {
 	c := callerOf(ctx)
 	if c == nil {

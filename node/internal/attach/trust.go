@@ -7,8 +7,7 @@ import (
 	"runtime"
 )
 
-// Trust says where a process finds the CA certificates of the system: the values of SSL_CERT_FILE
-// and SSL_CERT_DIR.
+// Trust specifies where a process finds the system's CA certificates: the values of SSL_CERT_FILE and SSL_CERT_DIR.
 type Trust struct {
 	File    string
 	Folders []string
@@ -23,7 +22,7 @@ func OwnTrust() Trust {
 	return t
 }
 
-// Absolute returns a path that means the same in another process. It returns "" for "".
+// Absolute makes a path absolute, so that another process can use it. It returns "" for "".
 func Absolute(path string) string {
 	if abs, err := filepath.Abs(path); err == nil && path != "" {
 		return abs
@@ -31,8 +30,8 @@ func Absolute(path string) string {
 	return path
 }
 
-// The places where Unix systems keep their CA certificates. Package x509 knows them too, but can
-// load them only with the variables of this process.
+// These are the usual locations of CA certificates on Unix. Package x509 has the same lists, but can load them only
+// with this process's environment variables.
 var (
 	systemBundles = []string{
 		"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/pki/tls/cacert.pem",

@@ -18,12 +18,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// View is how a process sees the machine. Only Linux has namespaces.
+// View describes a process's namespaces, identity and mounts. Only Linux has namespaces.
 type View struct {
-	Mount, Network, User string // the IDs of the namespaces
+	Mount, Network, User string // namespace IDs
 	UID                  int
 	Groups               []int             // the primary group comes first
-	Mounts               map[string]string // the device and the folder that each mount point shows
+	Mounts               map[string]string // mount point to its device and source folder
 }
 
 // OwnView returns the View of this process.
@@ -31,7 +31,7 @@ func OwnView() View {
 	v := View{UID: os.Geteuid(), Mounts: map[string]string{}}
 	v.Mount, _ = os.Readlink("/proc/self/ns/mnt")
 	if v.Mount == "" {
-		return v // macOS would ask each file system for the list of mounts, and wait for a server that is away
+		return v // on macOS, listing mounts can block on an unreachable server
 	}
 	v.Network, _ = os.Readlink("/proc/self/ns/net")
 	v.User, _ = os.Readlink("/proc/self/ns/user")
@@ -44,12 +44,12 @@ func OwnView() View {
 	return v
 }
 
-// check returns an error unless all places mean the same to a command as to the process that runs the node. Other
-// namespaces alone are no reason to refuse, because a sandbox shares most folders with its surroundings.
+// check returns an error unless all locations resolve identically for a command and for the process that runs the node.
+// Different namespaces alone are not an error, because a sandbox shares most folders with its host.
 func (v View) check(node View, places ...place.Place) error {
 	const message = "data folder is in use by another godwit process, which would access %s from a different %s namespace"
 	for i, p := range places {
-		written := i == 0 && len(places) > 1 // the places of new work begin with its destination
+		written := i == 0 && len(places) > 1 // a new job lists its destination first
 		switch local := p.Scheme().IsLocal(); {
 		case p.IsZero(), v.Mount == "", node.Mount == "":
 		case !local && v.Network != node.Network:
@@ -66,7 +66,7 @@ func (v View) check(node View, places ...place.Place) error {
 	return nil
 }
 
-// Group returns the group that the files of the process get, or [file.OwnGroup] if this process cannot tell.
+// Group returns the group for files that the process creates, or [file.OwnGroup] if it cannot be determined.
 func (v View) Group() int {
 	if user, _ := os.Readlink("/proc/self/ns/user"); len(v.Groups) == 0 || v.User != user {
 		return file.OwnGroup
@@ -74,8 +74,9 @@ func (v View) Group() int {
 	return v.Groups[0]
 }
 
-// WithGroup returns the view with another primary group, if the process may give files to that group. Without it, work
-// that is resumed after a reboot would give its files to the group of the login. The group 0 changes nothing.
+// WithGroup returns the view with a different primary group, if the process may assign files to that group. Without
+// WithGroup, jobs resumed after a reboot would create files with the login's group. If group is 0, the view is
+// unchanged.
 func (v View) WithGroup(group int) View {
 	if group != 0 && len(v.Groups) > 0 && (v.UID == 0 || slices.Contains(v.Groups, group)) {
 		v.Groups = append([]int{group}, v.Groups...)
@@ -83,14 +84,15 @@ func (v View) WithGroup(group int) View {
 	return v
 }
 
-// needsOtherGroup reports whether the node lacks a group of a command that opens a local place or a folder above it,
-// or the primary group for a place that is written. A process cannot gain a group that its user was granted after its start.
+// needsOtherGroup reports whether the command has a group that the node lacks and needs: one that grants access to a
+// local path or a parent folder, or the primary group if the path is written. A process does not gain groups that its
+// user was added to after it started.
 func (v View) needsOtherGroup(node View, p place.Place, written bool) bool {
 	lacks := func(group int) bool { return !slices.Contains(node.Groups, group) }
 	if node.UID == 0 || !slices.ContainsFunc(v.Groups, lacks) {
 		return false
 	}
-	path, _ := filemove.RealPath(context.Background(), filemove.File{At: backend.At(p.URL())}) // a local place has no error
+	path, _ := filemove.RealPath(context.Background(), filemove.File{At: backend.At(p.URL())}) // cannot fail for a local path
 	for path = filepath.Clean(path); path != filepath.Dir(path); path = filepath.Dir(path) {
 		if group := grantingGroup(path, v.UID); lacks(group) && slices.Contains(v.Groups, group) {
 			return true
@@ -99,9 +101,9 @@ func (v View) needsOtherGroup(node View, p place.Place, written bool) bool {
 	return written && lacks(v.Groups[0])
 }
 
-// sharesFiles reports whether both views have the same files at a local place and below it.
+// sharesFiles reports whether both views see the same files at and below a local path.
 func (v View) sharesFiles(node View, p place.Place) bool {
-	folder, _ := filemove.RealPath(context.Background(), filemove.File{At: backend.At(p.URL())}) // a local place has no error
+	folder, _ := filemove.RealPath(context.Background(), filemove.File{At: backend.At(p.URL())}) // cannot fail for a local path
 	points := slices.AppendSeq(slices.Collect(maps.Keys(v.Mounts)), maps.Keys(node.Mounts))
 	return !slices.ContainsFunc(append(points, filepath.Clean(folder)), func(path string) bool {
 		return strings.HasPrefix(path+"/", folder) && v.locate(path) != node.locate(path)

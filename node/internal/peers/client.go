@@ -33,11 +33,12 @@ const (
 	incarnationHeader = "Godwit-Incarnation"
 	timeoutHeader     = "Godwit-Timeout"
 
-	// maxBody bounds requests and responses, in bytes. The largest has the list of paths and checksums of a sync.
+	// maxBody is the maximum size of a request or response in bytes. The largest messages carry a sync's list of paths
+	// and checksums.
 	maxBody = 64 << 20
-	// maxWait bounds calls whose context ends later or never.
+	// maxWait is the maximum duration of a call, regardless of its context.
 	maxWait = time.Minute
-	// dialTimeout bounds connecting, and then the TLS handshake.
+	// dialTimeout applies to connecting, and separately to the TLS handshake.
 	dialTimeout = 2 * time.Second
 	// A connection that has received nothing for pingAfter is pinged, and is closed if there is no
 	// response within pingTimeout. A lost host would otherwise go unnoticed.
@@ -53,17 +54,17 @@ var ErrNotCarriedOut = errors.New("request was not executed")
 
 var errMisdirected = errors.New("a different node instance responded at this address; if this persists, check DNS")
 
-// FailedError is the error with which the other node has responded.
+// FailedError is an error returned by the other node's handler.
 type FailedError string
 
 func (e FailedError) Error() string { return string(e) }
 
-// unansweredError is why a request has got no complete response from the node that was meant.
+// unansweredError wraps the reason why the target node sent no complete response.
 type unansweredError struct{ error }
 
 func (e unansweredError) Unwrap() error { return e.error }
 
-// Unanswered returns the cause of an error of [Client.Call] if the node that was meant has not responded, and otherwise nil.
+// Unanswered returns the cause of a [Client.Call] error if the target node did not respond, and otherwise nil.
 func Unanswered(err error) error {
 	e, _ := errors.AsType[unansweredError](err)
 	return e.error
@@ -93,7 +94,7 @@ func NewClient(name string, config func() *tls.Config, dial func(ctx context.Con
 			Protocols:             onlyHTTP2(),
 			HTTP2:                 &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
 			DialContext:           connect,
-			ExpectContinueTimeout: 2 * maxWait, // after it the body would be sent unasked
+			ExpectContinueTimeout: 2 * maxWait, // must never expire, or the body would be sent unrequested
 			IdleConnTimeout:       idleTimeout,
 			DisableCompression:    true,
 		},
@@ -162,7 +163,7 @@ func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body 
 		return nil, unansweredError{err}
 	}
 	if res.StatusCode == http.StatusMisdirectedRequest {
-		// A node ends the connection itself, but some proxies do not.
+		// The node closes the connection itself, but some proxies do not.
 		defer c.transport.CloseIdleConnections()
 	}
 	return answer(res)

@@ -15,35 +15,35 @@ import (
 )
 
 const (
-	// maxRequests bounds the requests in progress.
+	// maxRequests is the maximum number of concurrent requests.
 	maxRequests = 1024
-	// maxHeader bounds a request's header, in bytes.
+	// maxHeader is the maximum size of a request's header in bytes.
 	maxHeader = 8 << 10
-	// openingTimeout bounds how long a new connection may stay silent.
+	// openingTimeout is how long a new connection may stay idle before its first request.
 	openingTimeout = time.Minute
 )
 
-// Handler responds to a request from the node named from. Its context ends when the caller stops
-// waiting. The returned bytes must not be modified later.
+// Handler responds to a request from the node named from. Its context is canceled when the caller stops waiting. The
+// returned bytes must not be modified later.
 type Handler func(ctx context.Context, from, kind string, body []byte) ([]byte, error)
 
-// Server responds to requests of other nodes.
+// Server responds to requests from other nodes.
 type Server struct {
 	handler     Handler
 	log         *slog.Logger
 	incarnation atomic.Pointer[string]
 	alias       atomic.Pointer[string]
-	// slots has an entry for each request in progress.
+	// slots is a semaphore for the requests in progress.
 	slots  chan struct{}
 	server *http.Server
 	// served is closed when the server stops accepting connections.
 	served chan struct{}
 }
 
-// Serve serves the requests that arrive at a listener and are meant for this incarnation, until
-// Close. It calls config for each connection. The result must offer the protocol h2, require certificates from other
-// nodes, and have a VerifyConnection function, which is called again for each request. If config is nil, anyone who
-// can reach the port is served.
+// Serve serves the requests on a listener that are addressed to this incarnation, until Close is called. It calls
+// config for each connection. The result must offer the protocol h2, require client certificates, and have a
+// VerifyConnection function, which is called again for each request. If config is nil, anyone who can reach the port is
+// served.
 func Serve(listener net.Listener, config func() *tls.Config, incarnation string, handler Handler, log *slog.Logger) *Server {
 	s := &Server{handler: handler, log: log, slots: make(chan struct{}, maxRequests), served: make(chan struct{})}
 	s.SetIncarnation(incarnation)
@@ -80,8 +80,8 @@ func Serve(listener net.Listener, config func() *tls.Config, incarnation string,
 	return s
 }
 
-// SetIncarnation makes the server refuse requests for the previous incarnation. Requests in
-// progress continue.
+// SetIncarnation changes the incarnation, so that requests for the previous one are rejected. Requests in progress
+// continue.
 func (s *Server) SetIncarnation(incarnation string) { s.incarnation.Store(&incarnation) }
 
 // SetAlias makes the server also accept requests that have alias in place of the incarnation.
@@ -102,8 +102,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !s.accepts(r.Header.Get(incarnationHeader)) {
-		// The caller may have dialed a name while that still had the former address of its node. It would keep
-		// the connection for ever, and never look up the name again.
+		// The caller may have resolved a host name to its node's former address. Close the connection, or the caller
+		// would keep it forever and never resolve the name again.
 		w.Header().Set("Connection", "close")
 		http.Error(w, "request was addressed to a different node instance", http.StatusMisdirectedRequest)
 		return
@@ -121,8 +121,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	answer, err := s.handle(ctx, r.Header.Get(fromHeader), strings.TrimPrefix(r.URL.Path, "/"), body)
 	if err == nil {
-		// After the timeout, the handler's answer may only report that. A caller whose own timer is late would
-		// take it as final, and would not retry at the node that takes over.
+		// After the timeout, the handler's response may just report the timeout. A caller whose own timer fires late
+		// would treat it as final, and would not retry on the node that takes over.
 		err = ctx.Err()
 	}
 	if err != nil {
@@ -132,8 +132,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(answer)
 }
 
-// handle calls the handler. A panic is treated as a defect of the handler and does not end the
-// process.
+// handle calls the handler. A panic is logged and returned as an error instead of crashing the process.
 func (s *Server) handle(ctx context.Context, from, kind string, body []byte) (answer []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -145,8 +144,7 @@ func (s *Server) handle(ctx context.Context, from, kind string, body []byte) (an
 	return s.handler(ctx, from, kind, body)
 }
 
-// Close ends all connections and requests and waits for them. It may be called
-// once.
+// Close closes all connections and waits for running requests to return. It must be called at most once.
 func (s *Server) Close() {
 	_ = s.server.Close()
 	for range cap(s.slots) {

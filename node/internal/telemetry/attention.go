@@ -10,14 +10,14 @@ import (
 	"godwit/syncs"
 )
 
-// attentionGauge reports how much of this node's work needs attention.
+// attentionGauge reports how many of this node's jobs need attention.
 type attentionGauge struct {
 	desc  *prometheus.Desc
 	count func(context.Context) (map[record.Kind]int, error)
 	syncs *syncMetrics
 }
 
-// WatchAttention adds the metric about work that needs attention. It calls count for each scrape.
+// WatchAttention registers the metric for jobs that need attention. It calls count for each scrape.
 func (m *Meter) WatchAttention(count func(context.Context) (map[record.Kind]int, error)) {
 	help := "Number of jobs on this node that need attention, excluding those held by a user, by kind."
 	desc := prometheus.NewDesc("godwit_needs_attention", help, []string{"kind"}, nil)

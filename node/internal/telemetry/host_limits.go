@@ -11,17 +11,18 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// askTimeout is how long a busy node may take to describe its hosts or its work, so that it still reports the other metrics.
+// askTimeout limits how long a scrape waits for a busy node's host or job statistics, so that the other metrics are
+// still reported.
 const askTimeout = time.Second
 
-// hostLimits reports this node's share of the limits of each host, and its use of that share.
+// hostLimits reports this node's share of each host's limits, and its use of that share.
 type hostLimits struct {
 	list func(context.Context) ([]hostlimit.Status, error)
 
 	connections, rate, refusals, waiting *prometheus.Desc
 }
 
-// WatchHosts adds the metrics about the limits of hosts. It calls list for each scrape.
+// WatchHosts registers the metrics for host limits. It calls list for each scrape.
 func (m *Meter) WatchHosts(list func(context.Context) ([]hostlimit.Status, error)) {
 	desc := func(name, help string, labels ...string) *prometheus.Desc {
 		return prometheus.NewDesc(name, help, labels, nil)
@@ -69,7 +70,7 @@ func (h *hostLimits) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// hostLoad has the sums for one value of the label host.
+// hostLoad holds the totals for one value of the "host" label.
 type hostLoad struct {
 	allowed               hostlimit.Limits
 	connections, refusals int
@@ -79,7 +80,7 @@ type hostLoad struct {
 
 func newHostLoad() *hostLoad { return &hostLoad{waiting: map[hostlimit.Cause]int{}} }
 
-// loadsByLabel gives the busiest hosts labels of their own, and adds the others up.
+// loadsByLabel gives each of the busiest hosts its own label, and aggregates the others.
 func loadsByLabel(hosts []hostlimit.Status) map[string]*hostLoad {
 	slices.SortStableFunc(hosts, func(a, b hostlimit.Status) int {
 		return cmp.Compare(b.Connections+countWaiting(b), a.Connections+countWaiting(a))
@@ -92,7 +93,7 @@ func loadsByLabel(hosts []hostlimit.Status) map[string]*hostLoad {
 		}
 		load := cmp.Or(loads[name], loads[otherHosts])
 		load.waiting[host.Cause()] += countWaiting(host)
-		if scope != "" { // the host as a whole counts these requests too
+		if scope != "" { // these requests are also counted for the whole host
 			continue
 		}
 		load.connections += host.Connections

@@ -19,7 +19,7 @@ const (
 	knownHosts = 1000
 )
 
-// hostMetrics counts by remote host.
+// hostMetrics holds the counters for each remote host.
 type hostMetrics struct {
 	bytes, errors, throttled *prometheus.CounterVec
 
@@ -71,7 +71,7 @@ func (h *hostMetrics) failed(host string, wait time.Duration) {
 	}
 }
 
-// label returns the label of a host that is being used.
+// label records a use of a host and returns its metric label.
 func (h *hostMetrics) label(host string, use float64) string {
 	if time.Since(h.ranked) > time.Minute {
 		h.rank()
@@ -90,7 +90,7 @@ func (h *hostMetrics) label(host string, use float64) string {
 	return host
 }
 
-// shown is how many hosts have series of their own.
+// shown returns the number of hosts that have their own series.
 func (h *hostMetrics) shown() int {
 	n := len(h.busy)
 	if _, throttled := h.busy[otherHosts]; throttled {
@@ -99,8 +99,8 @@ func (h *hostMetrics) shown() int {
 	return n
 }
 
-// rank deletes the series of hosts that other hosts have overtaken. The next use of such a host
-// starts new series at 0, which Prometheus treats as a restart.
+// rank deletes the series of hosts that are no longer among the most used. If such a host gets new series later, they
+// start at 0, which Prometheus treats as a counter reset.
 func (h *hostMetrics) rank() {
 	h.ranked = time.Now()
 	for host := range h.used {

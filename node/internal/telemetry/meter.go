@@ -22,8 +22,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Meter counts the events of one node in its own registry, which also has the Go and process
-// metrics. No label ever holds a URL, or the id of a transfer whose record can be read.
+// Meter collects one node's metrics in its own registry, which also has the Go and process metrics. Labels never
+// contain URLs, and contain transfer ids only for unreadable records.
 type Meter struct {
 	registry    *prometheus.Registry
 	transfers   *prometheus.GaugeVec
@@ -57,10 +57,10 @@ type Meter struct {
 	unreadable  *unreadableRecords
 }
 
-// longTimes are from a tenth of a second to a day.
+// longTimes are histogram buckets from a tenth of a second to a day.
 var longTimes = []float64{.1, .5, 1, 5, 15, 60, 300, 900, 3600, 4 * 3600, 24 * 3600}
 
-// shortTimes are from a millisecond to a minute.
+// shortTimes are histogram buckets from a millisecond to a minute.
 var shortTimes = []float64{.001, .005, .02, .1, .5, 1, 3, 10, 60}
 
 var _ actors.Meter = (*Meter)(nil)
@@ -124,7 +124,7 @@ func (m *Meter) histogram(name, help string, buckets []float64, labels ...string
 	return v
 }
 
-// Use adds metrics for the limits of a node, and for the usage of its buffers and folders.
+// Use registers the metrics for a node's limits and for its buffer and disk usage.
 func (m *Meter) Use(slots int, buffers *backend.BufferPool, folders []string) {
 	m.registry.MustRegister(newDiskSpace(folders))
 	m.gauge("godwit_slots", "Maximum number of concurrent transfers.").WithLabelValues().Set(float64(slots))
@@ -135,8 +135,8 @@ func (m *Meter) Use(slots int, buffers *backend.BufferPool, folders []string) {
 	}, func() float64 { return float64(buffers.InUse()) }))
 }
 
-// begin initializes the missing series to 0. A rule cannot evaluate a missing series, so a rule
-// about growth would miss the first increase.
+// begin initializes the missing series to 0. Prometheus cannot evaluate a missing series, so an alert on an increase
+// would miss the first one.
 func (m *Meter) begin() {
 	for n, name := range pb.Transfer_Status_name {
 		if n != int32(pb.Transfer_STATUS_UNSPECIFIED) {
@@ -155,7 +155,7 @@ func (m *Meter) begin() {
 		m.queued.WithLabelValues(string(priority))
 	}
 	for _, code := range errcode.Codes() {
-		if code.Class != errcode.Refused { // most of those refuse the request, and no transfer comes to be
+		if code.Class != errcode.Refused { // most of these reject the request before a transfer exists
 			m.failures.WithLabelValues(string(code.Code))
 		}
 	}
@@ -229,8 +229,8 @@ func (m *Meter) TaskDelivery(result string) { m.deliveries.WithLabelValues(resul
 // Fenced implements [actors.Meter].
 func (m *Meter) Fenced() { m.fenced.Inc() }
 
-// RolledBack notes that the state store has gone back in time. A counter would hide a rollback that a node finds
-// before its first scrape.
+// RolledBack records the time at which a state store rollback was detected. A counter would hide a rollback found
+// before the first scrape.
 func (m *Meter) RolledBack() { m.rolledBack.SetToCurrentTime() }
 
 // Certificate sets when the renewal of the node's certificate becomes overdue, and when the certificate expires.
@@ -239,10 +239,10 @@ func (m *Meter) Certificate(overdue, expiry time.Time) {
 	m.expiry.Set(float64(expiry.Unix()))
 }
 
-// Reloaded sets whether the last reload has succeeded.
+// Reloaded records whether the last reload succeeded.
 func (m *Meter) Reloaded(ok bool) { m.reloaded.Set(oneIf(ok)) }
 
-// Warning sets whether the node has the warning of a name. Two warnings also have metrics of their own.
+// Warning records whether the named warning is active. Two warnings also have their own metrics.
 func (m *Meter) Warning(name string, raised bool) {
 	m.warnings.WithLabelValues(name).Set(oneIf(raised))
 	switch name {
@@ -264,7 +264,7 @@ func (m *Meter) Members(state cluster.State, n int) {
 	m.members.WithLabelValues(string(state)).Set(float64(n))
 }
 
-// ImpairedMembers sets the number of cluster members that have an impairment.
+// ImpairedMembers sets the number of cluster members with the given impairment.
 func (m *Meter) ImpairedMembers(i placement.Impairment, n int) {
 	m.impaired.WithLabelValues(string(i)).Set(float64(n))
 }

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// namespaceMetrics counts by namespace. These are separate metrics, so that queries on the other
-// metrics work with any number of namespaces.
+// namespaceMetrics holds the per-namespace metrics. They are separate, so that queries on the other metrics work with
+// any number of namespaces.
 type namespaceMetrics struct {
 	transfers             *prometheus.GaugeVec
 	bytes, ended, refused *prometheus.CounterVec

@@ -18,7 +18,7 @@ const maxNamedRecords = 20
 var unreadableDesc = prometheus.NewDesc("godwit_records_unreadable",
 	"Number of records this node cannot read. Only the first 20 are labeled by name.", []string{"namespace", "kind", "name", "reason"}, nil)
 
-// unreadableRecords collects the records that a node cannot read.
+// unreadableRecords is a collector for the records that a node cannot read.
 type unreadableRecords struct {
 	mu      sync.Mutex
 	reasons map[record.Address]record.Reason
@@ -32,7 +32,7 @@ func (u *unreadableRecords) Collect(to chan<- prometheus.Metric) {
 	u.mu.Lock()
 	reasons := maps.Clone(u.reasons)
 	u.mu.Unlock()
-	// Transfers and tasks are the most numerous kinds, so they are named last.
+	// Transfers and tasks are the most numerous kinds, so they have the lowest priority for getting a name label.
 	rank := map[record.Kind]int{record.KindTask: 1, record.KindTransfer: 2}
 	all := slices.SortedFunc(maps.Keys(reasons), func(a, b record.Address) int {
 		return cmp.Or(cmp.Compare(rank[a.Kind], rank[b.Kind]), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Kind, b.Kind))
@@ -53,7 +53,7 @@ func (u *unreadableRecords) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// Unreadable reports why a record cannot be read, or with "" that this is no longer so.
+// Unreadable records why a record cannot be read. An empty reason clears the entry.
 func (m *Meter) Unreadable(at record.Address, reason record.Reason) {
 	u := m.unreadable
 	u.mu.Lock()

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// endStatuses are the statuses with which a run can end.
+// endStatuses are the final statuses of a run.
 var endStatuses = []syncs.Status{
 	syncs.StatusSucceeded,
 	syncs.StatusHeld,
@@ -19,10 +19,10 @@ var endStatuses = []syncs.Status{
 	syncs.StatusCanceled,
 }
 
-// syncMetrics counts the runs of a node's syncs, and collects the health of those syncs.
+// syncMetrics counts a node's sync runs, and reports the health of its syncs.
 type syncMetrics struct {
 	runs, removed *prometheus.CounterVec
-	// health has a *syncs.Health for the qualified name of each sync of this node.
+	// health maps the qualified name of each sync on this node to a *syncs.Health.
 	health sync.Map
 
 	overdue, lastSuccess, lastStatus, deadline, paused, lastArrival, silent *prometheus.Desc
@@ -96,13 +96,13 @@ func oneIf(condition bool) float64 {
 	return 0
 }
 
-// SyncEnded counts a run of a sync.
+// SyncEnded counts a finished sync run.
 func (m *Meter) SyncEnded(status syncs.Status) { m.syncs.runs.WithLabelValues(string(status)).Inc() }
 
-// SyncRemoved counts source files that a run has removed or archived.
+// SyncRemoved counts the source files that a run removed or archived.
 func (m *Meter) SyncRemoved(files int64) { m.syncs.removed.WithLabelValues().Add(float64(files)) }
 
-// SyncHealth sets the health of a sync of this node; nil removes its series.
+// SyncHealth sets the health of a sync on this node; nil removes its series.
 func (m *Meter) SyncHealth(name string, health *syncs.Health) {
 	if health == nil {
 		m.syncs.health.Delete(name)

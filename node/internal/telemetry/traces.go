@@ -15,11 +15,11 @@ import (
 	"godwit/actors"
 )
 
-// flushTimeout is how long the end of a process may wait for a collector.
+// flushTimeout is how long an exiting process waits for the collector.
 const flushTimeout = time.Second
 
-// Traces collects spans and exports them in the background. If the collector is slow or
-// unavailable, spans are dropped and no caller is blocked. A nil Provider is off.
+// Traces collects spans and exports them in the background. If the collector is slow or unavailable, spans are dropped
+// and no caller is blocked. A nil *Traces disables tracing.
 type Traces struct {
 	sdk      *sdk.TracerProvider
 	exporter *exporter
@@ -27,8 +27,8 @@ type Traces struct {
 	stop     context.CancelFunc
 }
 
-// OpenTraces returns nil if the environment names no collector or an invalid collector. An invalid
-// collector is logged.
+// OpenTraces starts trace export. It returns nil if the environment configures no collector or an invalid one; the
+// latter is logged.
 func OpenTraces(node, version string, logger *slog.Logger) *Traces {
 	settings, err := fromEnvironment()
 	if err != nil {
@@ -54,7 +54,7 @@ func OpenTraces(node, version string, logger *slog.Logger) *Traces {
 	return &Traces{sdk: provider, exporter: e, version: version, stop: stop}
 }
 
-// Tracer is nil when nothing is exported.
+// Tracer returns the tracer, or nil if tracing is disabled.
 func (p *Traces) Tracer() trace.Tracer {
 	if p == nil {
 		return nil

@@ -20,7 +20,7 @@ type traceSettings struct {
 	timeout time.Duration
 }
 
-// fromEnvironment returns settings without an endpoint if nothing is exported.
+// fromEnvironment reads the exporter settings. The endpoint is empty if tracing is disabled.
 func fromEnvironment() (traceSettings, error) {
 	var s traceSettings
 	disabled := strings.EqualFold(os.Getenv("OTEL_SDK_DISABLED"), "true") || os.Getenv("OTEL_TRACES_EXPORTER") == "none"
@@ -48,7 +48,7 @@ func fromEnvironment() (traceSettings, error) {
 	return traceSettings{endpoint, headers, time.Duration(milliseconds) * time.Millisecond}, nil
 }
 
-// forTraces returns the value of a variable that can be set for traces alone.
+// forTraces returns an OTLP exporter variable, preferring its trace-specific variant.
 func forTraces(name string) string {
 	return cmp.Or(os.Getenv("OTEL_EXPORTER_OTLP_TRACES_"+name), os.Getenv("OTEL_EXPORTER_OTLP_"+name))
 }

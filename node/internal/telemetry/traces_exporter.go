@@ -19,13 +19,13 @@ import (
 	"godwit/transfer/backoff"
 )
 
-// exporter sends spans to a collector. Of repeated failures only the first is logged.
+// exporter sends spans to a collector. It logs only the first of consecutive failures.
 type exporter struct {
 	traceSettings
 	client  *http.Client
 	logger  *slog.Logger
 	failing bool
-	// closing is closed when failed requests are no longer retried. ctx ends with the last request.
+	// closing is closed to stop retrying failed requests. ctx is canceled after the last request.
 	closing chan struct{}
 	ctx     context.Context //nolint:containedctx // of requests that the SDK begins by itself
 }
@@ -35,7 +35,7 @@ var _ otlptrace.Client = (*exporter)(nil)
 // retryableStatuses are the statuses after which the same request may succeed later.
 var retryableStatuses = []int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
 
-// UploadTraces sends a batch, and repeats it for as long as the SDK waits.
+// UploadTraces sends a batch, and retries until the SDK's context is done.
 func (e *exporter) UploadTraces(ctx context.Context, spans []*tracepb.ResourceSpans) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -75,7 +75,7 @@ func (e *exporter) send(ctx context.Context, body []byte) (retry bool, err error
 	answer, err := e.client.Do(r)
 	if err != nil {
 		if withURL, ok := errors.AsType[*url.Error](err); ok {
-			err = withURL.Err // the URL may hold a key
+			err = withURL.Err // the URL may contain an API key
 		}
 		return true, err
 	}

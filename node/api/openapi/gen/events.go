@@ -7,7 +7,8 @@ import (
 	"godwit/internal/webhook"
 )
 
-// event is a request that a node sends. Its schema is NAMEEvent, and base.yaml has the schemas that are no messages.
+// event describes a webhook request that a node sends. Its schema is named NAMEEvent. Schemas that are not protobuf
+// messages are defined in base.yaml.
 type event struct {
 	eventType               webhook.EventType
 	name, data, description string
@@ -23,7 +24,7 @@ var events = []event{
 	{eventAttention, "TransferAttention", "TransferAttentionData", "A transfer was paused by a recoverable status and is calling its resolver."},
 }
 
-// eventAttention is the only event whose response has a body, and that has only one format.
+// eventAttention is the only event that expects a response body, and the only one with a single format.
 const eventAttention = "godwit.transfer.attention"
 
 // addEvents describes each event as a webhook, and adds its schema.
@@ -40,8 +41,8 @@ func addEvents(doc *document) {
 	}
 }
 
-// addGroupFields completes GroupFinishedData. With allOf, or with a second copy of an enumeration, oapi-codegen
-// would rename the constants of CompletionGroup in existing clients.
+// addGroupFields copies the fields of CompletionGroup into GroupFinishedData. Using allOf, or duplicating an enum,
+// would make oapi-codegen rename the CompletionGroup constants in existing clients.
 func addGroupFields(schemas object) {
 	properties := func(name string) object { return schemas[name].(object)["properties"].(object) }
 	for name, schema := range properties("CompletionGroup") {

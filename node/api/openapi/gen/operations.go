@@ -45,7 +45,7 @@ func postOperation(method protoreflect.MethodDescriptor) object {
 	}, comment(method))
 }
 
-// watchDescriptions says what each route that can be watched sends with the parameter watch.
+// watchDescriptions describes what each watchable route sends when the watch parameter is set.
 var watchDescriptions = map[string]string{
 	godwitv1connect.TransferServiceGetSummaryProcedure: `{"summary":…} whenever the numbers change`,
 	godwitv1connect.TransferServiceListTransfersProcedure: `{"summary":…} as /v1/summary does, {"page":…} when the page lists different transfers ` +
@@ -56,7 +56,7 @@ var watchDescriptions = map[string]string{
 	godwitv1connect.CompletionServiceGetCompletionGroupProcedure: "CompletionGroup whenever the group changes, until it is DONE or FAILED",
 }
 
-// lineSchemas names the schema of each line of a route's stream.
+// lineSchemas maps each streaming route to the schema of its lines.
 var lineSchemas = map[string]string{
 	godwitv1connect.TransferServiceGetSummaryProcedure:           "OverviewLine",
 	godwitv1connect.TransferServiceListTransfersProcedure:        "OverviewLine",

@@ -106,7 +106,7 @@ func valueSchema(field protoreflect.FieldDescriptor) object {
 
 func enumSchema(values protoreflect.EnumValueDescriptors) object {
 	var names, meanings []string
-	for i := range values.Len() { // responses have the first value, UNSPECIFIED, for a field that is not set
+	for i := range values.Len() { // include UNSPECIFIED, which responses use for unset fields
 		name := string(values.Get(i).Name())
 		names = append(names, name)
 		if meaning := comment(values.Get(i)); meaning != "" {
@@ -123,7 +123,7 @@ func reference(message protoreflect.MessageDescriptor) object {
 		return object{"type": "string", "format": "date-time"}
 	case "google.protobuf.FieldMask":
 		return object{"type": "string", "description": "Comma-separated list of field names."}
-	case "google.protobuf.Duration": // the format "duration" of JSON Schema is ISO 8601
+	case "google.protobuf.Duration": // JSON Schema's "duration" format would imply ISO 8601
 		return object{
 			"type":        "string",
 			"pattern":     `^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$`,
