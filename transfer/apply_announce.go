@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// announce sends the notifications that the transfer has ended or needs attention. Notifications of
-// the end are sent again until the record shows that they were sent.
+// announce sends notifications that the transfer finished or needs attention. Notifications for a finished transfer are
+// resent until the record marks them as sent.
 func (m *machine) announce() {
 	if m.hasAnnouncements() {
 		m.Announcing = true
@@ -22,8 +22,8 @@ func (s *State) hasAnnouncements() bool {
 	return len(s.Spec.Notifications) > 0 || (s.Spec.Webhook != nil && s.Phase.Terminal())
 }
 
-// WebhookTaskID returns the id of the task that reports one end of a transfer to its webhook. Every owner
-// derives the same id, and a transfer that is retried gets a new one.
+// WebhookTaskID returns the ID of the task that reports a finished transfer to its webhook. Every owner derives the
+// same ID, and a retried transfer gets a new one.
 func WebhookTaskID(id string, finished time.Time) string {
 	return namespace.Derive(id, func(id string) string {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%s %d", id, finished.UnixNano()))
@@ -39,13 +39,12 @@ func (m *machine) onAnnounced() {
 	}
 }
 
-// endUnannounced reports whether the notifications of the end were not sent yet.
+// endUnannounced reports whether the transfer is finished but its notifications are still unsent.
 func (s *State) endUnannounced() bool {
 	return s.Phase.Terminal() && s.hasAnnouncements() && !s.Announced
 }
 
-// Notice returns the variables for notifications about the transfer, and whether it was
-// successful.
+// Notice returns the template variables for the transfer's notifications and reports whether the transfer succeeded.
 func (s *State) Notice() (n request.Notice, success bool) {
 	n = request.Notice{ID: s.Spec.ID, Status: s.Phase.Status(), Total: 1}
 	switch s.Phase {

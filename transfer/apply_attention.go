@@ -13,7 +13,7 @@ import (
 // This file handles two pauses that can end without a user: waiting for a network, and waiting for
 // attention (after an error that a user or the resolver can fix).
 
-// Limits for the waits of a paused transfer.
+// Backoff limits for paused transfers.
 const (
 	minOfflineWait = 5 * time.Second
 	maxOfflineWait = time.Minute
@@ -31,7 +31,7 @@ func backoffBetween(first, most time.Duration, tries int, random float64) time.D
 // offline pauses the transfer until a network is available. The outage does not count as a failure
 // of a server.
 func (m *machine) offline(err *errcode.Error) {
-	m.countOutage(err) // the wait has no limit, whatever the patience
+	m.countOutage(err) // there is no time limit, regardless of RetryFor
 	m.NotBefore = m.c.Now.Add(backoffBetween(minOfflineWait, maxOfflineWait, m.Outages, m.c.Random))
 	m.nextSource()
 	m.addPause(PauseNoNetwork)
@@ -57,7 +57,7 @@ func (m *machine) askForAttention(err *errcode.Error) {
 	m.handleAttention()
 }
 
-// clearAttention resets the wait for attention.
+// clearAttention resets the attention deadline and the resolver state.
 func (m *machine) clearAttention() {
 	m.AttentionDeadline = time.Time{}
 	m.Resolves = 0

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// conflict returns the error for a command that does not fit the phase.
+// conflict returns the error for a command that is invalid in the current phase.
 func (m *machine) conflict(command, why string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.State,
@@ -50,30 +50,30 @@ func (m *machine) onPause(ev Pause) *errcode.Error {
 	return nil
 }
 
-// hold pauses a transfer that no client works on, unless a user has paused it.
+// hold pauses a transfer that no client is running, unless a user already paused it.
 func (m *machine) hold() {
 	if slices.Contains(m.Pauses, PauseApplication) {
 		return
 	}
-	m.stopWaiting() // it is told again if it must
+	m.stopWaiting() // the wait is reapplied later if still needed
 	if m.addPause(PauseSystemPolicy) {
 		m.noteMaybeConcatenated()
 		m.pause()
 	}
 }
 
-// held reports whether the transfer is paused because no client works on it.
+// held reports whether the transfer is paused because no client is running it.
 func (s *State) held() bool {
 	return s.WaitReason == "" && slices.Contains(s.Pauses, PauseSystemPolicy)
 }
 
-// HasLeftovers reports whether an ended transfer may still have data at its destination that must
-// be removed together with the transfer.
+// HasLeftovers reports whether a finished transfer may still have partial data at its destination that must be removed
+// when the transfer is deleted.
 func (s *State) HasLeftovers() bool {
 	return len(s.Garbage) > 0 || (s.Phase != PhaseCompleted && (s.MaybeBegun || s.Gen.Upload != UploadRef{} || s.Session.URL != ""))
 }
 
-// addPause adds a reason, and reports whether it is new.
+// addPause adds a pause reason and reports whether it is new.
 func (m *machine) addPause(r PauseReason) bool {
 	if slices.Contains(m.Pauses, r) {
 		return false
@@ -100,18 +100,19 @@ func (m *machine) onResume() *errcode.Error {
 		m.tryAtOnce()
 		return nil
 	}
-	m.noteWait() // the start of a planned transfer may have passed during the pause
+	m.noteWait() // the scheduled start time may have passed during the pause
 	m.Failures = 0
 	m.Overdue = false
-	// A restart must not move the deadline. If that has passed while nothing ran, the first failure would be the last.
+	// Resuming after a process restart must not extend the retry deadline. But if the deadline passed while nothing was
+	// running, reset it, or the first failure would be final.
 	if !m.held() || m.c.Now.Sub(m.FailingSince) >= m.Spec.RetryFor {
 		m.endOutage()
 	}
 	m.SourcesTried = 0
 	m.clearAttention()
-	m.stopWaiting() // it is told again if it must
+	m.stopWaiting() // the wait is reapplied later if still needed
 	if !slices.Contains(m.Pauses, PauseApplication) && !m.held() {
-		m.startNow() // whoever resumes what nobody has paused wants it to run
+		m.startNow() // resuming a transfer that no user paused starts it immediately
 	}
 	// The user may know that the network is back.
 	m.unpause(PauseApplication, PauseRecoverableError, PauseNoNetwork, PauseSystemPolicy)
@@ -142,7 +143,8 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 		}
 		return nil
 	}
-	// A move waits to remove its source, which it may have set aside. Only a failed move says so, and can be finished.
+	// This move is waiting to remove its source, which may already have a temporary name. Fail it instead of canceling
+	// it, so that the error reports this and the move can be retried.
 	if m.Delivered && !m.Renames && !m.FailingSince.IsZero() && m.Err != nil {
 		m.end(PhaseFailed, errSourceLeft(m.Err))
 		return nil
@@ -175,11 +177,11 @@ func (m *machine) onRetry(ev Retry) *errcode.Error {
 		m.Changes = 0
 		m.SessionsLost = 0
 		if m.Spec.Retries == 0 && m.Gen.Source != sourceReplaced && m.Err != nil && refusesParts(m.Err) {
-			m.Failures = 1 // without retries, the next start decides whether stored bytes are of use
+			m.Failures = 1 // with no retries, the next attempt must decide whether to keep the partial data
 		}
 		m.retrySource()
 		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop) // a mirror may have caught up
-		m.Session.Sent = false                                             // whoever retries it has looked
+		m.Session.Sent = false                                             // the user is assumed to have checked for a duplicate
 		m.Answer = nil
 		m.AnswerSize = 0
 		m.Started = time.Time{}

@@ -50,7 +50,7 @@ func (m *machine) onSourceOpenFailed(err *errcode.Error) {
 	refused := err.Code == errcode.Range || (err.Status != 0 && err.Code.Class() == errcode.Permanent)
 	switch {
 	case refused && !m.openedWhole() && !m.Outlasts(err):
-		m.openSource(true) // some servers refuse only ranges
+		m.openSource(true) // some servers reject only range requests
 	case err.Code.Class() == errcode.Restart && !m.openedWhole():
 		m.onSourceLost(err)
 	default:
@@ -80,7 +80,7 @@ func (m *machine) onSourceOpened(ev Opened) {
 	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Resumable: streamed, Warning: ev.Warning}
 	m.Gen.Metadata = m.keptMetadata(&ev)
 	if !streamed || ev.Checksum.Algorithm == content.CRC64 || m.Spec.Source.Scheme().Hashes {
-		m.Gen.ServerChecksum = ev.Checksum // another digest would cost reading the server twice
+		m.Gen.ServerChecksum = ev.Checksum // other algorithms would require reading the source twice
 	}
 	switch {
 	case streamed:
@@ -91,7 +91,7 @@ func (m *machine) onSourceOpened(ev Opened) {
 	default:
 		if m.Spool == "" {
 			m.Spool = ev.Spool
-			m.persist() // so that the content is removed whatever happens
+			m.persist() // so that the spooled content is always cleaned up
 		}
 		m.do(SpoolSource{})
 	}
@@ -111,7 +111,7 @@ func (m *machine) onSourceSpooled(ev SourceSpooled) {
 	m.sendSource(ev.Pin.Size)
 }
 
-// sendSource records the version of the source, and starts sending it.
+// sendSource records the source's version and starts the upload.
 func (m *machine) sendSource(size int64) {
 	m.Spec.Outgoing.SourcePin = request.Pin{Size: size, Modified: m.Gen.Validator.Modified()}
 	if err := request.CheckPresigned(&m.Spec); err != nil {
@@ -180,8 +180,7 @@ func (m *machine) forgetSource() {
 	m.HasCRC64 = false
 }
 
-// retrySource makes the retry of a copy open the source again if its content was the cause of the
-// failure.
+// retrySource makes a retried copy reopen its source if the source's content caused the failure.
 func (m *machine) retrySource() {
 	if !m.Spec.BetweenServers() || m.Err == nil || m.Session.Bytes() > 0 {
 		return

@@ -6,17 +6,17 @@ import (
 	"godwit/transfer/request"
 )
 
-// ExaminesKept reports whether an existing destination is kept only if it has the declared checksum and size.
-// Clients declare both for each stream, to identify its content, so they say nothing about a kept file there.
+// ExaminesKept reports whether an existing destination must match the declared checksum and size to be skipped. Streams
+// are exempt: clients always declare both values to identify the stream's content, not to check an existing file.
 func (s *State) ExaminesKept() bool {
 	declared := s.Spec.HasChecksum() || s.Spec.Size >= 0
 	readable := s.Spec.Direction != request.Upload || s.Spec.Destination.Scheme().ServesFiles()
 	return s.Spec.IfExists == request.IfExistsSkip && declared && readable && !s.Spec.Stream && !s.Session.Exposed
 }
 
-// KeepsEqual reports whether a download first checks if its file already has the declared checksum. An application's
-// download does. Commands, syncs and warm sets need a record of the source's version, so they do it only after
-// [State.ExpectResult].
+// KeepsEqual reports whether a download first checks if the destination file already has the declared checksum.
+// Downloads created by applications do. Commands, syncs and warm sets need a record of the source's version, so they
+// check only after [State.ExpectResult].
 func (s *State) KeepsEqual() bool {
 	spec := &s.Spec
 	toFile := spec.Direction != request.Upload && spec.Destination.Scheme().IsLocal() && !spec.NameLater
@@ -45,7 +45,7 @@ func (m *machine) onKeptExamined(ev KeptExamined) {
 	if !m.uploads() {
 		m.Gen.Plan = parts.Plan{Size: ev.Size, PartSize: max(ev.Size, 1)}
 	}
-	if !m.uploads() && m.Gen.Validator.Empty() { // with both, the file would count as a copy of that version
+	if !m.uploads() && m.Gen.Validator.Empty() { // with a validator too, the file would pass as a copy of that source version
 		m.Gen.Stored = ev.ETag
 	}
 	m.Skipped = true

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// FallbackKind is a kind of fallback.
+// FallbackKind identifies how a transfer works around a source's limitation.
 type FallbackKind string
 
 // The kinds of fallbacks.
@@ -19,10 +19,9 @@ const (
 	// FallbackWhole requests the whole content in a single request without a range, because range
 	// requests fail.
 	FallbackWhole FallbackKind = "WHOLE"
-	// FallbackConnections uses only the working connections, because the server refused an
-	// additional connection.
+	// FallbackConnections uses only the working connections, because the server rejected an additional one.
 	FallbackConnections FallbackKind = "CONNECTIONS"
-	// FallbackDownload moves the content through the node, because the server does not copy it.
+	// FallbackDownload streams the content through the node, because a server-side copy is unavailable.
 	FallbackDownload FallbackKind = "DOWNLOAD"
 	// FallbackDropped uses the other sources, because this source has the wrong content.
 	FallbackDropped FallbackKind = "DROPPED"
@@ -33,7 +32,7 @@ type Fallback struct {
 	Kind FallbackKind `record:"kind"`
 	// Source is the index of the source (see State.SourceIndex).
 	Source int `record:"source"`
-	// Connections is the limit for connections, 0 for none.
+	// Connections is the connection limit, or 0 for no limit.
 	Connections int `record:"connections"`
 	// Reason is the server's error.
 	Reason string `record:"reason,text"`
@@ -79,7 +78,7 @@ func (s *State) SourceScheme() place.Scheme {
 	return s.Server().Scheme()
 }
 
-// MaxConnections returns the limit for connections to the source in use, 0 for automatic.
+// MaxConnections returns the connection limit for the current source, or 0 for automatic.
 func (s *State) MaxConnections() int {
 	most := cmp.Or(s.Spec.Connections, s.SourceScheme().Connections)
 	if f := s.fallback(FallbackConnections); f != nil && f.Connections > 0 && (most == 0 || f.Connections < most) {
@@ -135,8 +134,8 @@ func (m *machine) askedWhole() bool {
 	return (last >= 0 && m.History[last].Whole) || (m.Spec.Method != "" && m.Spec.Method != http.MethodGet)
 }
 
-// LoginRefused returns the time of the last request whose login the server or a proxy refused, or zero. It
-// also returns zero while that request is merely being repeated without a range.
+// LoginRefused returns the time of the last request for which the server or a proxy rejected the credentials, or the
+// zero time. It also returns zero while that request is merely being repeated without a range.
 func (s *State) LoginRefused() time.Time {
 	for i, a := range slices.Backward(s.History) {
 		if a.Err == nil || (a.Err.Code != errcode.Login && a.Err.Code != errcode.ProxyAuth && a.Err.Status != http.StatusUnauthorized) {
@@ -183,15 +182,14 @@ func (m *machine) requestWhole(err *errcode.Error) {
 	m.request(true)
 }
 
-// hasFailedTooOften reports whether the source has reached the limit of consecutive failures at
-// which the stored bytes are dropped.
+// hasFailedTooOften reports whether the source has failed often enough in a row, without progress, to discard the
+// stored bytes.
 func (m *machine) hasFailedTooOften() bool {
 	return m.Failures >= max(1, min(maxResumeFailures, m.Spec.Retries)) && m.transferredBytes() <= m.HighWater
 }
 
-// answeredWhole decides whether the source supports ranges, given its response to a request without
-// a range. A source that has refused a range request is treated as not supporting ranges, whatever
-// the response claims.
+// answeredWhole decides whether the source supports ranges, given its response to a request without a range. A source
+// that rejected a range request is treated as not supporting ranges, whatever the response claims.
 func (m *machine) answeredWhole(ev *Opened) {
 	ev.Ranges = ev.Ranges && !m.Spec.MayGrow(m.Server())
 	if !m.askedWhole() || m.fallback(FallbackWhole) != nil || m.Err == nil {

@@ -97,11 +97,11 @@ func (m *machine) onPublished(ev Published) {
 	m.CRC64 = ev.CRC64
 	m.HasCRC64 = !ev.NoCRC64
 	m.Gen.Stored = ev.ETag
-	if m.Gen.Warning == nil && !m.Spec.ReplaceOtherURL && !m.Spec.RemoveSource { // their later warnings matter more
+	if m.Gen.Warning == nil && !m.Spec.ReplaceOtherURL && !m.Spec.RemoveSource { // leave room for their more important warnings
 		m.Gen.Warning = ev.Warning
 	}
 	if m.Gen.Upload == (UploadRef{}) {
-		m.Begins++ // the token is used
+		m.Begins++ // the token cannot be reused
 		m.MaybeBegun = false
 	}
 	m.Gen.Upload = UploadRef{}
@@ -125,9 +125,8 @@ func (m *machine) onRemoved(ev Removed) {
 	}
 }
 
-// onRemoveFailed schedules another attempt to remove an upload. If the transfer is an upload that
-// has not ended, that attempt waits until the transfer ends. Once removeTimeout has passed since
-// the end, the cleanup is left to the server.
+// onRemoveFailed schedules another attempt to remove an upload. For an unfinished upload transfer, the attempt is
+// deferred until the transfer finishes. If it finished more than removeTimeout ago, cleanup is left to the server.
 func (m *machine) onRemoveFailed(ev RemoveFailed) {
 	switch {
 	case m.uploads() && !m.Phase.Terminal():
@@ -138,9 +137,9 @@ func (m *machine) onRemoveFailed(ev RemoveFailed) {
 	}
 }
 
-// FailsWithHost reports whether the transfer fails before its retries are used up if its host is found to be dead.
-// That applies to a download from one server that has stored nothing, unless the user has said how long to try.
-// With patience, it applies only to the members of a list, because a list must end.
+// FailsWithHost reports whether the transfer fails early, with retries left, when its host is declared dead. This
+// applies to a single-source download that has stored nothing, unless the user configured retries or a first-byte
+// timeout. A long-retry transfer fails early only if it is part of a list, so that the list can finish.
 func (s *State) FailsWithHost() bool {
 	spec := &s.Spec
 	plain := spec.Direction != request.Upload && spec.Source.Scheme().HasHost() && len(spec.Mirrors) == 0 && s.Gen.Ledger.Bytes() == 0
@@ -174,7 +173,7 @@ func (m *machine) onFetchFailed(ev FetchFailed) {
 	if !m.running() {
 		return
 	}
-	if ev.Active == 0 && ev.Err.Status != 0 { // otherwise the history would end with the response before the refusal
+	if ev.Active == 0 && ev.Err.Status != 0 { // otherwise the history would omit the rejected request
 		m.recordAttempt(ev.Err.Status, ev.Err)
 	}
 	again := ev.Err.Code == errcode.RangeIgnored || (ev.Err.Code.Class() == errcode.Permanent && m.mayRetryRefusal(ev.Err))
@@ -192,9 +191,8 @@ func (m *machine) onFetchFailed(ev FetchFailed) {
 	}
 }
 
-// mayRetryRefusal reports whether to retry when the server refuses a request in the middle of the
-// content. The transfer retries only if it has no usable mirror and the HTTP status is not one that
-// pauses it.
+// mayRetryRefusal reports whether to retry when the server rejects a request in the middle of a download. The transfer
+// retries only if it has no usable mirror and the HTTP status is not one that pauses it.
 func (m *machine) mayRetryRefusal(err *errcode.Error) bool {
 	return m.Spec.Retries > 0 && m.usableSources() == 1 && !slices.Contains(m.Spec.Recoverable, err.Status)
 }
@@ -230,7 +228,7 @@ func (m *machine) restart(err *errcode.Error) {
 		return
 	}
 	if m.retriesExhausted(m.Spec.Retries) {
-		m.end(PhaseFailed, err) // whoever retries may find a source that can go on
+		m.end(PhaseFailed, err) // keep the data: a manual retry may be able to resume
 		return
 	}
 	m.do(Halt{})
@@ -254,7 +252,7 @@ func (m *machine) retryLater(err *errcode.Error, budget int) {
 // requeue releases the slot and retries after a backoff.
 func (m *machine) requeue(err *errcode.Error) {
 	m.Err = err
-	m.Overdue = false // the server is back
+	m.Overdue = false // the server is reachable again
 	m.nextSource()
 	delay := max(err.RetryAfter, errcode.Backoff(m.Failures, m.c.Random))
 	m.halt()
@@ -269,7 +267,7 @@ func (m *machine) retriesExhausted(budget int) bool {
 	return !errcode.Retry(errcode.Transient, m.Failures, budget)
 }
 
-// noteProgress resets the failure count once more bytes have been moved than ever before.
+// noteProgress resets the failure count when the transferred bytes exceed the high-water mark.
 func (m *machine) noteProgress() {
 	if done := m.transferredBytes(); done > m.HighWater {
 		m.HighWater = done
@@ -366,9 +364,9 @@ func (m *machine) storeBackoff(err *errcode.Error) time.Duration {
 	return max(backoff, err.RetryAfter)
 }
 
-// retrySearch schedules another search for an unrecorded upload. It does not if the store reports
-// that the name is invalid, because then no such upload can exist. An unrecorded stream is empty, and expires.
-// A disk that is not mounted may never return.
+// retrySearch schedules another search for an upload whose ID was never saved. It gives up if the name is invalid (no
+// such upload can exist), if the upload is a stream (it is empty and will expire), or if the disk is unmounted (it may
+// never come back).
 func (m *machine) retrySearch(err *errcode.Error) {
 	switch {
 	case !m.MaybeBegun:
@@ -390,7 +388,7 @@ func (m *machine) completeLater(err *errcode.Error) {
 	if m.Spec.Outgoing.Spooled && m.Outages == m.Spec.Retries+1 {
 		m.persist() // the next command needs the count; see [State.yieldsToNewInput]
 	}
-	if !m.Outlasts(err) || m.Outages == 1 { // small content is only in memory, and is lost with the slot
+	if !m.Outlasts(err) || m.Outages == 1 { // keep the slot: releasing it would drop small content held only in memory
 		m.do(After{Delay: delay, Effect: m.completeEffect(true)})
 		return
 	}

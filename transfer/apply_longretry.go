@@ -8,17 +8,17 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file applies [errcode.RetryPolicy] to a transfer. The failures that patience outlasts count as Outages, and not as
-// Failures. Otherwise a server that returns after a day would find no retries left for an expired session, and would
-// be suspected of refusing ranges; see TestOutageUsesNoRetries.
+// This file applies [errcode.RetryPolicy] to a transfer. Errors covered by long retry are counted in Outages, not in
+// Failures. Otherwise, when a server came back after a day, the transfer would have no retries left for an expired
+// session and would assume that the server rejects ranges; see TestOutageUsesNoRetries.
 
-// Outlasts reports whether the transfer is long-retry, and waits for the end of an error.
+// Outlasts reports whether the transfer uses long retry and err is an error that it waits out.
 func (s *State) Outlasts(err *errcode.Error) bool {
 	return s.Spec.RetryFor > 0 && s.retryPolicy().Outlasts(err) && (!err.IsResponse() || !s.actsAgain())
 }
 
-// retryPolicy returns the retry rule of the transfer. Content in memory does not show that the destination accepts the
-// credentials, and bytes from before a retry may have been stored with other credentials.
+// retryPolicy returns the transfer's retry policy. Content held only in memory does not prove that the destination
+// accepts the credentials, and neither do bytes stored before a retry, which may have used other credentials.
 func (s *State) retryPolicy() errcode.RetryPolicy {
 	rule := s.Spec.RetryPolicy()
 	inMemory := s.Spec.Direction != request.Upload && s.Gen.Upload == (UploadRef{}) && !s.Delivered
@@ -27,7 +27,7 @@ func (s *State) retryPolicy() errcode.RetryPolicy {
 	return rule
 }
 
-// actsAgain reports whether a server may act on each repetition of the request, as it does for a POST.
+// actsAgain reports whether repeating the request may repeat its side effects, as with a POST.
 func (s *State) actsAgain() bool {
 	if s.Spec.Direction == request.Upload && s.Session.Protocol == "" { // only a probe has been sent
 		return false
@@ -36,8 +36,9 @@ func (s *State) actsAgain() bool {
 	return method != "" && method != http.MethodGet && method != http.MethodHead && !s.repeatable()
 }
 
-// GivesUpAt returns when a transfer fails that waits only because of its patience, and otherwise zero. Every transfer
-// waits for a network, for free space and for the outcome of publishing.
+// GivesUpAt returns the time at which a transfer that is waiting only because of long retry will fail. It returns zero
+// for other transfers. Waiting for a network, for free space or for the outcome of publishing does not depend on long
+// retry.
 func (s *State) GivesUpAt() time.Time {
 	if !s.Overdue || s.Spec.RetryFor == 0 || s.Phase != PhaseQueued || s.Err == nil || s.Err.Code == errcode.Offline || s.Err.Code == errcode.StoreFull {
 		return time.Time{}
@@ -45,13 +46,13 @@ func (s *State) GivesUpAt() time.Time {
 	return s.FailingSince.Add(s.Spec.RetryFor)
 }
 
-// intercepted reports whether an error looks like a refusal, but may come from a portal or a missing disk.
+// intercepted reports whether an error looks permanent but may be caused by a captive portal or an unmounted disk.
 func (m *machine) intercepted(err *errcode.Error) bool {
 	return !err.Code.Retryable() && m.Outlasts(err)
 }
 
-// countOutage counts an attempt that has found the other side away. While the transfer has patience left for that
-// error, countOutage returns the delay before the next attempt and true.
+// countOutage counts an attempt that failed because the source or destination was unavailable. If long retry covers the
+// error and has not timed out, it returns the delay before the next attempt and true.
 func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, longRetry bool) {
 	m.Err = err
 	m.noteWait()
@@ -70,7 +71,7 @@ func (m *machine) countOutage(err *errcode.Error) (delay time.Duration, longRetr
 	return delay, step != errcode.GiveUp
 }
 
-// awaitReturn releases the slot and tries again later, or fails the transfer if its patience has ended.
+// awaitReturn releases the slot and schedules a retry, or fails the transfer if long retry has timed out.
 func (m *machine) awaitReturn(err *errcode.Error) {
 	delay, longRetry := m.countOutage(err)
 	if !longRetry {
@@ -82,8 +83,8 @@ func (m *machine) awaitReturn(err *errcode.Error) {
 	m.queue(m.c.Now.Add(delay))
 }
 
-// onHostAway takes the failure of another transfer as this transfer's own, so that it gets attention and meets its
-// deadline without a request.
+// onHostAway applies another transfer's host error to this transfer, so that it can be flagged as needing attention and
+// can time out without sending a request of its own.
 func (m *machine) onHostAway(ev HostAway) {
 	m.noteProgress()
 	if m.FailingSince.IsZero() {
@@ -98,7 +99,7 @@ func (m *machine) onHostAway(ev HostAway) {
 	m.awaitReturn(ev.Err)
 }
 
-// SharesProbes reports whether the transfer lets others find out when its host is back.
+// SharesProbes reports whether the transfer relies on other transfers' requests to detect that its host has recovered.
 func (s *State) SharesProbes() bool { return s.Spec.RetryFor > 0 && len(s.Spec.Mirrors) == 0 }
 
 // TakesHostError reports whether [HostAway] may be applied in place of [Granted].
@@ -107,7 +108,7 @@ func (s *State) TakesHostError(err *errcode.Error) bool {
 	return waits && s.Outlasts(err)
 }
 
-// tryAtOnce ends the delay of a long-retry transfer that waits for its next attempt.
+// tryAtOnce skips the backoff delay of a long-retry transfer that is waiting for its next attempt.
 func (m *machine) tryAtOnce() {
 	if m.FailingSince.IsZero() || m.NotBefore.IsZero() {
 		return
@@ -118,7 +119,7 @@ func (m *machine) tryAtOnce() {
 	m.do(Queue{})
 }
 
-// endOutage forgets the failures that have found the other side away.
+// endOutage resets the outage counter and the long-retry timer.
 func (m *machine) endOutage() {
 	m.Outages = 0
 	m.FailingSince = time.Time{}

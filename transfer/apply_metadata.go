@@ -10,7 +10,7 @@ import (
 // keptMetadata returns the metadata of a response that the destination can store.
 func (s *State) keptMetadata(ev *Opened) content.Metadata {
 	m := ev.Metadata
-	if s.Spec.Outgoing.Spooled { // the time and the permissions are those of the node's own file
+	if s.Spec.Outgoing.Spooled { // the time and permissions belong to the spool file
 		m = content.Metadata{ContentType: m.ContentType}
 	}
 	switch {
@@ -18,7 +18,7 @@ func (s *State) keptMetadata(ev *Opened) content.Metadata {
 		return m.WithoutHeaders()
 	case s.Spec.NoMetadata:
 		bare := m.WithoutHeaders()
-		if s.Spec.Source.Scheme().IsStore() && len(s.Spec.Source.Headers) > 0 { // the user has set the type
+		if s.Spec.Source.Scheme().IsStore() && len(s.Spec.Source.Headers) > 0 { // the user set the content type
 			bare.ContentType = m.ContentType
 		}
 		return bare
@@ -26,13 +26,13 @@ func (s *State) keptMetadata(ev *Opened) content.Metadata {
 	return m
 }
 
-// ResultMetadata returns the metadata to store with the result of a download. An object keeps the
-// modification time of its source besides its own, and a file gets that time only on request.
+// ResultMetadata returns the metadata to store with a download's result. An object stores the source's modification
+// time alongside its own; a file gets the source's time only on request.
 func (s *State) ResultMetadata() content.Metadata {
 	m := s.Gen.Metadata
 	switch {
 	case s.Spec.RemoteTime:
-		m.ModTime = cmp.Or(m.ModTime, s.Gen.Validator.Modified()) // records of earlier versions have no metadata
+		m.ModTime = cmp.Or(m.ModTime, s.Gen.Validator.Modified()) // records from earlier versions have no metadata
 	case !s.Spec.Destination.Scheme().HasBuckets():
 		m.ModTime = time.Time{}
 	}

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The choice among the sources of a download: the first URL and its mirrors.
+// This file chooses among a download's sources: the primary URL and its mirrors.
 
 func (m *machine) sourceCount() int { return 1 + len(m.Spec.Mirrors) }
 
@@ -94,9 +94,8 @@ func (m *machine) firstSourceLost() bool {
 	return m.Gen.Source == sourceReplaced || m.SourcesTried > 0 || m.dropped(m.Gen.Source) || m.Failures > m.Spec.Retries/2
 }
 
-// isUnprovenCopy reports whether a different source offers the rest of the content without proof
-// that it has the same version as the stored bytes. There is then neither a declared checksum nor a
-// comparable validator, only the size.
+// isUnprovenCopy reports whether a different source offers the rest of the content but its version cannot be verified.
+// With no declared checksum and no comparable validator, only the size is known to match.
 func (m *machine) isUnprovenCopy(ev *Opened) bool {
 	return ev.Offset > 0 && m.SourceIndex != m.Gen.Source && !m.Spec.HasChecksum() && !m.Gen.Validator.Comparable(ev.Validator)
 }

@@ -11,11 +11,11 @@ import (
 	"godwit/transfer/request"
 )
 
-// A move is a download or an upload with a step before and a step after it. PrepareMove looks at the
-// destination, which may already be a copy. RemoveSource runs in COMPLETING, once the record says that
-// the copy is delivered.
+// A move is a download or upload with one extra step before it and one after. PrepareMove checks whether the
+// destination is already a copy of the source. RemoveSource runs in COMPLETING, once the record marks the copy as
+// delivered.
 
-// CopiedVersion returns the version of the source that a move has delivered.
+// CopiedVersion returns the source version that a move copied to the destination.
 func (s *State) CopiedVersion() content.Version {
 	pin := s.Spec.Outgoing.SourcePin
 	if pin.ETag != "" && s.Gen.Validator.Empty() {
@@ -24,8 +24,8 @@ func (s *State) CopiedVersion() content.Version {
 	return s.Gen.Validator.Version(s.Size())
 }
 
-// MayMixVersions reports whether a copy was resumed on a file server. Such a server does not show that a
-// file was rewritten with the same size and time.
+// MayMixVersions reports whether a copy from a file server was resumed. Such a server cannot reveal that a file was
+// rewritten with the same size and modification time.
 func (s *State) MayMixVersions() bool {
 	resumed := s.Gen.Found || slices.ContainsFunc(s.History, func(a Attempt) bool { return a.Offset > 0 })
 	return resumed && s.Spec.Source.Scheme().ServesFiles()
@@ -37,7 +37,7 @@ func (m *machine) onMovePrepared(ev MovePrepared) {
 	case ev.Err == nil:
 		m.beginCopy()
 	case ev.Err.Code == errcode.DestExists && m.uploads():
-		m.beginCopy() // the file may be this upload's own, unfinished one
+		m.beginCopy() // the file may be this upload's own partial file
 	case ev.Err.Code == errcode.StoreUnavailable:
 		m.waitForStore(ev.Err)
 	case ev.Err.Code == errcode.SourceChanged:
@@ -48,7 +48,7 @@ func (m *machine) onMovePrepared(ev MovePrepared) {
 	}
 }
 
-// onCopyFound takes an existing destination as the result.
+// onCopyFound accepts an existing destination file as the result.
 func (m *machine) onCopyFound(ev CopyFound) {
 	if !m.running() || !m.takeAsResult(ev.Validator, ev.Size) {
 		return
@@ -61,8 +61,8 @@ func (m *machine) onCopyFound(ev CopyFound) {
 	m.removeSource(RemoveSource{Existed: true, Found: true})
 }
 
-// takeAsResult describes the result by a version of the source that need not be copied. If that has the wrong
-// size, it fails the transfer and returns false.
+// takeAsResult records a source version as the result without copying it. If the size differs from the declared size,
+// it fails the transfer and returns false.
 func (m *machine) takeAsResult(source content.Validator, size int64) bool {
 	if err := m.checkDeclaredSize(size); err != nil {
 		m.end(PhaseFailed, err)
@@ -81,8 +81,8 @@ func (m *machine) takeAsResult(source content.Validator, size int64) bool {
 	return true
 }
 
-// delivered ends a transfer whose result is durable, unless its source must be removed first. The argument
-// verified is that of [Published].
+// delivered completes a transfer whose result is durable or, for a move, starts removing the source. For verified, see
+// [Published].
 func (m *machine) delivered(verified bool) {
 	if !m.Spec.RemoveSource {
 		m.end(PhaseCompleted, nil)
@@ -140,7 +140,7 @@ func (m *machine) onSourceRemoved(ev SourceRemoved) {
 	}
 }
 
-// forgetDelivery makes a move whose copy was delivered start from the beginning.
+// forgetDelivery resets a move whose copy was delivered, so that it starts over.
 func (m *machine) forgetDelivery() {
 	if !m.Delivered {
 		return
@@ -161,7 +161,7 @@ func sameMove(a, b *request.Spec) bool {
 	return b.RemoveSource && a.Source.Place == b.Source.Place && SameRequest(a, b) && sameChecks
 }
 
-// errSourceLeft returns the error of a move that has given up removing its source after a transient error.
+// errSourceLeft returns the error for a move that gave up removing its source after a transient error.
 func errSourceLeft(cause *errcode.Error) *errcode.Error {
 	e := errcode.Errorf(errcode.NotRemoved,
 		"copied the file, but the source may still exist, possibly with the suffix .moving: %s", cause.Message)

@@ -7,12 +7,12 @@ import (
 	"godwit/transfer/outgoing"
 )
 
-// The pinned version of a local source includes its status change time, which chmod, a new hard link or an
-// extended attribute changes. So does a write that restores the size and the modification time, and the two
-// cannot be told apart. The upload therefore pins the new version and discards the bytes that it has sent.
+// A local source's pinned version includes its status change time (ctime), which is updated by chmod, a new hard link
+// or an extended attribute. A write that restores the size and modification time looks exactly the same. The upload
+// therefore pins the new version and discards the bytes already sent.
 
-// CanRepin reports whether an upload that is not running will read its sources again, and can then start over
-// if only their status changed.
+// CanRepin reports whether an inactive upload will read its sources again and can start over if only their ctime
+// changed.
 func (s *State) CanRepin() bool {
 	active := s.Phase == PhaseRunning || s.Phase == PhaseCompleting
 	mayBeDelivered := s.Delivered || s.Session.Bytes() == s.Spec.ContentSize() || (s.Session.Sent && !s.repeatable())
@@ -27,7 +27,8 @@ func (s *State) canDiscardSent() bool {
 
 // repin starts an upload over with the new versions of its sources, unless that is unsafe or happened too often.
 func (m *machine) repin(ev BodyLost) {
-	// Daily snapshots during a long outage cost nothing, and must not use up the restarts.
+	// Daily filesystem snapshots during a long outage waste no uploaded data, so they must not use up the restart
+	// limit.
 	n := len(m.History)
 	consecutive := n > 1 && m.History[n-2].Err != nil && m.History[n-2].Err.Code == errcode.SourceChanged
 	if consecutive || m.Session.Bytes() > 0 {

@@ -2,7 +2,7 @@ package transfer
 
 import "godwit/transfer/errcode"
 
-// Acknowledging and deleting ended transfers.
+// This file handles acknowledging and deleting finished transfers.
 
 func (m *machine) onAcknowledge() *errcode.Error {
 	switch {
@@ -11,7 +11,8 @@ func (m *machine) onAcknowledge() *errcode.Error {
 	case m.Acknowledged.IsZero():
 		m.Acknowledged = m.c.Now
 		var left []UploadRef
-		// A user who has seen a failure may repeat the command, which resumes. But an application has lost its handle.
+		// After seeing a failure, a user may rerun the command to resume. An application no longer has a handle to the
+		// transfer, so discard its partial data.
 		if m.Phase == PhaseFailed && m.Spec.OfApplication() {
 			left = m.releaseUploads()
 		}
@@ -21,8 +22,8 @@ func (m *machine) onAcknowledge() *errcode.Error {
 	return nil
 }
 
-// onPurge starts deleting an ended transfer. It first marks the record as being deleted, so that a
-// new owner resumes the deletion after a crash and nothing else writes the record.
+// onPurge starts deleting a finished transfer. It first marks the record as being deleted, so that a new owner resumes
+// the deletion after a crash and nothing else writes the record.
 func (m *machine) onPurge(ev Purge) *errcode.Error {
 	switch {
 	case !m.Phase.Terminal():

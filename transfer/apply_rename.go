@@ -6,13 +6,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A move within one place needs no copy. The record first says which version of the source is about to be
-// renamed, so that the next owner recognizes that version at the destination. RemoveSource then renames it.
+// A move within one server or file system needs no copy. The source version to be renamed is recorded first, so that
+// the next owner can recognize it at the destination. RemoveSource then performs the rename.
 
-// TriesRename reports whether a move should begin with a rename. A copy that has stored bytes is resumed.
+// TriesRename reports whether a move should try a rename first. A copy that already has partial data is resumed
+// instead.
 func (s *State) TriesRename() bool { return s.Spec.MayRename() && s.Done() == 0 }
 
-// Warning returns what the user should know about the result, or nil.
+// Warning returns a warning for the user about the result, or nil.
 func (s *State) Warning() *errcode.Error {
 	if e := s.encodingWarning(); e != nil {
 		return e
@@ -36,7 +37,7 @@ func (m *machine) onRenamePlanned(ev RenamePlanned) {
 	m.removeSource(RemoveSource{})
 }
 
-// onNotRenamed continues a move whose source has kept its name.
+// onNotRenamed continues a move whose source was not renamed.
 func (m *machine) onNotRenamed(ev NotRenamed) {
 	if m.Phase != PhaseCompleting || !m.Renames {
 		return

@@ -7,15 +7,16 @@ import (
 	"godwit/transfer/content"
 )
 
-// Tokens is a set of the tokens of one download.
+// Tokens is a set of upload tokens that belong to one download.
 type Tokens struct {
 	current, nonce string
-	// Besides current, the set has the tokens whose numbers follow after.
+	// In addition to current, the set contains all tokens numbered higher than after.
 	after int
 }
 
-// ResultTokens returns the tokens that show a destination to be the verified result of this download. Those of
-// abandoned attempts count only without a checksum, which a user may have changed since.
+// ResultTokens returns the tokens that identify a destination file as this download's verified result. Tokens from
+// abandoned attempts are included only if no checksum is declared, because the user may have changed the checksum
+// since.
 func (s *State) ResultTokens() Tokens {
 	tokens := Tokens{current: s.Gen.Token, nonce: s.Nonce}
 	if s.Spec.HasChecksum() {
@@ -31,7 +32,7 @@ func (t Tokens) Contain(token string) bool {
 	return own && err == nil && (token == t.current || number > t.after)
 }
 
-// onResultFound completes a download whose record does not show that it was published.
+// onResultFound completes a download whose result was published but not recorded as such.
 func (m *machine) onResultFound(ev ResultFound) {
 	if !m.active() {
 		return

@@ -19,7 +19,8 @@ func (m *machine) onRecovered(ev Recovered) {
 	if m.Gen.Upload == (UploadRef{}) && !m.uploads() && !m.Phase.Terminal() && m.Phase != PhaseIdle && !m.Delivered {
 		m.MaybeBegun = true
 	}
-	// A takeover within a service is no wait. The record of an earlier version shows a wait only by its outages.
+	// A failover within a service does not count as a delay. In records from earlier versions, the outage count is the
+	// only sign of a delay.
 	if !m.Phase.Terminal() && (ev.Hold || m.Outages > 0) {
 		m.noteWait()
 	}
@@ -38,8 +39,7 @@ func (m *machine) onRecovered(ev Recovered) {
 		m.NotBefore = time.Time{}
 		m.persist()
 	case waits:
-		// Queue the transfer again, because the previous owner may have given up its place in the
-		// queue.
+		// Requeue the transfer, because the previous owner may have dropped its queue position.
 		m.queue(m.NotBefore)
 	case m.Phase == PhaseRunning, m.Phase == PhaseVerifying:
 		m.queue(time.Time{})
@@ -104,7 +104,7 @@ func (m *machine) onGranted() {
 	}
 }
 
-// beginCopy starts or resumes moving bytes.
+// beginCopy starts or resumes the data transfer.
 func (m *machine) beginCopy() {
 	switch {
 	case m.uploads():
@@ -114,7 +114,7 @@ func (m *machine) beginCopy() {
 		m.Gen.Ledger.Drop(m.Gen.Plan.Count()) // the last part is durable only in the published object
 		m.onPartsFound(PartsFound{Parts: m.Gen.Ledger.Parts()})
 	case m.Gen.Discarded > 0 && m.Gen.Resumable:
-		// The store would take the discarded parts for damaged ones.
+		// Do not list the parts: the store would report the discarded ones as corrupt.
 		m.onPartsFound(PartsFound{Parts: append(m.Gen.Ledger.Parts(), m.Gen.Ledger.Beginnings()...)})
 	case m.Gen.Upload != (UploadRef{}) && m.Gen.Resumable:
 		m.do(ListParts{Upload: m.Gen.Upload})
@@ -178,7 +178,7 @@ func (m *machine) onOpened(ev Opened) {
 	m.Response = ev.Response
 	m.recordAttempt(ev.Response.StatusCode, nil)
 	if m.Err != nil && m.Err.Code == errcode.Offline && m.Spec.RetryFor == 0 {
-		m.Outages = 0 // an outage of the store may go on
+		m.Outages = 0 // with long retry, keep the count: the store may still be down
 	}
 	m.answeredWhole(&ev)
 	if err := m.checkDeclaredSize(ev.Size); err != nil {
@@ -201,13 +201,13 @@ func (m *machine) onOpened(ev Opened) {
 	}
 }
 
-// checkPage returns an error if the response is a web page or an error message in place of the content. Such a
-// response would otherwise pass for a new version, and replace the stored bytes; see TestMessageInPlaceOfTheRest.
+// checkPage returns an error if the response is a web page or an error message instead of the content. Such a response
+// would otherwise be mistaken for a new version and replace the stored bytes; see TestMessageInPlaceOfTheRest.
 func (m *machine) checkPage(ev *Opened) *errcode.Error {
 	newPage := ev.Response.Page() && !m.Response.Page()
 	// A server may send the real file with another Content-Type.
 	isFile := ev.Size >= 0 && ev.Size == m.Gen.Plan.Size && (m.Spec.HasChecksum() || m.Gen.Validator.Same(ev.Validator))
-	// The plan is gone if the download could not resume.
+	// The plan was discarded if the download could not resume, so use any known size.
 	fileSize := max(m.Gen.Plan.Size, m.Response.FileSize(), m.HighWater)
 	switch {
 	case ev.PageErr != nil:
@@ -222,7 +222,8 @@ func (m *machine) checkPage(ev *Opened) *errcode.Error {
 	return nil
 }
 
-// checkRandomAccess refuses a source without ranges for a transfer with random access.
+// checkRandomAccess returns an error if the transfer requires random access but the source or destination cannot
+// support it.
 func (m *machine) checkRandomAccess(ev *Opened) *errcode.Error {
 	switch {
 	case !m.Spec.RandomAccess:
@@ -245,13 +246,13 @@ func (m *machine) onSameContent(ev Opened) {
 			m.Gen.Source = m.SourceIndex
 		}
 		if (ev.Offset > 0 && !ev.Validator.Strong()) || m.Gen.Source != m.SourceIndex {
-			m.Gen.Mixed = true // nothing says that it is the same version
+			m.Gen.Mixed = true // the version cannot be verified
 		}
 		if ev.Offset == 0 {
 			m.Gen.Warning = ev.Warning
 		}
 		m.Gen.Validator.Revision = ev.Validator.Revision
-		m.Gen.Metadata = m.keptMetadata(&ev) // the record of an earlier version has none
+		m.Gen.Metadata = m.keptMetadata(&ev) // missing in records from earlier versions
 		m.fetchOrBegin()
 	case !m.askedWhole() && !m.hasFailedTooOften():
 		m.retryLater(errcode.Errorf(errcode.RangeIgnored, "server ignored the range request and sent the whole file"), m.Spec.Retries)
@@ -263,7 +264,7 @@ func (m *machine) onSameContent(ev Opened) {
 	}
 }
 
-// onOtherContent handles a response whose validator or size differs from that of the stored bytes.
+// onOtherContent handles a response whose validator or size does not match the stored bytes.
 func (m *machine) onOtherContent(ev Opened) {
 	replaced := m.Gen.Source == sourceReplaced
 	mirror := !replaced && m.SourceIndex != m.Gen.Source
@@ -300,14 +301,15 @@ func (m *machine) checkDeclaredSize(size int64) *errcode.Error {
 	}
 }
 
-// onOverran continues with the next mirror, or fails. A retry would exceed the limit again.
+// onOverran handles content that exceeds its size limit. It tries the next mirror or fails, since a retry would exceed
+// the limit again.
 func (m *machine) onOverran(ev Overran) {
 	if m.running() {
 		m.onRefused(ev.Err)
 	}
 }
 
-// onChanged restarts because the content has changed. The response is used if it starts at byte 0.
+// onChanged restarts the download because the content changed. The response is reused if it starts at byte 0.
 func (m *machine) onChanged(ev *Opened) {
 	if m.Gen.Source != sourceReplaced {
 		// Count the change only if the URL is the same. A replaced URL may well have different
@@ -463,7 +465,7 @@ func (m *machine) onPartsFound(ev PartsFound) {
 	m.Gen.Ledger = found
 	m.Gen.Found = found.Bytes() > 0
 	if m.Spec.IfExists == request.IfExistsOverwrite || m.Gen.Source == sourceReplaced {
-		m.Gen.Validator.Revision = "" // a hub keeps the old commit readable, but the URL may now name another
+		m.Gen.Validator.Revision = "" // unpin the commit: it stays readable, but the URL may point to a newer one
 	}
 	switch {
 	case !found.Complete(m.Gen.Plan):
@@ -510,18 +512,19 @@ func (m *machine) onPartGrown(ev PartGrown) {
 	}
 }
 
-// firstCheckpoint is how long a download to a file may run before its partial file is recorded.
+// firstCheckpoint is how long a download to a file may run before its partial file is first checkpointed.
 const firstCheckpoint = 500 * time.Millisecond
 
-// FirstCheckpointDue reports whether a download to a file has run for too long with stored parts that a
-// crash would lose. The record of a small file is not written at its start, and no further part may arrive.
+// FirstCheckpointDue reports whether a download to a file has run too long with stored parts that a crash would lose. A
+// small file's record is not written when the download starts, and another part may never arrive to trigger a
+// checkpoint.
 func (s *State) FirstCheckpointDue(now time.Time) bool {
 	resumable := s.Phase == PhaseRunning && s.Traits.ReadBack && s.Gen.Resumable
 	unrecorded := s.Gen.Plan.Size <= maxRefetch && s.PersistedBytes == 0 && s.Gen.Ledger.Bytes() > 0
 	return resumable && unrecorded && now.Sub(s.Persisted) >= firstCheckpoint
 }
 
-// onLingered writes the first checkpoint. It does not postpone the regular one, which the followers of a
+// onLingered writes the first checkpoint. It does not postpone the next regular checkpoint, which the followers of a
 // shared download wait for.
 func (m *machine) onLingered() {
 	if m.FirstCheckpointDue(m.c.Now) {
@@ -530,8 +533,8 @@ func (m *machine) onLingered() {
 	}
 }
 
-// checkpointDue reports whether progress must be recorded. The state of a digest and the parts of a stream are
-// stored only in the record, so the record must not fall far behind.
+// checkpointDue reports whether progress must be saved. Hash state and a stream's parts are stored only in the record,
+// so the record must not fall far behind.
 func (m *machine) checkpointDue() bool {
 	if m.c.Now.Sub(m.Persisted) >= m.Traits.Checkpoint {
 		return true

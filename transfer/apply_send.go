@@ -12,26 +12,26 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// An upload tracks its progress in a session, as a download does in a generation. Before anything
-// is sent again, the server is asked which bytes it has. If the server cannot be asked, a request
-// is repeated only if that is safe.
+// An upload tracks its progress in a session, as a download does in a generation. Before resending anything, it queries
+// the server for the bytes already received. If the server cannot be queried, a request is repeated only if that is
+// safe.
 
 const (
-	// maxSessionsLost is how often the server may lose the session before the upload fails.
+	// maxSessionsLost is how many times the server may lose the session before the upload fails.
 	maxSessionsLost = 3
-	// sendCheckpoint is the minimum time between two writes of progress. If the server can be
-	// queried, losing unrecorded progress only means reading the source again.
+	// sendCheckpoint is the minimum interval between progress checkpoints. If the server can be queried, losing unsaved
+	// progress only costs rereading the source.
 	sendCheckpoint = 2 * time.Second
-	// maxUnrecorded limits how many sent bytes may be missing from the record if the server cannot
-	// be asked for its progress. A crash loses these bytes and the bytes in flight.
+	// maxUnrecorded is the maximum number of bytes sent between checkpoints if the server cannot be queried for its
+	// progress. A crash loses these bytes and the bytes in flight.
 	maxUnrecorded = 32 << 20
-	// removeTimeout is how long the removal of an ended upload is retried.
+	// removeTimeout is how long cleanup is retried after an upload finishes.
 	removeTimeout = time.Hour
 )
 
 func (m *machine) uploads() bool { return m.Spec.Direction == request.Upload }
 
-// beginSending starts an upload that got a slot.
+// beginSending starts an upload that was granted a slot.
 func (m *machine) beginSending() {
 	m.Attempts++
 	if !m.AwaitsSource() || m.Spec.Destination.Scheme().ServesFiles() {
@@ -91,9 +91,8 @@ func (m *machine) choose(p outgoing.Protocol, reason string) {
 	m.Session = outgoing.Session{Protocol: p, Reason: reason}
 }
 
-// send sends the bytes that the server does not have. In two cases, the attempt is recorded before
-// it starts. If one request carries the whole content, the server cannot be asked about that
-// request later. If the upload is in place, the server may move the file away.
+// send sends the bytes that the server is missing. The attempt is recorded before it starts in two cases: a
+// single-request upload, which cannot be queried later, and an in-place upload, whose file the server may move away.
 func (m *machine) send(from int64) {
 	if !m.Session.Protocol.Resumes() || m.Spec.Outgoing.InPlace {
 		if m.maybeExecuted() {
@@ -151,7 +150,7 @@ func (m *machine) onSessionOpened(ev SessionOpened) {
 	if !m.running() {
 		return
 	}
-	if m.AwaitsSource() { // this has only checked the destination, and created nothing
+	if m.AwaitsSource() { // the session only checked the destination and created nothing
 		m.openSource(false)
 		return
 	}
@@ -225,7 +224,7 @@ func (m *machine) onConfirmed(ev Confirmed) {
 	}
 }
 
-// onPartSent records each sent part, because the server cannot be asked which parts it has.
+// onPartSent records each sent part, because the server cannot be queried for its parts.
 func (m *machine) onPartSent(ev PartSent) {
 	if m.running() && m.Session.Add(ev.Part) {
 		m.progressed()
@@ -261,7 +260,7 @@ func (m *machine) onAnswered(ev Answered) {
 	m.delivered(false)
 }
 
-// onSendFailed handles a failed request of an upload.
+// onSendFailed handles a failed upload request.
 func (m *machine) onSendFailed(ev SendFailed) {
 	if !m.running() {
 		return
@@ -307,7 +306,7 @@ func (m *machine) noteMaybeConcatenated() {
 	}
 }
 
-// askAgain handles an unexpected response by immediately asking the server which bytes it has.
+// askAgain handles an unexpected response by immediately querying the server's offset.
 func (m *machine) askAgain(err *errcode.Error) {
 	if m.retriesExhausted(m.Spec.Retries) {
 		m.end(PhaseFailed, err)
@@ -330,7 +329,7 @@ func (m *machine) restartSending(err *errcode.Error) {
 	}
 }
 
-// sessionLost starts again because the server has lost the session.
+// sessionLost restarts the upload after the server lost the session.
 func (m *machine) sessionLost(err *errcode.Error) {
 	m.SessionsLost++
 	if m.SessionsLost > maxSessionsLost {
@@ -364,8 +363,8 @@ func (m *machine) dropSession() []UploadRef {
 	return left
 }
 
-// discardSession marks everything that the upload has on the server for removal. It is removed only
-// after the mark is recorded.
+// discardSession marks all of the upload's data on the server for removal. The data is removed only after the mark is
+// persisted.
 func (m *machine) discardSession() { m.releaseSession(m.Spec.Outgoing.Presigned.AbortURL) }
 
 func (m *machine) releaseSession(abort string) (left []UploadRef) {

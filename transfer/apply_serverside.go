@@ -6,13 +6,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// When both ends are on one S3 server, the server copies the content: a small object with one
-// request, a large object part by part. Progress is tracked in a Generation, as for a download, but
-// the parts have no checksums. If the server refuses, the transfer restarts as an ordinary
-// download.
+// When the source and destination are on the same S3 server, the server copies the content: a small object in one
+// request, a large object part by part. Progress is tracked in a Generation, as for a download, but the parts have no
+// checksums. If the server rejects the copy, the transfer restarts as an ordinary download.
 
 const (
-	// serverSidePart is the default size of the parts that a server copies.
+	// serverSidePart is the default part size for server-side copies.
 	serverSidePart = 64 << 20
 	// maxServerSideOutages is how many consecutive server-side copies may fail before the content
 	// is downloaded instead.
@@ -28,8 +27,8 @@ func (s *State) WantsServerSide() bool {
 	return s.allowsServerSide() && s.fallback(FallbackDownload) == nil
 }
 
-// allowsServerSide reports whether both ends are in one object store, and nothing needs the
-// bytes to pass through the node.
+// allowsServerSide reports whether the source and destination are in the same object store and no option requires the
+// data to pass through the node.
 func (s *State) allowsServerSide() bool {
 	spec := &s.Spec
 	return spec.Source.SharesStore(spec.Destination) &&
@@ -40,7 +39,7 @@ func (m *machine) onCopyFailed(ev CopyFailed) {
 	if !m.active() {
 		return
 	}
-	// Fall back within the retries, because a command may stop waiting after them.
+	// Fall back before the retries run out, because a command may stop waiting at that point.
 	mayRepeat := ev.Err.Code.Class() == errcode.Transient && m.Outages < min(maxServerSideOutages, m.Spec.Retries)
 	switch {
 	case ev.Exists, ev.MaxParts > 0, m.CancelWanted, mayRepeat:

@@ -14,8 +14,8 @@ const supplyOp = "send content to"
 // AwaitsContent reports whether the transfer is a stream whose content has not arrived.
 func (s *State) AwaitsContent() bool { return s.Spec.Stream && s.Phase == PhaseIdle }
 
-// CheckSupply returns why the transfer would refuse content of a size in bytes, which is negative if it
-// is unknown. It fails with state.conflict, or with an error of [request.Spec.CheckSize].
+// CheckSupply checks whether the transfer would accept size bytes of content. A negative size means unknown. It fails
+// with state.conflict or with an error from [request.Spec.CheckSize].
 func (s *State) CheckSupply(size int64) *errcode.Error {
 	m := machine{State: s}
 	switch {

@@ -7,10 +7,11 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// This file keeps the [evidence.Submission] of a transfer. The actor of a delayed transfer checks a file before it
-// replaces or moves it, and reports [Yielded] if the file is newer than the order.
+// This file maintains a transfer's [evidence.Submission]. A delayed transfer's actor checks a file before replacing or
+// moving it, and reports [Yielded] if the file changed after the transfer was submitted.
 
-// Submission returns the order on which the transfer acts. A planned transfer means the files as they are at its start.
+// Submission returns when the transfer was submitted and whether it was delayed. A scheduled transfer counts as
+// submitted at its start time, so it applies to the files as they are then.
 func (s *State) Submission() evidence.Submission {
 	order := evidence.Submission{Time: cmp.Or(s.SubmittedAt, s.Created), Delayed: s.Delayed || s.Spec.ParentDelayed}
 	if s.Spec.Start.After(order.Time) {
@@ -19,14 +20,16 @@ func (s *State) Submission() evidence.Submission {
 	return order
 }
 
-// MayBeDelayed reports whether the transfer must check a file before replacing it, now or once it is old enough.
+// MayBeDelayed reports whether the transfer is delayed or may become so, in which case it must check a file before
+// replacing it.
 func (s *State) MayBeDelayed() bool {
 	order := s.Submission()
 	return order.Delayed || (!s.Spec.ParentScheduled && order.MayBeDelayed(s.Spec.RetryFor))
 }
 
-// onRepeated gives an unfinished transfer the time of its repeated command. It may still be waiting, so Waited stays.
-// The record is written only if the order can matter, because a repeated list may have a million transfers.
+// onRepeated updates an unfinished transfer's submission time when its command is rerun. Delayed is kept, since the
+// transfer may still be waiting. The record is written only if the submission time can matter, because a rerun list may
+// contain a million transfers.
 func (m *machine) onRepeated() {
 	mayDestroy := m.Spec.Replaces() || m.Spec.RemoveSource || m.uploads()
 	if mayDestroy && !m.Phase.Terminal() && (m.Delayed || m.Spec.RetryFor > 0) {
@@ -35,13 +38,14 @@ func (m *machine) onRepeated() {
 	}
 }
 
-// renewSubmission gives a transfer that is about to be queued the order of a user who starts or retries it.
+// renewSubmission resets the submission time and the delayed flag when a user starts or retries the transfer.
 func (m *machine) renewSubmission() {
 	m.SubmittedAt = m.c.Now
 	m.Delayed = false
 }
 
-// startNow drops the planned start of a transfer. Its order still covers the files that were written until then.
+// startNow clears a transfer's scheduled start time. The submission time advances to that start time or to now,
+// whichever is earlier, so that it covers files written in the meantime.
 func (m *machine) startNow() {
 	if m.Spec.Start.IsZero() {
 		return
@@ -53,17 +57,17 @@ func (m *machine) startNow() {
 	m.Spec.Start = time.Time{}
 }
 
-// noteWait records that the transfer is held up, unless it is not due yet.
+// noteWait marks the transfer as delayed, unless its start time is still in the future.
 func (m *machine) noteWait() {
 	m.Delayed = m.Delayed || !m.c.Now.Before(m.Spec.Start)
 }
 
 func (m *machine) onYielded(ev Yielded) {
-	// The command was repeated while the actor looked at the file, and may cover it.
+	// If the command was rerun while the actor checked the file, the new submission may cover the file.
 	outdated := !ev.SubmittedAt.Equal(m.Submission().Time)
 	publishes := m.Phase == PhaseCompleting && !m.Delivered
 	if m.running() {
-		m.Session.Sent = false // the request was recorded before the look
+		m.Session.Sent = false // it was set before the check, but nothing was sent
 	}
 	switch {
 	case publishes && outdated:

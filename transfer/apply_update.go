@@ -56,13 +56,13 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if m.Phase == PhaseQueued {
 		m.do(Queue{NotBefore: m.NotBefore})
 	}
-	if m.Phase == PhaseQueued && ev.changesRequest() { // the failures were those of the old request
+	if m.Phase == PhaseQueued && ev.changesRequest() { // the backoff applied to the old request
 		m.tryAtOnce()
 	}
 	return nil
 }
 
-// onRenew takes new credentials, unless the transfer is running with its own or needs none anymore.
+// onRenew applies new credentials, unless the transfer is active or will never run again.
 func (m *machine) onRenew(ev Renew) {
 	if m.active() || (m.Phase.Terminal() && m.Phase != PhaseFailed) || m.Purging {
 		return
@@ -75,15 +75,16 @@ func (m *machine) onRenew(ev Renew) {
 	}
 }
 
-// TakesRetryForOf reports whether a repeated request changes how long the transfer keeps trying. A request without
-// patience changes only a failed transfer, because a command that joins background work must not make it fail sooner.
+// TakesRetryForOf reports whether a repeated request changes the transfer's RetryFor. A request without RetryFor
+// changes only a failed transfer, because a command that attaches to a background transfer must not make it fail
+// sooner.
 func (s *State) TakesRetryForOf(repeated *request.Spec) bool {
 	takes := s.Phase == PhaseFailed || (!s.Phase.Terminal() && repeated.RetryFor != 0)
 	return takes && !s.Purging && repeated.RetryFor != s.Spec.RetryFor
 }
 
-// headersFor returns the headers that a transfer keeps with a new URL; url is nil if the URL does
-// not change. Credentials are kept only for the server that they were given for.
+// headersFor returns the headers to keep when the URL changes to url, which is nil if it is unchanged. Credentials are
+// kept only for the server they were given for.
 func (m *machine) headersFor(url *string) []place.Header {
 	server := m.Spec.Server()
 	if url == nil || place.KeepsCredentials(server.URL(), *url) {
@@ -92,8 +93,7 @@ func (m *machine) headersFor(url *string) []place.Header {
 	return slices.DeleteFunc(slices.Clone(server.Headers), place.Header.StaysWithServer)
 }
 
-// checkChange checks a new URL with the headers and network settings that will go with it; nil means
-// unchanged.
+// checkChange validates a new URL together with its headers and network settings. Nil arguments are unchanged.
 func (m *machine) checkChange(url *string, headers *[]place.Header, network *place.Network) *errcode.Error {
 	if url != nil {
 		spec := m.Spec
@@ -107,8 +107,7 @@ func (m *machine) checkChange(url *string, headers *[]place.Header, network *pla
 	return m.checkSending(url, headers)
 }
 
-// onlyJoins reports whether the update changes only the completion group, which even an ended
-// transfer may join.
+// onlyJoins reports whether the update changes only the completion group, which even a finished transfer may join.
 func (u *Update) onlyJoins() bool {
 	return u.CompletionGroup != nil && !u.changesRequest() && u.RetryFor == nil && u.ProxyVariables == nil &&
 		u.Priority == nil && u.Cost == nil && u.RateLimit == nil && u.RateSchedule == "" && u.Start == nil && u.WhileAttached == nil && u.Group == nil
@@ -139,7 +138,7 @@ func (u *Update) headers(now []place.Header) ([]place.Header, *errcode.Error) {
 	return place.NormalizeHeaders(slices.Concat(kept, u.SetHeaders, u.AppendHeaders))
 }
 
-// sourceReplaced is the value of Generation.Source if the source that responded was replaced.
+// sourceReplaced is the value of Generation.Source after the URL that supplied the stored bytes was replaced.
 const sourceReplaced = -1
 
 // replaceSource switches to a new URL. The stored bytes are kept until the new source responds, and
@@ -168,8 +167,8 @@ func (m *machine) sourcesReplaced() {
 	}
 }
 
-// onReplace switches to a new spec for the same destination. An upload accepts only the options
-// that [request.Spec.WithOptionsOf] names.
+// onReplace switches to a new spec for the same destination. For an upload, only the options listed in
+// [request.Spec.WithOptionsOf] change.
 func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	switch {
 	case spec.Stream || m.Spec.Stream:
@@ -228,7 +227,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop)
 	}
 	if !sameFile(&old, &spec) {
-		m.Response = content.Response{} // checkPage would expect its type
+		m.Response = content.Response{} // or checkPage would expect the old content type
 	}
 	if !sameFile(&old, &spec) || !m.sameBeginning(&old, &spec) || (m.Gen.ServerSide && !m.allowsServerSide()) {
 		m.forgetDelivery()
@@ -238,7 +237,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 		m.Gen.Hashed = nil
 		m.Gen.HashedBytes = 0
 	}
-	if !m.MaybeBegun { // else the upload is found by the old one
+	if !m.MaybeBegun { // otherwise the old nonce is needed to find the upload
 		m.Nonce = nonce
 	}
 }
@@ -259,8 +258,8 @@ func (m *machine) onNamed(ev Named) *errcode.Error {
 	return nil
 }
 
-// sameBeginning reports whether two specs agree in what is fixed once an object is begun: its headers and
-// attributes, and for a stream also the version that it replaces.
+// sameBeginning reports whether two specs agree on the settings that are fixed once an object's upload starts: its
+// headers, its attributes and, for a stream, the version that it replaces.
 func (m *machine) sameBeginning(a, b *request.Spec) bool {
 	lacksAttributes := b.KeepsAttributes() && !a.KeepsAttributes() && b.Destination.Scheme() == b.Source.Scheme()
 	otherCondition := m.Traits.InOrder && a.ReplaceETag != b.ReplaceETag
@@ -274,8 +273,8 @@ func sameFile(a, b *request.Spec) bool {
 	return SameRequest(a, b) && (b.HasChecksum() || place.FileName(a.Source.URL()) == place.FileName(b.Source.URL()))
 }
 
-// SameRequest reports whether two specs have the same method and body, and the same account at the source.
-// On a file server the user must be the same too, because size and time do not tell two users' files apart.
+// SameRequest reports whether two specs have the same method, body and source account. On a file server the user must
+// match too, because size and time cannot distinguish two users' files.
 func SameRequest(a, b *request.Spec) bool {
 	if b.Source.Scheme().ServesFiles() && place.OtherUser(a.Source.UserKey(), b.Source.UserKey()) {
 		return false
@@ -283,7 +282,7 @@ func SameRequest(a, b *request.Spec) bool {
 	return a.Source.Account.Identity() == b.Source.Account.Identity() && a.Method == b.Method && bytes.Equal(a.Body, b.Body) && a.BodySource == b.BodySource && a.BodyPin == b.BodyPin
 }
 
-// setIfGiven sets a field to a value, unless that is nil.
+// setIfGiven sets *field to *value unless value is nil.
 func setIfGiven[T any](field, value *T) {
 	if value != nil {
 		*field = *value

@@ -49,8 +49,7 @@ func (m *machine) onSourceChecked(ev SourceChecked) {
 	}
 }
 
-// warnIfShort sets a warning if a file ended before the size that its server reported, although the
-// server has confirmed the end of the file.
+// warnIfShort sets a warning if the server signaled the end of a file before the size that it had reported.
 func (m *machine) warnIfShort(size, reported int64) {
 	if 0 <= size && size < reported {
 		m.warnOfIncomplete(errcode.Errorf(errcode.WrongSize,
@@ -58,7 +57,7 @@ func (m *machine) warnIfShort(size, reported int64) {
 	}
 }
 
-// encodingWarning returns the warning for a file that holds compressed bytes although nothing asks for them, or nil.
+// encodingWarning returns a warning if the file was saved with a compression that was not requested, or nil otherwise.
 func (s *State) encodingWarning() *errcode.Error {
 	if s.Gen.Validator.Encoding == "" || s.Phase != PhaseCompleted || s.Spec.HasChecksum() {
 		return nil

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Pauses of a transfer that waits for a link, for its start time, or for a resource that the node
-// lacks.
+// This file handles transfers that are paused waiting for a network link, their start time, or a resource that is
+// unavailable on the node.
 
 // Waits reports whether the transfer is paused and will resume automatically when it may run.
 func (s *State) Waits() bool { return s.Phase == PhasePaused && s.WaitReason != "" }
@@ -18,7 +18,7 @@ func (s *State) IsStopped() bool {
 	return s.Phase == PhasePaused && (!s.Waits() || slices.Contains(s.Pauses, PauseApplication))
 }
 
-// interruptible returns why a running transfer cannot be paused, or nil.
+// interruptible returns an error if a running transfer cannot be paused.
 func (m *machine) interruptible() *errcode.Error {
 	switch {
 	case m.uploads() && m.running() && m.maybeExecuted():
@@ -47,7 +47,7 @@ func (m *machine) onMustWait(ev MustWait) {
 	m.pause()
 }
 
-// onMayRun ends the wait. A pause by a user remains.
+// onMayRun ends the wait. A transfer that a user paused stays paused.
 func (m *machine) onMayRun() {
 	if m.Waits() {
 		m.stopWaiting()

@@ -17,7 +17,7 @@ const (
 	minWindow = 32 << 20
 	// minSpace is the disk space for those bytes and for records, without the part that is being fetched.
 	minSpace = 10 << 20
-	// maxResumableWindow keeps the connections near the reader.
+	// maxResumableWindow limits how far the connections can get ahead of the reader.
 	maxResumableWindow = 1 << 30
 )
 
@@ -33,7 +33,8 @@ func (s *State) Window() int64 {
 	case noRoom, fits, needsFile, !spec.Destination.Scheme().IsLocal():
 		return 0
 	case s.Gen.Resumable:
-		// Such a source may drop an idle connection without harm, so leave space for other downloads.
+		// A resumable source survives a dropped idle connection, so use a smaller window and leave space for other
+		// downloads.
 		return min(max(size/2, minWindow), maxResumableWindow)
 	}
 	return size

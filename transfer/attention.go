@@ -6,11 +6,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file decides when a person should look at a transfer. Commands, the web page, tasks and clients show the
-// result, and have no rule of their own.
+// This file decides when a transfer needs attention. Commands, the web UI, tasks and clients only display the result
+// and apply no rules of their own.
 
-// Attention returns why a person should look at the transfer, or nil. The transfer has failed, has completed with
-// a doubt, does not continue until somebody acts, or has waited unusually long for something that is away.
+// Attention returns the reason the transfer needs attention, or nil. A transfer needs attention if it failed, completed
+// with a warning, requires user action to continue, or has waited unusually long for an unavailable server or disk.
 func (s *State) Attention() *errcode.Error {
 	if problem := s.Problem(); problem != nil || s.Phase.Terminal() {
 		return problem
@@ -26,8 +26,8 @@ func (s *State) Attention() *errcode.Error {
 	return nil
 }
 
-// Problem is like [State.Attention], but returns nil for a transfer that a user holds back. Lists select by it,
-// because a script that resumes or cancels whatever needs attention must not undo a pause.
+// Problem is like [State.Attention] but returns nil for a transfer that is merely paused, interrupted or not started.
+// List filters use it, because a script that resumes or cancels everything that needs attention must not undo a pause.
 func (s *State) Problem() *errcode.Error {
 	switch {
 	case s.Phase.Terminal() && !s.Acknowledged.IsZero():
@@ -44,7 +44,8 @@ func (s *State) Problem() *errcode.Error {
 	return s.Err
 }
 
-// AttentionWarning returns why the result of a completed transfer may be wrong or incomplete, or nil. Other warnings only inform.
+// AttentionWarning returns a completed transfer's warning if the result may be wrong or incomplete, and nil otherwise.
+// Other warnings are informational.
 func (s *State) AttentionWarning() *errcode.Error {
 	warning := s.Warning()
 	if s.Phase != PhaseCompleted || warning == nil {

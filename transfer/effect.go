@@ -11,7 +11,7 @@ import (
 // has written it.
 type Effect interface{ effect() }
 
-// The effects.
+// Effects returned by Apply.
 type (
 	// Persist writes the record.
 	Persist struct{}
@@ -23,8 +23,7 @@ type (
 		Offset int64
 		Whole  bool
 	}
-	// CheckSource asks whether the source still has the version of the stored bytes. Answered by
-	// SourceChecked.
+	// CheckSource checks whether the source still has the version of the stored bytes. The response is SourceChecked.
 	CheckSource struct{}
 	// CheckDestination checks whether the destination exists.
 	CheckDestination struct{}
@@ -36,7 +35,7 @@ type (
 		Retry bool
 		Since time.Time
 	}
-	// ListParts lists the stored parts of an upload. Answered by PartsFound or StoreFailed.
+	// ListParts lists an upload's stored parts. The response is PartsFound or StoreFailed.
 	ListParts struct{ Upload UploadRef }
 	// Fetch fetches all missing parts, starting with the body that Open left open. Each part is
 	// reported by PartStored. If no upload was begun, the content is kept in memory until Complete.
@@ -46,11 +45,11 @@ type (
 		Upload UploadRef
 		Size   int64
 	}
-	// Halt stops all running work and closes the body. The stopped work reports no more events.
-	// Pending requests and store calls are dropped too, except Remove.
+	// Halt stops all running operations and closes the body. Stopped operations report no more events. Pending requests
+	// and store calls are dropped too, except Remove.
 	Halt struct{}
-	// Digest reads the object, or the content of an upload, and computes its digests. Answered by
-	// Digested, StoreFailed or, for an upload, SendFailed.
+	// Digest reads the object, or an upload's content, and computes its digests. The response is Digested, StoreFailed
+	// or, for an upload, SendFailed.
 	Digest struct{ Upload UploadRef }
 	// Complete publishes the object. If Check is set, the object's parts are verified first. The
 	// response is Published or StoreFailed. For content that was kept in memory,
@@ -66,29 +65,29 @@ type (
 	// Remove aborts an object, or deletes an upload on the server. For an upload on a server, Name
 	// is the protocol and ID is the URL. The response is Removed or RemoveFailed.
 	Remove struct{ Upload UploadRef }
-	// PrepareMove checks that the ends of a move are different files, and compares an existing
-	// destination with the source. Answered by MovePrepared, CopyFound or RenamePlanned.
+	// PrepareMove checks that a move's source and destination are different files, and compares an existing destination
+	// with the source. The response is MovePrepared, CopyFound or RenamePlanned.
 	PrepareMove struct{}
-	// RemoveSource proves the copy, and removes the version of the source that was copied. Answered by
-	// SourceRemoved.
+	// RemoveSource verifies the copy and removes the source version that was copied. The response is SourceRemoved.
 	RemoveSource struct {
-		// Check means that an earlier attempt may have been interrupted.
+		// Check is set if an earlier attempt may have been interrupted.
 		Check bool
-		// Existed means that the destination may have existed before, and Found that it was proven to be a copy.
+		// Existed is set if the destination may have existed before the move. Found is set if the existing destination
+		// was verified to be a copy.
 		Existed, Found bool
-		// Verified is that of [Published].
+		// Verified is copied from [Published].
 		Verified bool
 	}
-	// SpoolSource stores the body of the opened source at State.Spool. Answered by SourceSpooled,
-	// OpenFailed, BodyLost or StoreFailed.
+	// SpoolSource stores the opened source's body at State.Spool. The response is SourceSpooled, OpenFailed, BodyLost
+	// or StoreFailed.
 	SpoolSource struct{}
-	// Probe asks the server which protocol it supports. Answered by Probed or SendFailed.
+	// Probe detects which upload protocol the server supports. The response is Probed or SendFailed.
 	Probe struct{}
 	// OpenSession creates a session for the upload. The response is SessionOpened, Answered or
 	// SendFailed, or Probed if a different protocol must be used.
 	OpenSession struct{}
-	// FindSession asks the server which bytes it has. The response is the event SessionFound,
-	// Answered or SendFailed.
+	// FindSession queries the server for the bytes it has received. The response is the event SessionFound, Answered or
+	// SendFailed.
 	FindSession struct{}
 	// Send sends the content starting at byte From, or the missing parts if the upload is sent in
 	// parts. Progress is reported by Confirmed and PartSent. The final response is the event
@@ -98,7 +97,7 @@ type (
 	Queue struct{ NotBefore time.Time }
 	// Release releases the slot.
 	Release struct{}
-	// Announce creates tasks for the notifications. Answered by Announced.
+	// Announce creates tasks for the notifications. The response is Announced.
 	Announce struct{}
 	// Resolve calls the resolver. The response is Resolved.
 	Resolve struct{}

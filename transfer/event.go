@@ -14,38 +14,39 @@ import (
 // Event is an input of Apply. Only the types in this package implement it.
 type Event interface{ event() }
 
-// Commands of a user. Each may be refused, see Apply.
+// User commands. Each may be rejected; see Apply.
 type (
-	// Start lets an idle transfer run.
+	// Start starts an idle transfer.
 	Start struct{}
 	// Supply gives a stream its spooled content, and starts the transfer.
 	Supply struct {
 		Source string
 		Pin    request.Pin
 	}
-	// Pause stops the transfer until Resume. Its bytes are kept. Unattended means that no user
-	// requested the pause: a client that worked on the transfer has left.
+	// Pause stops the transfer until Resume, keeping its partial data. Unattended is set if the pause was not requested
+	// by a user but caused by the exit of the client that ran the transfer.
 	Pause struct{ Unattended bool }
-	// Resume ends a pause by a user or after an error.
+	// Resume resumes a transfer that was paused by a user or after an error.
 	Resume struct{}
-	// Cancel ends the transfer permanently and removes its bytes. With IfStalled, it frees the destination for
-	// a later transfer, and is refused unless the transfer is stalled.
+	// Cancel stops the transfer permanently and removes its partial data. With IfStalled, it frees the destination for
+	// a later transfer and is rejected unless the transfer is stalled.
 	Cancel struct {
 		By, ByUser, Reason string
 		IfStalled          bool
 	}
-	// Retry runs a failed transfer again, keeping its bytes. It is a new order, unless KeepOrder says that no person
-	// has asked for it.
+	// Retry reruns a failed transfer, keeping its partial data. It counts as a new submission unless KeepOrder is set,
+	// which marks an automatic retry.
 	Retry struct{ KeepOrder bool }
-	// Repeated reports that the transfer was requested again, by a user or by a sync that has just looked at the destination.
+	// Repeated reports that the transfer was requested again, by a user or by a sync that just checked the destination.
 	Repeated struct{}
-	// Acknowledge records that a user has seen the end of the transfer.
+	// Acknowledge records that a user has seen the transfer's outcome.
 	Acknowledge struct{}
-	// Purge deletes an ended transfer, and the partial data of a failed transfer. If EndedBefore is
-	// set, Purge has no effect on a transfer that ended later.
+	// Purge deletes a finished transfer, including the partial data of a failed one. If EndedBefore is set, Purge has
+	// no effect on a transfer that finished later.
 	Purge struct {
 		EndedBefore time.Time
-		// Named means that a user has named the transfer, so that it is deleted even if its record is unreadable.
+		// Named is set if a user specified the transfer explicitly. It is then deleted even if its record is
+		// unreadable.
 		Named bool
 	}
 	// Replace replaces the spec of a download that is not running, except for its id and
@@ -55,7 +56,7 @@ type (
 		Spec  request.Spec
 		Nonce string
 	}
-	// Update changes a transfer: nil fields do not change.
+	// Update changes a transfer's settings. Nil fields are left unchanged.
 	Update struct {
 		// Source is the new URL, with its fragment.
 		Source *string
@@ -67,7 +68,7 @@ type (
 		SetHeaders    []place.Header
 		AppendHeaders []place.Header
 		Network       *place.Network
-		// ProxyVariables replaces the proxies for single schemes, and adds to NoProxy.
+		// ProxyVariables replaces the per-scheme proxies and adds to NoProxy.
 		ProxyVariables *place.Network
 
 		Priority *request.Priority
@@ -83,83 +84,81 @@ type (
 		// Group is the new transfer group, CompletionGroup the new completion group; "" for none.
 		Group, CompletionGroup *string
 	}
-	// Renew has the ends of the transfer with the credentials of a repeated request; see [request.Spec.RenewedBy].
+	// Renew supplies the source and destination with fresh credentials from a repeated request; see
+	// [request.Spec.RenewedBy].
 	Renew struct{ Source, Destination place.End }
 )
 
-// Reports.
+// Reports: notifications and responses to effects.
 type (
-	// Recovered reports that the transfer was taken over from another incarnation (run of a node's
-	// process), so any steps after the last write of the record are unknown. If Hold is set, the
-	// transfer is paused until it is resumed. Died means that the previous incarnation ended
-	// abnormally. If it was another node that has died, LostAt is when that node stopped responding.
+	// Recovered reports that the transfer was taken over from another incarnation (one run of a node's process), so
+	// anything after the last write of the record is unknown. If Hold is set, the transfer is paused until it is
+	// resumed. Died is set if the previous incarnation exited abnormally. If it ran on another node, LostAt is when
+	// that node stopped responding.
 	Recovered struct {
 		Hold, Died bool
 		LostAt     time.Time
 	}
-	// Granted reports that the transfer has a slot.
+	// Granted reports that the transfer was granted a slot.
 	Granted struct{}
-	// Revoked withdraws the slot, for example when the node stops, and the transfer is queued
-	// again. Unsent means that the last Send was not started. Withdrawn means that content in memory
-	// was being published, and that this can no longer succeed. Leaving is set if the transfer goes to
-	// another node.
+	// Revoked withdraws the slot, for example when the node stops, and requeues the transfer. Unsent is set if the last
+	// Send never started. Withdrawn is set if in-memory content was being published and this can no longer succeed.
+	// Leaving is set if the transfer is moving to another node.
 	Revoked struct {
 		Unsent, Withdrawn bool
 		Leaving           EndReason
 	}
-	// Opened answers Open.
+	// Opened is the response to Open.
 	Opened struct {
 		Response  content.Response
 		Validator content.Validator
 		Metadata  content.Metadata
-		// Size of the whole content in bytes, or content.UnknownSize.
+		// Size is the size of the whole content in bytes, or content.UnknownSize.
 		Size int64
-		// ReportedSize is the size that a file server has reported, which may be wrong.
+		// ReportedSize is the size reported by a file server, which may be wrong.
 		ReportedSize int64
-		// ServerSide: the response has no body, because the server is to copy the content.
+		// ServerSide is set if the response has no body because the content will be copied server-side.
 		ServerSide bool
 		// Spool is where a copy between two servers can spool the content, or "" if it cannot.
 		Spool string
-		// OpenOnce means that the server may deliver the file only once.
+		// OpenOnce is set if the server may delete the file once it is read.
 		OpenOnce bool
-		// Offset is the first byte of the body; a response to a request for a range may start at
-		// 0.
+		// Offset is the position of the body's first byte. It may be 0 even for a range request.
 		Offset int64
-		// Entire means that the body is the whole content, and is read from a server rather than
-		// from a store.
+		// Entire is set if the body is the whole content and is read from a server rather than a store.
 		Entire bool
 		// Ranges reports whether the server supports ranges.
 		Ranges bool
-		// Checksum is the digest of the whole content from the server.
+		// Checksum is the server's digest of the whole content.
 		Checksum content.Checksum
-		// PageErr is set if the body is a web page or an error message in place of the file.
+		// PageErr is set if the body is a web page or an error message instead of the file.
 		PageErr *errcode.Error
-		// Warning is set if the user may not want the body, such as a web page.
+		// Warning is set if the body may not be what the user wanted, such as a web page.
 		Warning *errcode.Error
 	}
-	// OpenFailed reports that Open failed. Final means that the host is dead; see [State.FailsWithHost].
+	// OpenFailed reports that Open failed. Final is set if the host was declared dead; see [State.FailsWithHost].
 	OpenFailed struct {
 		Err   *errcode.Error
 		Final bool
 	}
-	// SourceChecked answers CheckSource. Err is nil if the source has the same version.
+	// SourceChecked is the response to CheckSource. Err is nil if the source's version is unchanged.
 	SourceChecked struct{ Err *errcode.Error }
-	// BodyLost reports that the stored body of the request has changed, so that no more requests
-	// can be made.
+	// BodyLost reports that the stored request body changed, so no more requests can be made.
 	BodyLost struct {
 		Err *errcode.Error
-		// Repinned has the current versions of an upload's sources if only their status changed, and the
-		// server cannot have completed the upload. Otherwise it is nil.
+		// Repinned holds the current versions of an upload's sources if only their ctime changed and the server cannot
+		// have completed the upload. Otherwise it is nil.
 		Repinned *request.Outgoing
 	}
 	// DestinationExists is the response to CheckDestination if the destination exists.
 	DestinationExists struct{}
-	// KeptExamined replaces any report that the destination exists, if [State.ExaminesKept] or [State.KeepsEqual]. It has the
-	// size of that file in bytes, and its digests in the declared algorithms.
+	// KeptExamined is sent instead of any report that the destination exists if [State.ExaminesKept] or
+	// [State.KeepsEqual] is true. It holds the existing file's size in bytes and its digests in the declared
+	// algorithms.
 	KeptExamined struct {
 		Size    int64
 		Digests Digested
-		// ETag is the version that has the digests.
+		// ETag identifies the version that was hashed.
 		ETag string
 	}
 	// ResultFound reports that the destination has one of [State.ResultTokens].
@@ -169,13 +168,14 @@ type (
 		CRC64       uint64
 		HasCRC64    bool
 	}
-	// Named ends [request.Spec.NameLater]. As is the transfer that the request would create under its final name.
+	// Named sets the final name of a transfer with [request.Spec.NameLater]. As is the transfer that the request would
+	// create under that name.
 	Named struct{ As *State }
 	// DestinationFree is the response to CheckDestination if the destination does not exist.
 	DestinationFree struct{}
-	// Begun answers Begin.
+	// Begun is the response to Begin.
 	Begun struct{ Upload UploadRef }
-	// PartsFound answers ListParts with the intact parts.
+	// PartsFound is the response to ListParts and lists the intact parts.
 	PartsFound struct{ Parts []parts.Part }
 	// PartStored reports a stored part, with the state of the digests if they are computed while
 	// bytes arrive.
@@ -183,13 +183,13 @@ type (
 		Part        parts.Part
 		Hashed      []byte
 		HashedBytes int64
-		// InOrder: one connection reads all missing parts, up to the end of the content.
+		// InOrder is set if a single connection reads all missing parts through to the end of the content.
 		InOrder bool
 	}
 	// PartGrown reports the stored bytes of an incomplete part.
 	PartGrown struct{ Part parts.Part }
-	// Consumed reports that the reader of a download with a window no longer needs the bytes before Offset. Hashed is
-	// the state of the digests at that offset.
+	// Consumed reports that the reader of a windowed download no longer needs the bytes before Offset. Hashed is the
+	// hash state at that offset.
 	Consumed struct {
 		Offset int64
 		Hashed []byte
@@ -200,7 +200,7 @@ type (
 	Overran struct{ Err *errcode.Error }
 	// Copied reports that the following bytes are copied from another transfer.
 	Copied struct{}
-	// Ended reports the end and the size of a stream of unknown length.
+	// Ended reports that a stream of unknown length finished, along with its size.
 	Ended struct {
 		Size, ReportedSize int64
 		// Warning is set if the stream may be incomplete.
@@ -212,46 +212,43 @@ type (
 		Err    *errcode.Error
 		Active int
 	}
-	// Digested answers Digest. Other is the digest in the other algorithm of State.Digests.
+	// Digested is the response to Digest. Other is the digest in the algorithm of State.Digests that is not SHA-256.
 	Digested struct {
 		SHA256, Other string
 		// CRC64 is set for uploads.
 		CRC64 uint64
 	}
-	// Published answers Complete, with the CRC-64/NVME of the whole content and the ETag of the
-	// result.
+	// Published is the response to Complete. It holds the CRC-64/NVME of the whole content and the result's ETag.
 	Published struct {
 		CRC64 uint64
 		ETag  string
-		// NoCRC64: the server has copied the content, and reports no checksum.
+		// NoCRC64 is set if the content was copied server-side and the server reported no checksum.
 		NoCRC64 bool
-		// Verified: the store has confirmed a checksum of the content that it has received.
+		// Verified is set if the store confirmed a checksum of the content it received.
 		Verified bool
 		// Warning is set if an earlier download left a partial file.
 		Warning *errcode.Error
 	}
-	// CopyFailed reports that a server has not copied the content, or a part of it.
+	// CopyFailed reports that a server-side copy of the content, or of one part, failed.
 	CopyFailed struct{ StoreFailed }
-	// StoreFailed reports an error of the store in Begin, ListParts, Digest, Complete or for a
-	// part.
+	// StoreFailed reports a store error during Begin, ListParts, Digest or Complete, or while storing a part.
 	StoreFailed struct {
-		// UploadLost means that the upload no longer exists. PartLost means that some of its parts
-		// no longer exist.
+		// UploadLost is set if the upload no longer exists, and PartLost if some of its parts no longer exist.
 		UploadLost, PartLost bool
-		// Exists: the destination was created meanwhile.
+		// Exists is set if the destination was created in the meantime.
 		Exists bool
-		// MaxParts, if not 0, is the store's limit for the number of parts, which a part has exceeded.
+		// MaxParts is the store's limit on the number of parts if that limit was exceeded, and 0 otherwise.
 		MaxParts int
 		Err      *errcode.Error
 	}
-	// Yielded answers Complete, Send or PrepareMove, if a file was written after the order with the time Order.
+	// Yielded is the response to Complete, Send or PrepareMove if a file was written after SubmittedAt.
 	Yielded struct {
 		SubmittedAt time.Time
 		Err         *errcode.Error
 	}
-	// Woken reports that the time of WakeAt may have come.
+	// Woken reports that the time returned by WakeAt may have been reached.
 	Woken struct{}
-	// Announced answers Announce.
+	// Announced is the response to Announce.
 	Announced struct{}
 	// MustWait pauses the transfer until a given time or, if the time is not known, until MayRun.
 	// Reason is shown to users.
@@ -260,34 +257,34 @@ type (
 		Until  time.Time
 		Reason string
 	}
-	// MayRun ends the pause of MustWait.
+	// MayRun lifts the pause started by MustWait.
 	MayRun struct{}
-	// HostAway takes the place of Granted if other transfers have found the host away for [errcode.LaterPause].
+	// HostAway is sent instead of Granted if other transfers have found the host unreachable for [errcode.LaterPause].
 	HostAway struct{ Err *errcode.Error }
-	// Flowing reports that a running attempt keeps moving bytes, even if none is confirmed yet.
+	// Flowing reports that a running attempt is transferring data, even if none is confirmed yet.
 	Flowing struct{}
-	// Resolved is the response to Resolve. Found means that the resolver returned a result. Nil
-	// fields do not change, and Headers replaces all headers.
+	// Resolved is the response to Resolve. Found is set if the resolver returned a result. Nil fields are left
+	// unchanged, and Headers replaces all headers.
 	Resolved struct {
 		Found   bool
 		Source  *string
 		Headers *[]place.Header
 	}
-	// Probed answers Probe.
+	// Probed is the response to Probe.
 	Probed struct {
 		Protocol outgoing.Protocol
 		Reason   string
 	}
-	// SessionOpened answers OpenSession.
+	// SessionOpened is the response to OpenSession.
 	SessionOpened struct{ Session outgoing.Session }
-	// SourceSpooled answers SpoolSource with the version of the stored content.
+	// SourceSpooled is the response to SpoolSource and holds the version of the spooled content.
 	SourceSpooled struct {
 		Pin          request.Pin
 		ReportedSize int64
 		// Warning is set if the content may be incomplete.
 		Warning *errcode.Error
 	}
-	// SessionFound answers FindSession with the number of bytes that the server has.
+	// SessionFound is the response to FindSession and holds the number of bytes that the server received.
 	SessionFound struct {
 		Offset  int64
 		Expires time.Time
@@ -297,10 +294,10 @@ type (
 		Offset  int64
 		CRC64   uint64
 		Expires time.Time
-		// Synced: the server has written the bytes to its disk.
+		// Synced is set if the server flushed the bytes to disk.
 		Synced bool
 	}
-	// PartSent reports that the server has another part.
+	// PartSent reports that the server received a part.
 	PartSent struct{ Part outgoing.SessionPart }
 	// Answered reports that the upload is complete. Response is the server's response, and Body
 	// holds the first bytes of its body. BodySize is the full length of that body, or
@@ -310,52 +307,52 @@ type (
 		Body     []byte
 		BodySize int64
 		CRC64    uint64
-		// Warning is set if the user may not have wanted the upload.
+		// Warning is set if the upload may not have done what the user intended.
 		Warning *errcode.Error
 	}
-	// SendFailed reports that a request of an upload failed.
+	// SendFailed reports that an upload request failed.
 	SendFailed struct {
 		Err *errcode.Error
-		// Unknown means that the request may have been executed. Lost means that the session no
-		// longer exists. Sent means that content was sent.
+		// Unknown is set if the server may have executed the request, Lost if the session no longer exists, and Sent if
+		// content was sent.
 		Unknown, Lost, Sent bool
 		// Response is the response, if there was one, as in Answered.
 		Response content.Response
 		Body     []byte
 		BodySize int64
 	}
-	// MovePrepared answers PrepareMove. Err is nil if the file can be copied.
+	// MovePrepared is the response to PrepareMove. Err is nil if the file can be copied.
 	MovePrepared struct{ Err *errcode.Error }
-	// CopyFound answers PrepareMove if the destination has the content of the source.
+	// CopyFound is the response to PrepareMove if the destination already has the source's content.
 	CopyFound struct {
-		// Validator is that of the source.
+		// Validator is the source's validator.
 		Validator content.Validator
 		Size      int64
 		CRC64     uint64
-		// NoCRC64: the files were compared by other checksums.
+		// NoCRC64 is set if the files were compared using other checksums.
 		NoCRC64 bool
-		// ETag and Token are those of the destination.
+		// ETag and Token describe the destination.
 		ETag, Token string
 	}
-	// RenamePlanned answers PrepareMove if the source, which it describes, can be renamed.
+	// RenamePlanned is the response to PrepareMove if the source can be renamed. Its fields describe the source.
 	RenamePlanned struct {
 		Validator content.Validator
 		Size      int64
 	}
-	// NotRenamed answers RemoveSource if the source has kept its name. Unless the place has refused the
-	// rename, it was not attempted.
+	// NotRenamed is the response to RemoveSource if the source was not renamed. Refused is set if the disk or server
+	// rejected the rename; otherwise it was not attempted.
 	NotRenamed struct{ Refused bool }
-	// SourceRemoved answers RemoveSource. Err is nil if the source is gone. Outdated means that the
-	// destination is no longer a copy of the source, because either has changed.
+	// SourceRemoved is the response to RemoveSource. Err is nil if the source is gone. Outdated is set if the
+	// destination is no longer a copy of the source because one of them changed.
 	SourceRemoved struct {
 		Err      *errcode.Error
 		Outdated bool
-		// Warning is set if the source had attributes that its copy cannot have.
+		// Warning is set if the source had attributes that the copy could not preserve.
 		Warning *errcode.Error
 	}
-	// Removed answers Remove.
+	// Removed is the response to a successful Remove.
 	Removed struct{ Upload UploadRef }
-	// RemoveFailed answers Remove after an error.
+	// RemoveFailed is the response to a failed Remove.
 	RemoveFailed struct {
 		Upload UploadRef
 		Err    *errcode.Error
@@ -423,8 +420,8 @@ func (SourceRemoved) event()     {}
 func (Removed) event()           {}
 func (RemoveFailed) event()      {}
 
-// Context has the external inputs that accompany an event, because this package has no clock and no
-// source of randomness.
+// Context holds the external inputs that accompany an event, because this package has no clock and no source of
+// randomness.
 type Context struct {
 	Now time.Time
 	// Random is uniform in [0,1), for jitter.

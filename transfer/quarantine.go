@@ -7,13 +7,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// When a fatal error or lack of memory crashes a node, it is not known which transfer was
-// responsible, and the same transfer would crash the next node too. All interrupted transfers
-// therefore become suspects. Suspects are run on trial, which means that a node runs only one of
-// them at a time. A transfer is quarantined only if nodes die during its own trials.
+// When a fatal error or running out of memory crashes a node, the responsible transfer is unknown, and it would crash
+// the next node too. All interrupted transfers therefore become suspects. A suspect runs in isolation from other
+// suspects, which is called a trial. A transfer is quarantined only if nodes die during its own trials.
 
 const (
-	// suspectAfter is the number of node deaths after which a transfer runs only on trial.
+	// suspectAfter is the number of node crashes after which a transfer runs only in isolation.
 	suspectAfter = 3
 	// TrialTime is how long a node must survive while running a suspect. After that time the
 	// transfer is cleared of suspicion, even if it has made no progress.
@@ -26,15 +25,14 @@ const (
 // starts the last one.
 var trialDelays = [...]time.Duration{0, 3 * time.Second, 12 * time.Second}
 
-// Suspicion is the evidence that a transfer crashes the nodes that run it.
+// Suspicion tracks the evidence that a transfer crashes the nodes that run it.
 type Suspicion struct {
 	// Deaths counts the consecutive owners that died while the transfer made no progress. Once it
 	// reaches suspectAfter, only deaths during a trial count.
 	Deaths int `record:"deaths"`
-	// Bytes is the largest number of bytes that had been moved when an owner died. Exceeding it
-	// counts as progress.
+	// Bytes is the highest number of bytes transferred at the time an owner died. Exceeding it counts as progress.
 	Bytes int64 `record:"bytes"`
-	// OnTrial: the transfer is running, and no other suspect is running on its node.
+	// OnTrial is set while the transfer runs in isolation, with no other suspect running on its node.
 	OnTrial bool `record:"on_trial"`
 }
 
@@ -42,16 +40,15 @@ type (
 	// Quarantine fails a transfer that must not run again until a user retries it. The transfer
 	// keeps its data.
 	Quarantine struct{ Err *errcode.Error }
-	// Survived reports that the node has survived TrialTime of a trial.
+	// Survived reports that the node ran the suspect for TrialTime without crashing.
 	Survived struct{}
 )
 
 func (Quarantine) event() {}
 func (Survived) event()   {}
 
-// NextTrial reports whether the transfer is a suspect that may run only on trial, and how long the
-// node must run before that trial starts. The Granted event then begins the trial, which lasts
-// while Suspicion.OnTrial is set.
+// NextTrial reports whether the transfer is a suspect that must run in isolation, and how long the node must run before
+// that trial starts. The Granted event then starts the trial, which lasts while Suspicion.OnTrial is set.
 func (s *State) NextTrial() (delay time.Duration, needed bool) {
 	n := s.Suspicion.Deaths - suspectAfter
 	if n < 0 || n >= len(trialDelays) || s.Suspicion.OnTrial || !s.acceptsSlot() {
@@ -78,7 +75,7 @@ func (m *machine) handleAndTrackCrashes(ev Event) *errcode.Error {
 		m.countDeath(e.Died)
 		return m.handle(ev)
 	case Revoked:
-		m.Suspicion.OnTrial = false // the trial proves nothing
+		m.Suspicion.OnTrial = false // an interrupted trial is inconclusive
 		return m.handle(ev)
 	case Granted:
 		if _, needed := m.NextTrial(); needed {
@@ -91,15 +88,15 @@ func (m *machine) handleAndTrackCrashes(ev Event) *errcode.Error {
 	}
 	wasActive := m.active()
 	err := m.handle(ev)
-	// An attempt that ends, even with an error, has not crashed its node.
+	// An attempt that finishes, even with an error, did not crash its node.
 	if m.Suspicion.Deaths > 0 && (m.transferredBytes() > m.Suspicion.Bytes || (wasActive && !m.active())) {
 		m.clearSuspicion()
 	}
 	return err
 }
 
-// countDeath counts the death of the previous owner if the transfer may have caused it. The write
-// that claims the record stores the count.
+// countDeath counts the previous owner's crash if the transfer may have caused it. The count is saved by the write that
+// claims the record.
 func (m *machine) countDeath(died bool) {
 	s := &m.Suspicion
 	// The start of an attempt is not recorded, so a queued transfer may have been running.
@@ -127,9 +124,9 @@ func (m *machine) clearSuspicion() {
 	}
 }
 
-// convict quarantines a transfer that has failed all trials. It runs when the transfer gets a slot,
-// not when a new owner claims the record. A command that starts the node therefore reports the
-// failure, instead of finding a failed transfer and retrying it.
+// convict quarantines a transfer that failed all its trials. It runs when the transfer gets a slot, not when a new
+// owner claims the record. A command that starts the node therefore reports the failure, instead of finding a failed
+// transfer and retrying it.
 func (m *machine) convict() {
 	if !m.active() {
 		m.do(Release{})
@@ -143,7 +140,7 @@ func (m *machine) quarantine(err *errcode.Error) {
 	if m.Phase.Terminal() {
 		return
 	}
-	// A download may have begun an object that is not recorded.
+	// A download may have created an unpublished object that is not recorded.
 	m.MaybeBegun = m.MaybeBegun || (!m.uploads() && m.Gen.Upload == (UploadRef{}))
 	// If a user retries the transfer, it starts again with its first trial.
 	m.Suspicion.Deaths = min(m.Suspicion.Deaths, suspectAfter)

@@ -31,8 +31,8 @@ func (s *State) FindResult(there current.Destination, response content.Response,
 // [State.KeepsEqual] and [request.Spec.ComparesExisting].
 func (s *State) ExpectResult(there current.Destination) { s.Gen.Stored = there.ETag }
 
-// Remembered is like [State.Result], but returns nil unless the transfer has completed and can be compared with its
-// source. A download cannot if it kept an existing destination without asking the source.
+// Remembered is like [State.Result] but returns nil unless the transfer completed and can be compared with its source.
+// A download that kept an existing destination without querying the source cannot be compared.
 func (s *State) Remembered() *current.Remembered {
 	unasked := s.Spec.Direction != request.Upload && s.Skipped && (s.Gen.Stored == "" || s.Gen.Validator.Empty())
 	if s.Phase != PhaseCompleted || unasked {
@@ -66,7 +66,8 @@ func (s *State) Result() *current.Remembered {
 	return r
 }
 
-// HasContentWarning reports whether a warning doubts the bytes of the result, which is then no proof for a repeated request.
+// HasContentWarning reports whether a warning indicates that the result's content may be wrong. A repeated request then
+// cannot rely on the result.
 func (s *State) HasContentWarning() bool {
 	warning := s.Warning()
 	return warning != nil && warning.Code.IsContentWarning()

@@ -14,22 +14,22 @@ import (
 	"godwit/transfer/request"
 )
 
-// WritesFile reports whether an upload stores its content at [State.SendURL]. The result of any other
-// upload, such as a POST or a tus session, is that the server has accepted it.
+// WritesFile reports whether an upload stores its content at [State.SendURL]. For any other upload, such as a POST or a
+// tus session, the only result is that the server accepted it.
 func (s *State) WritesFile() bool {
 	return s.Spec.Destination.Scheme().ServesFiles() || (s.Session.Protocol.AppendsName() && outgoing.Idempotent(s.Spec.Method))
 }
 
-// MayWriteFile is like [State.WritesFile], but also holds for an upload that has not yet chosen its protocol and may
-// choose one that writes a file.
+// MayWriteFile is like [State.WritesFile] but also returns true for an upload that has not chosen its protocol yet and
+// may choose one that writes a file.
 func (s *State) MayWriteFile() bool {
 	protocol := cmp.Or(s.Session.Protocol, s.Spec.Outgoing.Protocol)
 	puts := protocol.AppendsName() && outgoing.Idempotent(s.Spec.Method)
 	return s.Spec.Destination.Scheme().ServesFiles() || puts || protocol == outgoing.ProtocolAuto
 }
 
-// StrictnessFor returns how strictly to check whether spec, which repeats the completed upload s, has
-// anything to do.
+// StrictnessFor returns the strictness for checking whether spec, a repeat of the completed upload s, is already up to
+// date.
 func (s *State) StrictnessFor(spec *request.Spec) current.Strictness {
 	replaces := spec.Replaces() || spec.Destination.Scheme().TakesHTTPOptions()
 	switch {
@@ -80,9 +80,9 @@ func PinnedSource(spec *request.Spec) current.Source {
 	return source
 }
 
-// SendsOtherVersion reports whether the stored sources of an unfinished upload have other versions in now,
-// which has the same sources. A request that may have been executed is given up only if a size or a
-// modification time differs, because chmod alone changes the tag of a file.
+// SendsOtherVersion reports whether an unfinished upload's stored sources have different versions in now, a spec with
+// the same sources. If the request may already have been executed, only a different size or modification time counts,
+// because chmod alone changes a file's ETag.
 func (s *State) SendsOtherVersion(now *request.Spec) bool {
 	ignoresTags := s.Phase == PhaseFailed && s.Err != nil && s.Err.Code == errcode.MaybeDuplicate
 	return !slices.EqualFunc(s.Spec.Content(), now.Content(), func(a, b request.Segment) bool {

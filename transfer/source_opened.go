@@ -14,8 +14,8 @@ func (s *State) SourceOpened() bool {
 	return s.HighWater > 0 || s.Done() > 0 || slices.ContainsFunc(s.History, opened)
 }
 
-// explainLoss says so if a file that is missing on a file server was there for an earlier attempt. It returns
-// other errors unchanged.
+// explainLoss adds an explanation to err if the input was lost or a file on a file server disappeared after an earlier
+// attempt. It returns other errors unchanged.
 func (s *State) explainLoss(err *errcode.Error) *errcode.Error {
 	if err.Code == errcode.InputLost && s.Err != nil && s.Err.Code != errcode.InputLost {
 		return errcode.Errorf(err.Code, "%s (previous attempt: %s)", err.Message, errcode.WithoutAdvice(s.Err.Message))

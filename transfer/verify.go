@@ -32,9 +32,8 @@ func (s *State) Digests() []string {
 // because the object cannot be read before it is published.
 func (s *State) HashesOnTheFly() bool { return !s.Traits.ReadBack && len(s.Digests()) > 0 }
 
-// comparable reports whether the content is checked against the digest that the server sent. A
-// digest from a hub is always checked. Any other digest is checked only if that does not reduce the
-// number of connections.
+// comparable reports whether the content should be checked against the server's digest. A digest from a hub is always
+// checked. Any other digest is checked only if that does not reduce the number of connections.
 func (m *machine) comparable(sum content.Checksum) bool {
 	single := !m.Gen.Resumable || m.Gen.Plan.Count() == 1 || m.wantsSHA256() || m.Traits.InOrder
 	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64 || m.Server().Scheme().Hashes
@@ -54,8 +53,8 @@ func (s *State) compare(ev Digested) *errcode.Error {
 	return s.compareServer(ev.in(s.Gen.ServerChecksum.Algorithm))
 }
 
-// CompareCRC64 compares the CRC-64/NVME of the content with that of the server, if there is one
-// and no checksum is declared.
+// CompareCRC64 compares the content's CRC-64/NVME with the server's, if the server sent one and no checksum is
+// declared.
 func (s *State) CompareCRC64(sum uint64) *errcode.Error {
 	if s.Gen.ServerChecksum.Algorithm != content.CRC64 {
 		return nil
@@ -78,7 +77,7 @@ func (s *State) outcome() string {
 	switch {
 	case s.Spec.Direction == request.Upload:
 		return "nothing was sent"
-	case s.Spec.WindowSize > 0: // its reader gets the bytes before they are verified
+	case s.Spec.WindowSize > 0: // the reader gets the bytes before they are verified
 		return "the output must not be used"
 	}
 	return "nothing was written to the destination"
@@ -94,7 +93,7 @@ func (s *State) ExpectedCRC64() (sum content.Checksum, known bool) {
 	return s.Gen.ServerChecksum, s.Gen.ServerChecksum.Algorithm == content.CRC64
 }
 
-// in returns the digest of an algorithm.
+// in returns the digest for the given algorithm.
 func (ev Digested) in(algorithm string) content.Checksum {
 	switch algorithm {
 	case "":

@@ -43,7 +43,7 @@ func Plain(s string) bool {
 	return printableASCII(s) || (utf8.ValidString(s) && !strings.ContainsFunc(s, Unprintable))
 }
 
-// printableASCII is a quick test that nearly all URLs and paths pass.
+// printableASCII reports whether s contains only printable ASCII. It is a fast path for nearly all URLs and paths.
 func printableASCII(s string) bool {
 	for i := range len(s) {
 		if s[i] < ' ' || s[i] > '~' {
@@ -53,7 +53,7 @@ func printableASCII(s string) bool {
 	return true
 }
 
-// Escape percent-encodes the bytes that are not UTF-8, and those of unprintable characters.
+// Escape percent-encodes invalid UTF-8 bytes and unprintable characters.
 func Escape(s string) string {
 	if Plain(s) {
 		return s
@@ -61,7 +61,7 @@ func Escape(s string) string {
 	return escape(s, "%", Unprintable)
 }
 
-// EscapeInvalid percent-encodes the bytes that are not UTF-8, so that different texts stay different.
+// EscapeInvalid percent-encodes invalid UTF-8 bytes, so that distinct strings remain distinct.
 func EscapeInvalid(s string) string { return MarkInvalid(s, "%") }
 
 // MarkInvalid replaces each byte that is not UTF-8 with a mark and two upper-case hexadecimal digits.

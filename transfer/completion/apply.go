@@ -10,18 +10,17 @@ import (
 )
 
 const (
-	// retryInterval is the time after which an effect without a response is repeated.
+	// retryInterval is how long to wait for an effect's response before repeating it.
 	retryInterval = time.Minute
-	// checkInterval is the time between two checks of the members or the task, in case a report
-	// was lost.
+	// checkInterval is how often the members or the task are polled, in case a report was lost.
 	checkInterval = 5 * time.Minute
 	// cancelDelay is how long members have to respond to CheckMembers before they are canceled. The
 	// delay lets members that have already failed report that, because canceling them would discard
 	// their bytes.
 	cancelDelay = 5 * time.Second
-	// maxMemberBytes bounds the ids of all members, so that they fit into a record.
+	// maxMemberBytes limits the total size of the member IDs, so that they fit in a record.
 	maxMemberBytes = 3 << 20
-	// memberOverhead is the number of bytes that an id needs in a record besides its characters.
+	// memberOverhead is the per-ID encoding overhead in a record, in bytes.
 	memberOverhead = 3
 )
 
@@ -51,12 +50,11 @@ func New(spec Spec, now time.Time, adopt ...string) (State, []Effect) {
 	return m.State, m.effects
 }
 
-// Apply decides what a group does next. Given the state and an event, it returns the new state and
-// the effects to execute, in order. The given state and its maps must not be used afterwards.
+// Apply is the group's state transition function. It returns the new state and the effects to execute, in order. The
+// caller must not use s or its maps afterwards.
 //
-// A command is refused with completion.enabled, members.invalid or state.conflict, or with
-// server.overloaded while the members are not known. A report that does not fit the phase is
-// ignored.
+// A command may fail with completion.enabled, members.invalid or state.conflict, or with server.overloaded while the
+// members are still being loaded. A report that does not apply to the current phase is ignored.
 func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	m := &machine{State: s, now: c.Now}
 	err := m.handle(ev)
@@ -64,7 +62,7 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	return m.State, m.effects, err
 }
 
-// machine is the state of one call of Apply.
+// machine holds the working state for one call to Apply.
 type machine struct {
 	State
 	now     time.Time
@@ -119,7 +117,7 @@ func (m *machine) onEnable() {
 	}
 }
 
-// enable closes the group: it accepts no more members.
+// enable closes the group to new members.
 func (m *machine) enable() {
 	m.Phase = PhaseEnabled
 	m.Enabled = m.now
@@ -175,8 +173,8 @@ func (m *machine) refuse(code errcode.Code, command, why string) *errcode.Error 
 	}
 }
 
-// onRecovered resumes the unfinished work in the record. The phases of members are checked again,
-// because a failed member may have been retried.
+// onRecovered resumes from a loaded record. Member phases are checked again, because a failed member may have been
+// retried.
 func (m *machine) onRecovered() {
 	m.memory = memory{cancelAt: m.now.Add(cancelDelay)}
 	if m.Phase.Undecided() {
@@ -207,7 +205,7 @@ func (m *machine) onTick() {
 	m.onTime()
 }
 
-// requestOutstanding repeats the effects that have had no response.
+// requestOutstanding repeats the effects that are still awaiting a response.
 func (m *machine) requestOutstanding() {
 	m.memory.lastCheck = m.now
 	switch m.Phase {
@@ -232,7 +230,7 @@ func (m *machine) requestOutstanding() {
 	}
 }
 
-// interval is the time after which requestOutstanding runs again, 0 for never.
+// interval returns how often requestOutstanding runs, or 0 for never.
 func (m *machine) interval() time.Duration {
 	switch {
 	case m.Phase == PhaseOpen && !m.MembersUnread && len(m.Adopting) == 0, m.Phase.Ended():
@@ -243,7 +241,7 @@ func (m *machine) interval() time.Duration {
 	return retryInterval
 }
 
-// onTime enables the group or cancels its members when it is time.
+// onTime enables the group or cancels its members if the respective deadline has passed.
 func (m *machine) onTime() {
 	if at := m.autoEnable(); !at.IsZero() && !m.now.Before(at) {
 		m.enable()
@@ -254,7 +252,7 @@ func (m *machine) onTime() {
 	}
 }
 
-// autoEnable returns when the group enables itself, zero for never.
+// autoEnable returns when the group is enabled automatically, or the zero time for never.
 func (m *machine) autoEnable() time.Time {
 	if m.Phase == PhaseOpen && len(m.Adopting) == 0 {
 		return m.AutoEnable
@@ -262,7 +260,7 @@ func (m *machine) autoEnable() time.Time {
 	return time.Time{}
 }
 
-// cancelTime returns when members that have not ended are canceled, zero for never.
+// cancelTime returns when unfinished members are canceled, or the zero time for never.
 func (m *machine) cancelTime() time.Time {
 	if m.Spec.Deadline.IsZero() || !m.undecided() || m.ended() == len(m.Members) {
 		return time.Time{}

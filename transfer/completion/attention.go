@@ -2,9 +2,8 @@ package completion
 
 import "godwit/transfer/errcode"
 
-// Attention returns why a person should look at a group that has no task yet, or nil. Once the task exists,
-// the attention of the task is that of the group.
-// The group has total members, of which ended have ended.
+// Attention returns the reason a group without a task needs attention, or nil. Once the task exists, the group needs
+// attention whenever the task does. total is the number of members, and ended is the number of finished members.
 func (s *State) Attention(total, ended int) *errcode.Error {
 	switch {
 	case s.AwaitsRetry():
@@ -15,7 +14,7 @@ func (s *State) Attention(total, ended int) *errcode.Error {
 	return nil
 }
 
-// AwaitsRetry reports whether the group has missed its policy, and no other group has taken over its task.
+// AwaitsRetry reports whether the group failed to meet its policy and no retry group has taken over its task.
 func (s *State) AwaitsRetry() bool { return s.missedPolicy() && !s.HasRetry }
 
 func (s *State) missedPolicy() bool { return s.Phase == PhaseFailed && s.TaskID == "" }

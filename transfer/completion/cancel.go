@@ -2,17 +2,17 @@ package completion
 
 import "godwit/transfer/errcode"
 
-// canceledRun replaces the run of a canceled group. Each attempt of a task checks that its ID matches the run of its
-// group, so a task that a former owner creates after the cancellation does nothing.
+// canceledRun replaces State.Run in a canceled group. Every task attempt checks that its ID matches the group's Run, so
+// a task created by a former owner after the cancellation does nothing.
 const canceledRun = "canceled"
 
-// WasCanceled reports whether a user ended the group before its decision.
+// WasCanceled reports whether a user canceled the group before its outcome was decided.
 func (s *State) WasCanceled() bool {
 	return s.missedPolicy() && s.Err != nil && s.Err.Code == errcode.TaskCanceled
 }
 
-// onCancel ends the group without a decision. With HasRetry and no unsuccessful members, the failed group needs no
-// attention and cannot be retried, also on a node of 0.9.0.
+// onCancel fails the group without deciding an outcome. Because HasRetry is set and Unsuccessful is empty, the group
+// needs no attention and cannot be retried, even on a 0.9.0 node.
 func (m *machine) onCancel(taskExists bool) *errcode.Error {
 	decided := m.memory.decision != nil
 	switch {

@@ -13,9 +13,9 @@ import (
 // Policy determines when a group fires.
 type Policy string
 
-// The policies. AllFinished is the default.
+// Policy values. AllFinished is the default.
 const (
-	// AllFinished fires when all members have ended, with any outcome.
+	// AllFinished fires when all members have finished, with any outcome.
 	AllFinished Policy = "ALL_FINISHED"
 	// AllSucceeded fires when all members have completed successfully.
 	AllSucceeded Policy = "ALL_SUCCEEDED"
@@ -29,10 +29,9 @@ type Spec struct {
 	Policy Policy `record:"policy"`
 	// Quorum is how many members must complete, 0 for other policies.
 	Quorum int `record:"quorum"`
-	// Deadline is when members that have not ended are canceled, zero for never.
+	// Deadline is the time at which unfinished members are canceled. Zero means never.
 	Deadline time.Time `record:"deadline"`
-	// AutoEnableAfter is the time from the creation of the group until it enables itself; 0 for
-	// never.
+	// AutoEnableAfter is how long after its creation the group is enabled automatically. Zero means never.
 	AutoEnableAfter time.Duration `record:"auto_enable_after"`
 	// StartOnEnable starts idle members when the group is enabled.
 	StartOnEnable bool              `record:"start_on_enable"`
@@ -49,17 +48,17 @@ type Spec struct {
 // Phase is the phase of a group; users see it as the group's status.
 type Phase string
 
-// The phases.
+// Phase values.
 const (
-	// PhaseOpen means that the group accepts members and does not fire.
+	// PhaseOpen indicates that the group accepts members and cannot fire yet.
 	PhaseOpen Phase = "OPEN"
-	// PhaseEnabled means that the group accepts no more members, and waits for its members to end.
+	// PhaseEnabled indicates that the group is closed to new members and is waiting for its members to finish.
 	PhaseEnabled Phase = "ENABLED"
-	// PhaseTriggered: the task was created and has not ended.
+	// PhaseTriggered indicates that the task was created and has not finished.
 	PhaseTriggered Phase = "TRIGGERED"
-	// PhaseDone: the task has succeeded, or there is none.
+	// PhaseDone indicates that the task succeeded or that the group has no task.
 	PhaseDone Phase = "DONE"
-	// PhaseFailed: the policy cannot be met, the task was abandoned, or the group was canceled.
+	// PhaseFailed indicates that the policy cannot be met, the task was abandoned, or the group was canceled.
 	PhaseFailed Phase = "FAILED"
 )
 
@@ -84,51 +83,48 @@ type State struct {
 	// retry. It is nil once all of them are adopted. Until then, the record does not list them in
 	// Members.
 	Adopting []string `record:"adopting"`
-	// Inherited has the members that completed in Spec.Parent. It never changes.
+	// Inherited is the set of members that completed in Spec.Parent. It never changes.
 	Inherited map[string]bool
-	// Members maps the id of each member to the phase in which it ended, or to "" if it is not
-	// known to have ended.
+	// Members maps each member's ID to its final phase, or to "" if it is not known to have finished.
 	Members map[string]transfer.Phase
-	// MembersUnread means that some members are stored outside the group's own record and have not
-	// been read yet. No transfer can join until they are read.
+	// MembersUnread is set if some members are stored outside the group's own record and have not been loaded yet. No
+	// transfer can join until they are.
 	MembersUnread bool
-	// Completed, Failed and Canceled count members that have ended.
+	// Completed, Failed and Canceled count the finished members.
 	Completed int `record:"completed"`
 	Failed    int `record:"failed"`
 	Canceled  int `record:"canceled"`
-	// Unsuccessful are the members that had not completed when the group decided,
-	// in order.
+	// Unsuccessful is the sorted list of members that had not completed when the outcome was decided.
 	Unsuccessful []string
 	// TaskID is the id of the group's task. It is "" if the group has not fired yet or has no task.
 	TaskID   string    `record:"task"`
 	Created  time.Time `record:"created"`
 	Enabled  time.Time `record:"enabled"`
 	Finished time.Time `record:"finished"`
-	// AutoEnable is when the group enables itself, zero for never.
+	// AutoEnable is the time at which the group is enabled automatically. Zero means never.
 	AutoEnable time.Time `record:"auto_enable"`
-	// Err is why the group has failed.
+	// Err is the reason the group failed.
 	Err *errcode.Error `record:"error"`
-	// HasRetry means that the group has failed without a task, and that another group retries it or it was canceled.
+	// HasRetry is set if the group failed without a task and was either canceled or retried by another group.
 	HasRetry bool `record:"has_retry"`
 
 	memory memory
 }
 
-// memory is the part of a State that is not recorded. It is empty after the record is loaded.
+// memory is the part of a State that is not persisted. It is empty after the record is loaded.
 type memory struct {
-	// bytes is the size in the record of the ids in Members and Adopting.
+	// bytes is the encoded size of the IDs in Members and Adopting.
 	bytes int
-	// adopting are the ids in State.Adopting that are not adopted yet.
+	// adopting is the set of IDs in State.Adopting that are not adopted yet.
 	adopting map[string]bool
-	// decision holds the group's outcome from the time it is decided until it is recorded.
-	// uncreated lists the tasks that must be created before the outcome is recorded. taskEnded
-	// means that the group's task has already ended.
+	// decision holds the group's outcome until it is persisted. uncreated lists the tasks that must be created before
+	// then. taskEnded is set if the group's task already finished.
 	decision  *decision
 	uncreated []Effect
 	taskEnded bool
 	// lastCheck is when requestOutstanding last ran.
 	lastCheck time.Time
-	// cancelAt is when members are canceled, or canceled again, after the deadline.
+	// cancelAt is the next time to cancel members once the deadline has passed.
 	cancelAt time.Time
 	// wakeAt is the time of the last WakeAt.
 	wakeAt time.Time
@@ -137,15 +133,15 @@ type memory struct {
 // decision is the outcome of a group: err is nil if its policy is met.
 type decision struct{ err *errcode.Error }
 
-// HoldsMember reports whether the record of a member that finished at some time must be kept for the
-// task. A failed group may still be retried, or have its task redelivered. Open groups never expire, so
-// one that was abandoned eventually releases its members.
+// HoldsMember reports whether the record of a member that finished at the given time must be kept for the task. A
+// failed group may still be retried or have its task redelivered. Open groups never expire, so an abandoned group
+// eventually releases its members.
 func (s *State) HoldsMember(finished, now time.Time) bool {
 	abandoned := s.Phase == PhaseOpen && now.Sub(latest(s.Created, finished)) > maxAutoEnable
 	return s.Phase != PhaseDone && !s.WasCanceled() && !abandoned
 }
 
-// WaitingOn returns, in order, up to limit members that the decision is waiting for.
+// WaitingOn returns up to limit unfinished members of an undecided group, sorted by ID.
 func (s *State) WaitingOn(limit int) []string {
 	if !s.Phase.Undecided() {
 		return nil

@@ -19,7 +19,7 @@ func (m *machine) decide() {
 		switch {
 		case m.Completed >= m.Spec.Quorum:
 			m.conclude(nil)
-		case all: // even with too few members, or else completed ones could be reported as unsuccessful
+		case all: // wait even if the quorum is unreachable, so that no completed member is reported as unsuccessful
 			m.conclude(errcode.Errorf(errcode.Unsatisfied,
 				"%d of %d members completed, but %d are required", m.Completed, total, m.Spec.Quorum))
 		}
@@ -105,8 +105,8 @@ func (m *machine) outcome() Phase {
 	return PhaseDone
 }
 
-// onTaskEnded ends the group when its task ends. A failed group becomes DONE if its task is
-// redelivered and succeeds.
+// onTaskEnded finishes the group when its task finishes. A failed group becomes DONE if its task is redelivered and
+// succeeds.
 func (m *machine) onTaskEnded(ev TaskEnded) {
 	switch {
 	case m.Phase == PhaseEnabled:

@@ -11,45 +11,42 @@ import (
 // effect without a response is repeated, so each may occur several times.
 type Effect interface{ effect() }
 
-// The effects.
+// Effects returned by Apply.
 type (
 	// Persist writes the record.
 	Persist struct{}
-	// ReadMembers reads the members that are not in the group's own record. Answered by
-	// MembersRead.
+	// ReadMembers loads the members stored outside the group's own record. The response is MembersRead.
 	ReadMembers struct{}
 	// StartMembers starts the named members that are idle.
 	StartMembers struct{ IDs []string }
-	// CheckMembers reads the phases of all members. The caller responds with Ended for each member
-	// that has ended, with Left for each member whose record is gone, and with Retried for each
-	// failed member that is running again.
+	// CheckMembers reads the phases of all members. The caller responds with Ended for each finished member, Left for
+	// each member whose record is gone, and Retried for each failed member that is running again.
 	CheckMembers struct{}
-	// CancelMembers cancels the named members that have not ended.
+	// CancelMembers cancels the listed members that have not finished.
 	CancelMembers struct{ IDs []string }
-	// Adopt moves members of the group From to this group, and retries the failed ones. Answered by
-	// Adopted for each.
+	// Adopt moves members from the group From to this group and retries the failed ones. The response is one Adopted
+	// per member.
 	Adopt struct {
 		IDs  []string
 		From string
 	}
-	// CreateTask creates the group's task if there is none with this id. Answered
-	// by TaskCreated.
+	// CreateTask creates the group's task unless a task with this ID exists. The response is TaskCreated.
 	CreateTask struct {
 		ID   string
 		Spec task.Spec
 	}
-	// AskTask asks whether the task has ended. If it has, the response is TaskEnded, with the error
-	// task.not_found if the task no longer exists.
+	// AskTask checks whether the task has finished. If so, the response is TaskEnded, with the error task.not_found if
+	// the task no longer exists.
 	AskTask struct{ ID string }
-	// Notify creates a task that sends a notification of the outcome, if there is none with this
-	// id. Index is its index in Spec.Notifications, or their number for the event about a failure.
-	// Answered by Notified.
+	// Notify creates a task that sends a notification of the outcome, unless a task with this ID exists. Index is an
+	// index into Spec.Notifications, or len(Spec.Notifications) for the failure webhook event. The response is
+	// Notified.
 	Notify struct {
 		Index int
 		ID    string
 		Spec  task.Spec
 	}
-	// WakeAt requests a Tick at this time, and replaces an earlier request; zero for none.
+	// WakeAt schedules a Tick for Time, replacing any earlier request. A zero Time cancels it.
 	WakeAt struct{ Time time.Time }
 	// Remove removes the record.
 	Remove struct{}

@@ -10,15 +10,15 @@ import (
 // Event is an input of Apply. Only the types in this package implement it.
 type Event interface{ event() }
 
-// Commands. Each may be refused, see Apply.
+// Commands. Each may be rejected; see Apply.
 type (
 	// Join adds a member. The caller responds to the transfer once the record is written. Joining
 	// again changes nothing.
 	Join struct{ ID string }
 	// Enable closes the group for new members and lets it fire.
 	Enable struct{}
-	// Cancel ends an undecided group without its task. TaskExists means that the task has a record, which a former
-	// owner may have created just before it crashed.
+	// Cancel stops an undecided group without running its task. TaskExists is set if the task already has a record,
+	// which a former owner may have created just before crashing.
 	Cancel struct{ TaskExists bool }
 	// Delete removes the group. An open group with members requires Force.
 	Delete struct{ Force bool }
@@ -26,36 +26,36 @@ type (
 	SetDeadline struct{ Time time.Time }
 )
 
-// Reports.
+// Reports: notifications and responses to effects.
 type (
 	// Recovered reports that the state was loaded from its record.
 	Recovered struct{}
 	// Left reports that the record of a member is gone.
 	Left struct{ ID string }
-	// Ended reports that a member has ended, and in which phase.
+	// Ended reports that a member finished, along with its final phase.
 	Ended struct {
 		ID    string
 		Phase transfer.Phase
 	}
-	// Retried reports that a failed member is retried.
+	// Retried reports that a failed member is being retried.
 	Retried struct{ ID string }
-	// MembersRead answers ReadMembers.
+	// MembersRead is the response to ReadMembers.
 	MembersRead struct{ IDs []string }
-	// Adopted answers Adopt for one member, even if that member is gone or could not be retried.
+	// Adopted is the response to Adopt for one member, even if that member is gone or could not be retried.
 	Adopted struct{ ID string }
-	// TaskCreated answers CreateTask, also if the task existed before.
+	// TaskCreated is the response to CreateTask, even if the task already existed.
 	TaskCreated struct{}
-	// Notified answers Notify.
+	// Notified is the response to Notify.
 	Notified struct{ Index int }
-	// TaskEnded reports that the group's task has succeeded, or was abandoned because of Err. It is
-	// also the response to AskTask.
+	// TaskEnded reports that the group's task succeeded or was abandoned because of Err. It is also the response to
+	// AskTask.
 	TaskEnded struct {
 		Succeeded bool
 		Err       *errcode.Error
 	}
-	// RetryCreated reports that the group which retries this group exists.
+	// RetryCreated reports that a retry group was created for this group.
 	RetryCreated struct{}
-	// Tick reports that the time of the last WakeAt has come.
+	// Tick reports that the timer set by the last WakeAt fired.
 	Tick struct{}
 )
 
@@ -76,5 +76,5 @@ func (TaskEnded) event()    {}
 func (RetryCreated) event() {}
 func (Tick) event()         {}
 
-// Context has the inputs of Apply that are not part of an event.
+// Context holds the inputs to Apply that are not part of an event.
 type Context struct{ Now time.Time }

@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/task"
 )
 
-// maxUnsuccessful is how many members the event about a failed group names.
+// maxUnsuccessful is the maximum number of members listed in a group's failure event.
 const maxUnsuccessful = 100
 
 func checkWebhookOnFailure(s Spec) *errcode.Error {
@@ -18,8 +18,8 @@ func checkWebhookOnFailure(s Spec) *errcode.Error {
 	return nil
 }
 
-// reportFailure returns the effect that tells the group's webhook that the policy cannot be met. The task
-// has its own copy of the data, because the group has ended and may be replaced before the delivery.
+// reportFailure returns the effect that notifies the group's webhook that the policy cannot be met. The task gets its
+// own copy of the data, because the group is finished and may be replaced before delivery.
 func (m *machine) reportFailure(cause *errcode.Error) Notify {
 	named := m.Unsuccessful[:min(len(m.Unsuccessful), maxUnsuccessful)]
 	data := map[string]any{
@@ -32,7 +32,7 @@ func (m *machine) reportFailure(cause *errcode.Error) Notify {
 	if len(m.Spec.Labels) > 0 {
 		data["labels"] = m.Spec.Labels
 	}
-	text, _ := json.Marshal(data) // strings and numbers cannot fail
+	text, _ := json.Marshal(data) // cannot fail for strings and numbers
 	spec := *m.Spec.Task
 	spec.Text = string(text)
 	return Notify{Index: len(m.Spec.Notifications), ID: derive("failure_", withRun(m.Spec.ID, m.Run)), Spec: spec}

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// maxID is the longest id in bytes.
+// maxID is the maximum length of an ID in bytes.
 const maxID = 128
 
 // TaskID returns the id of a group's task. It is the same for every owner, so that only one task

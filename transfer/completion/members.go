@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// undecided reports whether all members are known and the group is waiting for them to end.
+// undecided reports whether all members are known and the group is waiting for them to finish.
 func (m *machine) undecided() bool {
 	return m.Phase == PhaseEnabled && !m.MembersUnread && m.memory.decision == nil
 }
@@ -20,8 +20,8 @@ func (m *machine) membersMatter() bool {
 
 func (m *machine) ended() int { return m.Completed + m.Failed + m.Canceled }
 
-// onJoin adds a member. It refuses new members while the member list is still being read, because
-// the transfer may have joined before.
+// onJoin adds a member. It rejects new members while the member list is still being loaded, because the transfer may
+// already have joined.
 func (m *machine) onJoin(id string) *errcode.Error {
 	if _, member := m.Members[id]; member {
 		if m.Phase == PhaseOpen {
@@ -66,7 +66,7 @@ func (s *State) adopts(id string) bool {
 	return found
 }
 
-// countBytes computes the size of the ids in the record.
+// countBytes recomputes the encoded size of the member IDs.
 func (m *machine) countBytes() {
 	m.memory.bytes = 0
 	for id := range m.Members {
@@ -97,8 +97,8 @@ func (m *machine) counter(phase transfer.Phase) *int {
 	return new(int)
 }
 
-// onEnded records the phase in which a member has ended. Later reports can change that phase only
-// for a failed member, because only failed members can be retried.
+// onEnded records a member's final phase. Later reports can change that phase only for a failed member, because only
+// failed members can be retried.
 func (m *machine) onEnded(ev Ended) {
 	phase, member := m.Members[ev.ID]
 	if !member || !m.membersMatter() || !ev.Phase.Terminal() || (phase.Terminal() && phase != transfer.PhaseFailed) {
@@ -114,8 +114,8 @@ func (m *machine) onRetried(id string) {
 	}
 }
 
-// onLeft counts a member whose record is gone as canceled, unless its outcome is known. Dropping it would
-// meet the policy without its file.
+// onLeft counts a member whose record is gone as canceled, unless its outcome is known. Dropping the member instead
+// would satisfy the policy even though its file is missing.
 func (m *machine) onLeft(id string) {
 	m.onAdopted(id)
 	if m.Inherited[id] {
@@ -162,7 +162,7 @@ func (m *machine) checkWaitingMembers() {
 	m.do(CheckMembers{})
 }
 
-// waiting returns the members that have not ended, sorted.
+// waiting returns the unfinished members, sorted.
 func (m *machine) waiting() []string { return m.WaitingOn(len(m.Members)) }
 
 // toAdopt returns the members that are still to be adopted, sorted.

@@ -89,8 +89,8 @@ func checkTimes(s Spec, now time.Time) *errcode.Error {
 	return nil
 }
 
-// checkTask refuses a task that would create transfers as members of this same group. The group is
-// already closed when its task creates them.
+// checkTask rejects a task that would create transfers as members of this same group, which is already closed when its
+// task runs.
 func checkTask(s Spec) *errcode.Error {
 	if s.Task == nil || s.Task.Kind != task.Submit || s.Task.Template == nil {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// maxLostShown is how many canceled or removed members a message names.
+// maxLostShown is the maximum number of canceled or removed members listed in a message.
 const maxLostShown = 5
 
 // Current maps the ids in [State.Unsuccessful] to the current states of those transfers, or to nil if
@@ -24,11 +24,11 @@ func (s *State) IsRetryOf(parent *State) bool {
 	return s.Spec.Parent == parent.Spec.ID && !s.Created.Before(parent.Created)
 }
 
-// RetrySpec returns the spec and the members of a group that retries parent; pass both to New. The new
-// id is derived from the parent's, so that a repeated retry finds the same group. A past deadline is removed.
+// RetrySpec returns the spec and members of a group that retries parent; pass both to New. The new ID is derived from
+// the parent's, so that a repeated retry finds the same group. An expired deadline is removed.
 //
-// If the parent missed its policy, the retry has the same members and policy. If it met its policy, the
-// retry has only the failed members. RetrySpec fails with state.conflict if a retry is not possible.
+// If the parent did not meet its policy, the retry has the same members and policy. Otherwise it has only the failed
+// members. RetrySpec fails with state.conflict if a retry is not possible.
 func RetrySpec(parent State, current Current, now time.Time) (spec Spec, members []string, _ *errcode.Error) {
 	if why := parent.WhyNoRetry(current); why != "" {
 		return Spec{}, nil, (&machine{State: parent}).refuse(errcode.State, "retry", why)
@@ -56,7 +56,7 @@ func (s *State) WhyNoRetry(current Current) string {
 		required = s.Spec.Quorum
 	}
 	switch {
-	case s.Phase.Undecided(): // unlike TRIGGERED, because a task may retry its own group
+	case s.Phase.Undecided(): // TRIGGERED is allowed, because a task may retry its own group
 		return "group has not finished yet"
 	case s.missedPolicy() && len(s.Members) < required:
 		return "not enough members to reach the quorum" + startOver
@@ -86,9 +86,9 @@ func (s *State) lostMembers(current Current) (lost []string) {
 	return lost
 }
 
-// failedMembers returns the members that are failed now, or that a user retried after the decision. The
-// task would otherwise never learn that those completed. Such a member has no group if its command was
-// repeated without one.
+// failedMembers returns the members that are currently failed or that a user retried after the outcome was decided. The
+// task would otherwise never be notified that the retried ones completed. Such a member has no group if its command was
+// rerun without one.
 func (s *State) failedMembers(current Current) (failed []string) {
 	for _, id := range s.Unsuccessful {
 		t := current[id]

@@ -89,7 +89,7 @@ func invalidChecksum(format string, args ...any) *errcode.Error {
 	return errcode.Invalid(errcode.Checksum, "checksum", format, args...)
 }
 
-// Checksums are digests of one content: at most one for each algorithm, the strongest first.
+// Checksums is a list of digests of the same content, with at most one per algorithm and the strongest first.
 type Checksums []Checksum
 
 // Add returns the union of c and more, without modifying c. It fails with checksum.mismatch if two

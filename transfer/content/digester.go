@@ -14,7 +14,6 @@ import (
 	"strings"
 )
 
-// algorithm is a digest algorithm.
 type algorithm struct {
 	name string
 	// size is the length of a digest in bytes.
@@ -45,8 +44,8 @@ const CRC64 = "crc64nvme"
 // CRC64Checksum returns a CRC-64/NVME as a checksum.
 func CRC64Checksum(sum uint64) Checksum { return Checksum{CRC64, fmt.Sprintf("%016x", sum)} }
 
-// gitBlob is the prefix of the name of Git's file hash algorithm. The size of the file follows the
-// prefix, because Git hashes the size before the content.
+// gitBlob is the name prefix for Git's blob hash algorithm. The file size follows the prefix, because Git hashes the
+// size before the content.
 const gitBlob = "git-blob/"
 
 // GitBlobChecksum returns the Git hash of a file of the given size as a checksum.
@@ -54,7 +53,7 @@ func GitBlobChecksum(size int64, digits string) Checksum {
 	return Checksum{fmt.Sprint(gitBlob, size), digits}
 }
 
-// serverAlgorithms are the algorithms of servers' digests, the cheapest first.
+// serverAlgorithms lists the digest algorithms that servers may report, cheapest first.
 var serverAlgorithms = append([]algorithm{
 	{CRC64, 8, nil},
 	{"crc32c", crc32.Size, func() hash.Hash { return crc32.New(crc32.MakeTable(crc32.Castagnoli)) }},

@@ -8,10 +8,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// AnyEncoding stands for whichever content coding a server sends.
+// AnyEncoding is a wildcard that matches any content coding.
 const AnyEncoding = "*"
 
-// encodingsByExtension has the content codings that file names announce.
+// encodingsByExtension maps file extensions to the content codings they imply.
 var encodingsByExtension = map[string]string{
 	".gz":   "gzip",
 	".gzip": "gzip",
@@ -27,16 +27,16 @@ var encodingsByExtension = map[string]string{
 	".z":    "compress",
 }
 
-// EncodingOfName returns the content coding that the extension of a file name announces, or "".
+// EncodingOfName returns the content coding implied by a file name's extension, or "".
 func EncodingOfName(name string) string {
 	return encodingsByExtension[strings.ToLower(path.Ext(name))]
 }
 
-// ExtraEncoding returns the compression that must be undone to get the file from a response to the URL asked, or "".
-// Encoding is that of the response's [Validator], and kept is the coding that the destination is meant to hold.
+// ExtraEncoding returns the compression that must be undone to get the file from the response, or "". encoding comes
+// from the response's [Validator], asked is the requested URL, and kept is the coding that the destination should keep.
 //
-// Servers label archives with their compression, which is then part of the file. They also send values
-// such as "utf-8", which browsers ignore.
+// Servers often label an archive with its own compression, which is then part of the file. They also send values such
+// as "utf-8", which browsers ignore.
 func (r *Response) ExtraEncoding(encoding, asked, kept string) string {
 	if encoding == "" || kept == AnyEncoding {
 		return ""
@@ -49,7 +49,8 @@ func (r *Response) ExtraEncoding(encoding, asked, kept string) string {
 	}
 	extra := strings.Join(codings, ", ")
 	ofFile := []string{kept, EncodingOfName(place.FileName(asked))}
-	// A redirect from a.csv to a.csv.gz does not make the file an archive, which would be saved as a.csv.
+	// Use the response's file name only if the URL has no extension. A redirect from a.csv to a.csv.gz is still saved
+	// as a.csv, so it must not count as an archive.
 	if place.Nameless(asked) || path.Ext(place.FileName(asked)) == "" {
 		ofFile = append(ofFile, EncodingOfName(AnswerName(*r, asked)))
 	}

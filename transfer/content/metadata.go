@@ -4,30 +4,31 @@ import (
 	"time"
 )
 
-// Metadata is what a copy of a file keeps besides the bytes. A source reports what it knows, and a
-// destination stores what it can. The zero value of a field means that it is not known.
+// Metadata holds the file attributes that a copy preserves. A source reports the fields it knows, and a destination
+// stores those it supports. A zero field is unknown.
 type Metadata struct {
-	// ModTime is when the content was last modified. For an object that was stored with the time of
-	// its source, it is that time and not the time of the upload.
+	// ModTime is the content's modification time. For an object stored with its source's time, it is that time rather
+	// than the upload time.
 	ModTime time.Time
-	// Mode has the permission bits, if HasMode.
+	// Mode holds the permission bits if HasMode is set.
 	Mode    uint32
 	HasMode bool
 	// Sparse is set for a local file with holes.
 	Sparse bool
 
-	// These fields have the values of the HTTP headers with the same names.
+	// These fields hold the values of the HTTP headers with the same names.
 	ContentType        string
 	ContentEncoding    string
 	ContentDisposition string
 	ContentLanguage    string
 	CacheControl       string
 	Expires            string
-	// User has the user metadata of an object, with names in lower case except in an [Object]. It is never modified.
+	// User holds an object's user-defined metadata. Keys are lowercase, except in an [Object]. The map is never
+	// modified.
 	User map[string]string
 }
 
-// PrivateMode stands for the mode 000 where 0 means that the mode is unknown.
+// PrivateMode replaces mode 000 in contexts where 0 means unknown.
 const PrivateMode = 0o600
 
 // ModeOrZero returns the permission bits, which are 0 only if they are unknown; see [PrivateMode].

@@ -7,47 +7,47 @@ import (
 	"strings"
 )
 
-// Object is all that a version of an object has besides its content, as far as a move keeps it.
+// Object holds the properties of an object version, other than its content, that a move preserves.
 type Object struct {
 	ETag string
-	// Metadata has the names of the user metadata as they are stored.
+	// Metadata holds the user metadata keys in their original case.
 	Metadata Metadata
 	Attributes
-	// BlobType is "page blob" or "append blob" for such a blob of Azure, and otherwise "".
+	// BlobType is "page blob" or "append blob" for those Azure blob types, and "" otherwise.
 	BlobType string
 	Hidden   Hidden
-	// NoTags means that the server of the object is known to keep no tags.
+	// NoTags is set if the object's server is known not to support tags.
 	NoTags bool
-	// MayDropTags means that the server may accept the tags of a copy without storing them.
+	// MayDropTags is set if the server may accept a copy's tags without storing them.
 	MayDropTags bool
 }
 
-// Attributes are what a move gives an object besides its [Metadata]. A copy does not get them.
+// Attributes holds the properties beyond [Metadata] that a move preserves but a copy does not.
 type Attributes struct {
 	Tags map[string]string
-	// TagsOptional lets a server that has no tags store the object without them.
+	// TagsOptional allows a server without tag support to store the object without tags.
 	TagsOptional bool
-	// CustomTime is that of Google Cloud Storage, and Redirect is the website redirect of S3.
+	// CustomTime is the Google Cloud Storage custom time, and Redirect is the S3 website redirect.
 	CustomTime, Redirect string
-	// Class is the storage class or the access tier. Key is the KMS key or the encryption scope, and Encryption
-	// is the kind of encryption in S3. They mean something only to the server that has reported them.
+	// Class is the storage class or access tier, Key is the KMS key or encryption scope, and Encryption is the S3
+	// encryption type. They are meaningful only to the server that reported them.
 	Class, Key, Encryption string
 }
 
-// Hidden is the part of an [Object] that the credentials may not read.
+// Hidden identifies the part of an [Object] that the credentials are not allowed to read.
 type Hidden int
 
-// The values of Hidden. The zero value means that all is known.
+// Hidden values. The zero value indicates that nothing is hidden.
 const (
-	// UnknownTags: the object may have tags.
+	// UnknownTags indicates that the object may have tags.
 	UnknownTags Hidden = iota + 1
-	// HiddenTags: the object has tags.
+	// HiddenTags indicates that the object has tags that cannot be read.
 	HiddenTags
-	// UnknownCase: the names of the user metadata are known only in lower case.
+	// UnknownCase indicates that the user metadata keys are known only in lowercase.
 	UnknownCase
 )
 
-// Distance is how far an object is moved.
+// Distance classifies a move by how its source and destination are related.
 type Distance int
 
 // The distances, shortest first.
@@ -63,10 +63,11 @@ const (
 // bucketClasses are the storage classes that an object gets from its bucket, instead of being chosen for it.
 var bucketClasses = []string{"", "STANDARD", "REGIONAL", "MULTI_REGIONAL", "EXPRESS_ONEZONE", "OUTPOSTS", "SNOW"}
 
-// Inherited returns the attributes that a move within one kind of store gives to the new object.
+// Inherited returns the attributes that a move within one kind of store applies to the new object.
 //
-// An object reports the default key of its bucket like one that was chosen for it. In another bucket that key may
-// not work, as in another region, or would lock out the owner of the bucket, so the default there applies.
+// A bucket's default encryption key is indistinguishable from one chosen for the object. In another bucket that key may
+// not work (in another region, for example) or may lock out the bucket's owner, so the destination bucket's default is
+// used.
 func (o *Object) Inherited(d Distance) Attributes {
 	a := o.Attributes
 	if d > WithinServer || (d == WithinServer && slices.Contains(bucketClasses, a.Class)) {
@@ -80,14 +81,14 @@ func (o *Object) Inherited(d Distance) Attributes {
 	return a
 }
 
-// KeepsAll reports whether a new object with the inherited attributes certainly has all that the object has.
+// KeepsAll reports whether a new object with the inherited attributes is guaranteed to preserve all of o's properties.
 func (o *Object) KeepsAll(d Distance) bool {
 	encrypted := o.Key != "" || o.Encryption != ""
 	keepsTags := o.Hidden == 0 && (len(o.Tags) == 0 || !o.MayDropTags)
 	return keepsTags && (d == WithinBucket || (d == WithinServer && !encrypted))
 }
 
-// Unwritable names what the object has and godwit cannot give to a new object in the same kind of store.
+// Unwritable lists the object's properties that godwit cannot set on a new object in the same kind of store.
 func (o *Object) Unwritable() []string {
 	var n names
 	n.add(o.BlobType != "", "its type ("+o.BlobType+")")
@@ -95,8 +96,9 @@ func (o *Object) Unwritable() []string {
 	return n
 }
 
-// MissingIn names what the object has and its copy in the same kind of store lacks. The user's headers for the
-// copy replace what they name. Where an object is stored, and with which key, is left to whoever made the copy.
+// MissingIn lists the object's properties that are missing from other, its copy in the same kind of store. Properties
+// overridden by the user's headers are ignored, as are the storage class and encryption key, which are up to the copy's
+// creator.
 func (o *Object) MissingIn(other *Object, user textproto.MIMEHeader) []string {
 	differs := func(header, own, others string) bool { return own != "" && own != others && user.Values(header) == nil }
 	otherMetadata := false
@@ -110,7 +112,7 @@ func (o *Object) MissingIn(other *Object, user textproto.MIMEHeader) []string {
 		otherTags = otherTags || !found || kept != value
 	}
 	m := o.Metadata
-	if strings.HasSuffix(m.ContentType, "/octet-stream") { // the default of the servers
+	if strings.HasSuffix(m.ContentType, "/octet-stream") { // the servers' default
 		m.ContentType = ""
 	}
 	var n names
@@ -132,8 +134,8 @@ func (o *Object) MissingIn(other *Object, user textproto.MIMEHeader) []string {
 	return n
 }
 
-// LeftBehind names what a move over a distance cannot take along, although the source is removed. The copy
-// is the zero value if nothing is known about it.
+// LeftBehind lists the properties that are lost in a move over distance d. copied is the zero value if nothing is known
+// about the copy.
 func (o *Object) LeftBehind(d Distance, copied *Object, user textproto.MIMEHeader) []string {
 	metadata := slices.Collect(maps.Keys(o.userMetadata()))
 	hasCapitals := slices.ContainsFunc(metadata, func(name string) bool { return name != strings.ToLower(name) })
@@ -167,7 +169,7 @@ func hasCaseTwins(names []string) bool {
 	return len(folded) < len(names)
 }
 
-// hasFragileSpace reports whether a value has white space that an HTTP header does not keep.
+// hasFragileSpace reports whether any value contains whitespace that an HTTP header would not preserve.
 func hasFragileSpace(metadata map[string]string) bool {
 	for _, value := range metadata {
 		if value != strings.TrimSpace(value) || strings.ContainsAny(value, "\r\n") {
@@ -177,7 +179,7 @@ func hasFragileSpace(metadata map[string]string) bool {
 	return false
 }
 
-// userMetadata returns the user metadata without the modification time, which every copy keeps in its own way.
+// userMetadata returns the user metadata without the modification time, which is preserved separately.
 func (o *Object) userMetadata() map[string]string {
 	user := maps.Clone(o.Metadata.User)
 	maps.DeleteFunc(user, func(name, _ string) bool {

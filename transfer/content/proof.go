@@ -14,15 +14,15 @@ import (
 // the parts' MD5s, a hyphen, and the number of parts.
 const partsMD5 = "md5-of-parts"
 
-// maxGuesses is how many part sizes a [Proof] tries. Each one costs a pass of MD5.
+// maxGuesses is the maximum number of part sizes that a [Proof] tries. Each costs one MD5 pass.
 const maxGuesses = 3
 
-// usualPartSizes are the part sizes of common tools in MiB, beginning with those of the AWS CLI, rclone,
-// MinIO, s5cmd and s3cmd.
+// usualPartSizes lists the part sizes in MiB that common tools use, starting with the AWS CLI, rclone, MinIO, s5cmd and
+// s3cmd.
 var usualPartSizes = []int64{8, 5, 16, 50, 15, 64, 32, 128, 100, 10, 256, 512, 1024}
 
-// TagChecksum returns the checksum that an entity tag of a store has the form of, or the zero value. A
-// tag may have such a form and be something else, so only a match proves anything.
+// TagChecksum interprets an object store's ETag as a checksum, or returns the zero value if it does not look like one.
+// An ETag may only look like a checksum, so a match is conclusive but a mismatch is not.
 func TagChecksum(etag string) Checksum {
 	tag := strings.ToLower(strings.Trim(etag, `"`))
 	digits, count, inParts := strings.Cut(tag, "-")
@@ -38,7 +38,7 @@ func TagChecksum(etag string) Checksum {
 	return Checksum{partsMD5, tag}
 }
 
-// RepositoryChecksum returns the checksum that an entity tag of a repository stands for, or the zero value.
+// RepositoryChecksum returns the checksum encoded in a repository's ETag, or the zero value.
 func RepositoryChecksum(etag string, size int64) Checksum {
 	switch sum, _ := ReadChecksum(strings.Trim(strings.TrimPrefix(etag, "W/"), `"`)); sum.Algorithm {
 	case "sha256":
@@ -49,7 +49,7 @@ func RepositoryChecksum(etag string, size int64) Checksum {
 	return Checksum{}
 }
 
-// Proof finds out whether the content that is written to it has a checksum.
+// Proof is a writer that checks whether the content written to it matches a checksum.
 type Proof struct {
 	want     Checksum
 	digester *Digester
@@ -64,7 +64,7 @@ func NewProof(want Checksum, size int64) *Proof {
 	}
 	p := &Proof{want: want}
 	_, digits, _ := strings.Cut(want.Digits, "-")
-	count, _ := strconv.ParseInt(digits, 10, 64) // TagChecksum has checked it
+	count, _ := strconv.ParseInt(digits, 10, 64) // validated by TagChecksum
 	for _, partSize := range guessPartSizes(size, count) {
 		guess := &partsHash{partSize: partSize, part: md5.New(), sums: md5.New()}
 		p.guesses = append(p.guesses, guess)
@@ -83,7 +83,7 @@ func (p *Proof) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// Holds reports whether the content has the checksum. It is called once, after the last write.
+// Holds reports whether the content matches the checksum. Call it once, after the last write.
 func (p *Proof) Holds() bool {
 	if p.digester != nil {
 		return cmp.Or(p.digester.Sums()) == p.want.Digits
@@ -97,7 +97,7 @@ func guessPartSizes(size, count int64) (sizes []int64) {
 	if count == 1 {
 		return []int64{max(size, 1)}
 	}
-	smallest := (size-1)/(count*mebibyte) + 1 // what a tool chooses to stay within a number of parts
+	smallest := (size-1)/(count*mebibyte) + 1 // the size that a tool picks to stay within a part count limit
 	for _, n := range append(slices.Clone(usualPartSizes), smallest) {
 		partSize := n * mebibyte
 		if (size-1)/partSize+1 == count && len(sizes) < maxGuesses && !slices.Contains(sizes, partSize) {
@@ -107,7 +107,7 @@ func guessPartSizes(size, count int64) (sizes []int64) {
 	return sizes
 }
 
-// partsHash computes the ETag of an upload in parts of one size.
+// partsHash computes the ETag of a multipart upload with a fixed part size.
 type partsHash struct {
 	partSize int64
 	// filled is the number of bytes in the current part, and count the number of parts before it.

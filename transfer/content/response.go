@@ -40,19 +40,19 @@ func (r *Response) Header(name string) string {
 	return ""
 }
 
-// FileSize returns the size of the whole content in bytes, or 0 if the response does not tell it.
+// FileSize returns the size of the whole content in bytes, or 0 if the response does not report it.
 func (r *Response) FileSize() int64 {
 	_, total, _ := strings.Cut(r.Header("Content-Range"), "/")
 	size, _ := strconv.ParseInt(cmp.Or(total, r.Header("Content-Length")), 10, 64)
 	return size
 }
 
-// IsPage reports whether a Content-Type is that of a web page.
+// IsPage reports whether contentType is HTML.
 func IsPage(contentType string) bool {
 	return strings.HasPrefix(strings.ToLower(contentType), "text/html")
 }
 
-// PageError returns the error for a web page in place of the content.
+// PageError returns the error for a server that sent a web page instead of the content.
 func PageError(status int) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.Status,
@@ -61,14 +61,14 @@ func PageError(status int) *errcode.Error {
 	}
 }
 
-// MessageError returns the error for an error message in place of the rest of the content.
+// MessageError returns the error for a server that sent an error message instead of the rest of the content.
 func MessageError() *errcode.Error {
 	return errcode.Errorf(errcode.WebPage, "server sent a short message instead of the rest of the file; "+
 		"the link may have expired or require a login. If the file really changed, cancel the transfer and start again")
 }
 
-// AnswerName returns the file name from a response's Content-Disposition (RFC 6266) or from the URL
-// of a redirect, or "" if there is none. The name is sanitized as by [place.RemoteName].
+// AnswerName returns the file name from a response's Content-Disposition (RFC 6266) or from the URL of a redirect, or
+// "" if there is none. The name is sanitized with [place.SafeName].
 func AnswerName(r Response, asked string) string {
 	for _, h := range r.Headers {
 		if strings.EqualFold(h.Name, "Content-Disposition") {

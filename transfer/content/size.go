@@ -14,7 +14,7 @@ const UnknownSize int64 = -1
 // ErrSize is the error for a malformed size. It describes the valid format.
 var ErrSize = errors.New("must be a size such as 1048576, 256M or 1.5GiB, in powers of 1024")
 
-// units are powers of 1024.
+// units lists the size suffixes, in increasing powers of 1024.
 const units = "KMGTP"
 
 var sizePattern = lazyregexp.New(`^([0-9]{1,19})(\.[0-9]{1,9})?(?:([KMGTPkmgtp])i?)?[Bb]?$`)

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Validator has the headers of a response that identify its bytes, as they were sent. The bytes of
-// two responses may be combined only if their validators match (RFC 9110, section 8.8).
+// Validator holds the response headers that identify a version of the content, as sent. Bytes from two responses may be
+// combined only if their validators match (RFC 9110, section 8.8).
 type Validator struct {
 	// ETag is the entity tag as sent, quotes and W/ included, or "".
 	ETag string `record:"etag"`
@@ -18,7 +18,7 @@ type Validator struct {
 	// Encoding is the Content-Encoding, or "". The same content has different bytes in different
 	// encodings.
 	Encoding string `record:"encoding"`
-	// Date is the date of the response from the server; zero if there was none.
+	// Date is the response's Date header, or zero if there was none.
 	Date time.Time `record:"date"`
 	// Resource identifies the target of a request's redirects. It is NotRedirected if there were
 	// none, and "" if unknown. Tags and dates distinguish versions of one resource, and cannot be
@@ -33,8 +33,8 @@ type Validator struct {
 // NotRedirected is the Resource of a response that came from the requested URL.
 const NotRedirected = "."
 
-// strongAge is how much older than its response a Last-Modified date must be to distinguish
-// versions (RFC 9110, section 8.8.2.2). Two changes within one second have the same date.
+// strongAge is the minimum age of a Last-Modified date, relative to the response date, for it to be a strong validator
+// (RFC 9110, section 8.8.2.2). Two changes within one second have the same date.
 const strongAge = 60 * time.Second
 
 // Empty reports whether the server sent neither an entity tag nor a date.
@@ -59,8 +59,8 @@ func (v Validator) Same(w Validator) bool {
 	return !v.otherDate(w)
 }
 
-// Contradicts reports whether two responses differ in what a [Version] does not tell: in their
-// resources, in their encodings, or in the dates that go with weak entity tags.
+// Contradicts reports whether two responses differ in a way that a [Version] does not capture: in resource, in
+// encoding, or in date when an entity tag is weak.
 func (v Validator) Contradicts(w Validator) bool {
 	otherEncoding := v.Encoding != w.Encoding && !v.Empty() && !w.Empty()
 	tagged := v.ETag != "" && w.ETag != ""
@@ -73,15 +73,15 @@ func (v Validator) otherDate(w Validator) bool {
 	return v.LastModified != "" && w.LastModified != "" && !sameDate(v.LastModified, w.LastModified)
 }
 
-// Version returns the version of a file that has this validator and a size.
+// Version returns the version of a file with this validator and the given size.
 func (v Validator) Version(size int64) Version {
 	return Version{Size: size, ModTime: v.Modified(), Precision: time.Second, ETag: BareTag(v.ETag), Seen: v.Date}
 }
 
-// BareTag returns an entity tag as a [Version] has it: without quotes and without the prefix W/.
+// BareTag returns an entity tag in the form stored in a [Version], without quotes or the W/ prefix.
 func BareTag(tag string) string { return strings.Trim(opaque(tag), `"`) }
 
-// FromFileServer reports whether redirects have led to an FTP server.
+// FromFileServer reports whether the request was redirected to an FTP server.
 func (v Validator) FromFileServer() bool { return place.SchemeOf(v.Resource).ReadsUnchecked() }
 
 // OtherResource reports whether two responses are known to come from different resources.
@@ -143,8 +143,7 @@ func strongTag(tag string) bool {
 // opaque returns the tag without the W/ prefix of weak tags.
 func opaque(tag string) string { return strings.TrimPrefix(tag, "W/") }
 
-// sameDate compares dates as sent, and as instants when they are written in
-// different forms.
+// sameDate reports whether two HTTP dates are identical or denote the same instant.
 func sameDate(a, b string) bool {
 	if a == b {
 		return true
@@ -154,7 +153,7 @@ func sameDate(a, b string) bool {
 	return okX && okY && x.Equal(y)
 }
 
-// parseHTTPDate reads the three forms of RFC 9110, section 5.6.7.
+// parseHTTPDate parses the three date formats of RFC 9110, section 5.6.7.
 func parseHTTPDate(s string) (time.Time, bool) {
 	for _, layout := range [...]string{"Mon, 02 Jan 2006 15:04:05 GMT", time.RFC850, time.ANSIC} {
 		if t, err := time.Parse(layout, s); err == nil {

@@ -21,26 +21,27 @@ import (
 
 // Source describes the content at a source.
 type Source struct {
-	// Missing means that the source does not exist. The other fields are then empty.
+	// Missing is set if the source does not exist. The other fields are then empty.
 	Missing   bool
 	Validator content.Validator
-	// Requested identifies the source that the download names, ignoring any signature. URL is the
-	// final URL after redirects, without query and userinfo. Both are "" if they are not known.
+	// Requested identifies the requested source, ignoring any URL signature. URL is the final URL after redirects,
+	// without query and userinfo. Both are "" if unknown.
 	Requested, URL string
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
-	// Changed is when a file or object in a store was last changed in any way; zero for servers.
+	// Changed is the last time a file or object changed in any way. It is zero for sources on other servers.
 	Changed time.Time
-	// Checksums has the CRC-64 of the content, once the source was read.
+	// Checksums holds the content's CRC-64 once the source has been read.
 	Checksums []content.Checksum
 }
 
 // Destination describes the file or object at a destination.
 type Destination struct {
-	// Missing means that the destination does not exist. Hidden means that its server refuses to describe it,
-	// as a server does that only accepts uploads. In both cases the other fields are empty.
+	// Missing is set if the destination does not exist. Hidden is set if the server denies access to its metadata, as
+	// upload-only servers do. In both cases the other fields are empty.
 	Missing, Hidden bool
-	// Unreadable means that the destination can be described, but its content cannot be read, or not in time.
+	// Unreadable is set if the destination's metadata is available but its content cannot be read, or would take too
+	// long to read.
 	Unreadable bool
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
@@ -55,42 +56,41 @@ type Destination struct {
 
 // Remembered describes the last transfer to a destination.
 type Remembered struct {
-	// Source is what was copied. Its Size is the number of bytes stored.
+	// Source describes the content that was copied. Its Size is the number of bytes stored.
 	Source
-	// Stored is the ETag of the destination after the download. If a record has no Stored, only
-	// Token and Finished identify the result. Created and Finished are the times of the download.
+	// Stored is the destination's ETag after the download. If it is empty, only Token and Finished identify the result.
+	// Created and Finished are the download's creation and finish times.
 	Stored, Token     string
 	Created, Finished time.Time
 	// Checksums are the known digests of the content.
 	Checksums []content.Checksum
-	// Adopted means that the destination was not downloaded, but accepted under [Policy.Adopt].
+	// Adopted is set if the destination was not downloaded but accepted under [Policy.Adopt].
 	Adopted bool
 	// Upload is nil for a download.
 	Upload *Upload
 }
 
-// Upload describes a transfer to a server. A server keeps no mark of the transfer, and another file may
-// have the same size and time, so only the content identifies the result.
+// Upload describes a transfer to a server. The server stores no token for the transfer, and another file may have the
+// same size and time, so only the content identifies the result.
 type Upload struct {
-	// Created is when the upload was created, and Modified the time that it gave to the file.
+	// Created is the upload's creation time, and Modified is the modification time that it set on the file.
 	Created, Modified time.Time
-	// Skipped means that the upload has sent nothing, because it was told to keep a file that already
-	// existed.
+	// Skipped is set if the upload sent nothing because it was configured to keep an existing file.
 	Skipped bool
 }
 
-// Strictness says how [Compare] treats facts that are in doubt. The caller chooses it by what would happen if
-// the file were copied again.
+// Strictness controls how [Compare] treats inconclusive evidence. The caller chooses a level based on the consequences
+// of copying the file again.
 type Strictness int
 
-// The levels of strictness.
+// Strictness levels.
 const (
 	// ByVersion is for a file that can simply be copied again. The source counts as unchanged only if its version is
 	// equal and stable (see [content.Version.Stable]). It is read only if it is a local file without a real date.
 	ByVersion Strictness = iota
-	// ByContent is for a file whose second copy would be refused, or would be a duplicate. If the version of
-	// the source is in doubt, the source is read and its checksum is compared. An uploaded file that cannot
-	// be read is accepted by its size and time.
+	// ByContent is for a file whose second copy would be rejected or would be a duplicate. If the source's version is
+	// inconclusive, the source is read and its checksum is compared. An uploaded file that cannot be read is accepted
+	// based on its size and time.
 	ByContent
 	// Lenient is for a transfer that cannot be repeated: a move, or a transfer whose id the user has chosen.
 	// It is like ByContent, but also accepts a missing source, and a destination that is not known to differ.
@@ -100,11 +100,11 @@ const (
 // Policy specifies which destinations the caller accepts as current.
 type Policy struct {
 	Strictness Strictness
-	// Adopt accepts a destination without a remembered download if it has the size of the source
-	// and is not older than the source.
+	// Adopt accepts a destination with no recorded download if it has the source's size and is not older than the
+	// source.
 	Adopt bool
-	// Overwrite means that the user has asked for the destination to be replaced. Then the size and the time
-	// of a source on a file server, which its writer can set, do not prove it under [ByVersion].
+	// Overwrite is set if the user asked to replace the destination. Under [ByVersion], the size and time of a source
+	// on a file server are then not accepted as proof, since the file's writer can set them.
 	Overwrite bool
 	// TrustHidden assumes that a destination that cannot be read (see [Destination.Hidden]) still
 	// holds the remembered content.
@@ -116,21 +116,20 @@ type Policy struct {
 // Status is the result of [Compare].
 type Status int
 
-// The statuses.
+// Status values.
 const (
-	// Unproven means that the destination may be current, but nothing proves it.
+	// Unproven indicates that the destination may be current, but this cannot be verified.
 	Unproven Status = iota
-	// Different means that the destination is not current.
+	// Different indicates that the destination is not current.
 	Different
-	// Unchanged means that the destination is current.
+	// Unchanged indicates that the destination is current.
 	Unchanged
-	// NeedsSource means that the status depends on the source, which was not given.
+	// NeedsSource indicates that the caller must supply the source.
 	NeedsSource
-	// NeedsChecksums means that the status depends on digests of the destination that were not
-	// given. The caller must supply the CRC-64 and a digest for each algorithm in
-	// [Policy.Checksums].
+	// NeedsChecksums indicates that the caller must supply the destination's digests: the CRC-64 and one for each
+	// algorithm in [Policy.Checksums].
 	NeedsChecksums
-	// NeedsSourceChecksum means that the status depends on the CRC-64 of the source, which was not given.
+	// NeedsSourceChecksum indicates that the caller must supply the source's CRC-64.
 	NeedsSourceChecksum
 )
 
@@ -162,7 +161,7 @@ func Compare(source *Source, destination Destination, remembered *Remembered, po
 	return Unchanged
 }
 
-// compareSkipped judges an upload that has kept an existing file. Another upload would keep it too, and
+// compareSkipped handles an upload that was skipped because the file existed. Another upload would be skipped too, and
 // is needed only to report that the source was not sent.
 func compareSkipped(source *Source, remembered *Remembered, policy Policy) Status {
 	if policy.Strictness == Lenient {
@@ -175,32 +174,29 @@ func compareSkipped(source *Source, remembered *Remembered, policy Policy) Statu
 func compareSource(source *Source, destination Destination, remembered *Remembered, policy Policy) Status {
 	copied := remembered.Validator.Version(remembered.Size)
 	switch {
-	// The copied version had no entity tag and no reliable date. No answer of the source could prove it
-	// unchanged, so the request is saved.
+	// The copied version had no ETag and no reliable date. No response could prove the source unchanged, so skip the
+	// request.
 	case policy.Strictness == ByVersion && copied.ETag == "" && !copied.Stable(place.Scheme{}):
 		return Unproven
 	case source == nil:
 		return NeedsSource
-	// A move has copied its file and removed the source, and the request is then repeated, for example
-	// because its response was lost. The missing source is the expected result. Without this case, the
-	// repeated move would fail although the file has arrived. TestCompare shows this, in the case "missing
-	// source, lenient".
+	// A missing source is expected when a finished move is repeated, for example because its response was lost. The
+	// repeated move must not fail. See "missing source, lenient" in TestCompare.
 	case source.Missing && policy.Strictness == Lenient:
 		return Unchanged
 	case source.Missing:
 		return Different
-	// A file on an FTP or SFTP server was copied, and was then rewritten with the same size and modification
-	// time. The server shows no difference. The user repeats the copy with --if-exists overwrite, and without
-	// this case would keep the old content and be told that it is current. TestCompare shows this, in the
-	// case "overwrite from FTP".
+	// An FTP or SFTP server cannot reveal that a file was rewritten with the same size and modification time. With
+	// --if-exists overwrite, copy it again rather than report stale content as current. See "overwrite from FTP" in
+	// TestCompare.
 	case policy.Strictness == ByVersion && policy.Overwrite && source.hasOnlySizeAndTime():
 		return Unproven
 	}
 	status := compareVersions(&remembered.Source, source)
 	crc := remembered.crc64()
 	switch {
-	// The next memory card of a device without a clock has a file of the same name, size and date. Unless the file is
-	// read, the copy of the first would count as current. TestCompare shows this, in the case "card without dates".
+	// A device without a clock can write files with the same name, size and date to different memory cards. Read the
+	// file, or the copy from the first card would count as current. See "card without dates" in TestCompare.
 	case status == Unchanged && crc != nil && source.isUndated(remembered.Finished):
 	case status == Unchanged, policy.Strictness == ByVersion, !worthReading(&remembered.Source, source):
 		return status
@@ -218,7 +214,8 @@ func compareSource(source *Source, destination Destination, remembered *Remember
 	return compareChecksums(crc, source.Checksums)
 }
 
-// isUndated is [evidence.IsUndated] for a local source. An upload does not know the change time.
+// isUndated calls [evidence.IsUndated] for a local source. Uploads have no ctime, so they use the modification time
+// instead.
 func (s *Source) isUndated(now time.Time) bool {
 	modified := s.Validator.Modified()
 	return place.SchemeOf(s.Requested).IsLocal() && evidence.IsUndated(modified, cmp.Or(s.Changed, modified), now)
@@ -229,14 +226,13 @@ func (s *Source) hasOnlySizeAndTime() bool {
 	return s.Validator.ETag == "" && (place.SchemeOf(s.Requested).ServesFiles() || s.Validator.FromFileServer())
 }
 
-// worthReading reports whether reading the source may still show that it is unchanged: it has the name, the
-// size and the date of what was copied, as far as they are known.
+// worthReading reports whether reading the source could still prove it unchanged, that is, whether its name, size and
+// date match the copied version as far as they are known.
 func worthReading(copied, source *Source) bool {
 	modified := source.Validator.Modified()
-	// An SFTP or FTP server reports no date, so the file may be a new one with the name and size of the last.
-	// Some of these servers deliver a file only once. Reading it just for a checksum would consume it, and
-	// the copy that follows would find nothing. TestCompare shows this, in the case "no date on SFTP, by
-	// content".
+	// If an SFTP or FTP server reports no date, this may be a new file with the same name and size. Some of these
+	// servers delete a file once it is read, so reading it for a checksum would leave nothing to copy. See "no date on
+	// SFTP, by content" in TestCompare.
 	if modified.IsZero() && place.SchemeOf(source.Requested).ReadsUnchecked() {
 		return false
 	}
@@ -255,8 +251,8 @@ func (r *Remembered) crc64() []content.Checksum {
 	return r.Checksums[i : i+1]
 }
 
-// adopt judges a destination that no known transfer has written. It counts as current if it has the size of
-// the source, is not older than the source, and has the declared checksums.
+// adopt checks a destination that no known transfer wrote. It counts as current if it has the source's size, is not
+// older than the source, and matches the declared checksums.
 func adopt(source *Source, destination Destination, policy Policy) Status {
 	if source == nil {
 		return NeedsSource
@@ -281,19 +277,17 @@ func adopt(source *Source, destination Destination, policy Policy) Status {
 
 // compareVersions compares the version that was fetched with the one that the source has now.
 func compareVersions(fetched, source *Source) Status {
-	// The destination was downloaded from one URL, and the request now names or is redirected to another, as
-	// when "latest" points to a new release. Entity tags and dates compare only versions of one URL, and two
-	// files can have the same by chance. Without this check the old release would count as current.
-	// TestCompare shows this, in the cases "other request" and "other final URL".
+	// The request names or redirects to a different URL than before, as when "latest" points to a new release. ETags
+	// and dates are comparable only for the same URL, since two files can share them by chance. Without this check, the
+	// old release could count as current. See "other request" and "other final URL" in TestCompare.
 	if differ(fetched.Requested, source.Requested) || differ(fetched.URL, source.URL) {
 		return Different
 	}
 	was := fetched.Validator.Version(fetched.Size)
 	now := source.Validator.Version(source.Size)
-	// The server sent an entity tag with the download, and sends none now, so only the dates are compared. A
-	// date must be much older than a tag before it is reliable. With the old tag left in place, Stable would
-	// apply the rule for tags, and a file that was rewritten within the precision of its date could count as
-	// unchanged. TestCompare shows this, in the case "fresh date, tag no longer reported".
+	// If the server stopped sending an ETag, only the dates are compared. Clear the old ETag so that Stable applies its
+	// stricter age rule for dates. Otherwise a file rewritten within the precision of its date could count as
+	// unchanged. See "fresh date, tag no longer reported" in TestCompare.
 	if now.ETag == "" {
 		was.ETag = ""
 	}
@@ -302,16 +296,14 @@ func compareVersions(fetched, source *Source) Status {
 		return Different
 	case match == content.Incomparable:
 		return Unproven
-	// The versions are equal, but that is a proof only if the file was not brand new at its download. nginx
-	// and Apache derive the tag from the size and the time, so a file that is rewritten within the same
-	// second can keep both tag and date. Without this condition the first content would count as current
-	// forever. TestCompare shows this, in the case "fresh date, tag made of it".
+	// Equal versions are conclusive only if the file was not brand new when it was downloaded. nginx and Apache derive
+	// the ETag from the size and time, so a file rewritten within the same second can keep both ETag and date, and the
+	// stale copy would count as current forever. See "fresh date, tag made of it" in TestCompare.
 	case was.Stable(place.SchemeOf(source.Requested)):
 		return Unchanged
-	// Some servers send the time of each response as Last-Modified, so their files always look brand new.
-	// Here the date has advanced while the tag has stayed the same. The tag is therefore not derived from the
-	// date, and can be trusted. Without this case, such a file would be downloaded again every time.
-	// TestCompare shows this, in the case "date of each response, strong tag".
+	// Some servers send the response time as Last-Modified, so their files always look brand new and would be
+	// downloaded every time. If the date advanced but the ETag did not change, the ETag is not derived from the date
+	// and can be trusted. See "date of each response, strong tag" in TestCompare.
 	case was.ETag != "" && now.ModTime.After(was.ModTime):
 		return Unchanged
 	}
@@ -333,7 +325,7 @@ func compareContent(destination Destination, remembered *Remembered, policy Poli
 	return compareChecksums(policy.Checksums, slices.Concat(destination.Checksums, remembered.Checksums))
 }
 
-// compareTouched judges a destination that may have been changed or replaced.
+// compareTouched checks a destination that may have been changed or replaced.
 func compareTouched(destination Destination, remembered *Remembered, policy Policy) Status {
 	crc := remembered.crc64()
 	switch {
@@ -353,8 +345,8 @@ func compareTouched(destination Destination, remembered *Remembered, policy Poli
 	return Different
 }
 
-// contradicts reports whether a download cannot have given its file this modification time. It sets a time during
-// the download, or that of the source. A zero time contradicts nothing.
+// contradicts reports whether the download could not have set this modification time. A download sets either the
+// source's time or a time while it ran. It returns false for a zero time.
 func (r *Remembered) contradicts(modified time.Time) bool {
 	if modified.IsZero() || modified.Unix() == r.Validator.Modified().Unix() {
 		return false
@@ -362,22 +354,21 @@ func (r *Remembered) contradicts(modified time.Time) bool {
 	return modified.Before(r.Created.Add(-clockTolerance)) || modified.After(r.Finished)
 }
 
-// clockTolerance is how far the clock of a server may be from that of the node.
+// clockTolerance is the allowed clock skew between a server and the node.
 const clockTolerance = 2 * time.Second
 
-// HasSet reports whether the upload, which ended at finished, may have given a file its modification time.
-// That is the time of the upload's source or, on a server that cannot set times, a time during the upload.
+// HasSet reports whether the upload, which ended at finished, could have set the modification time modified. An upload
+// sets either its source's time or, on a server that cannot set times, a time while it ran.
 func (u *Upload) HasSet(modified, finished time.Time) bool {
 	during := modified.After(u.Created.Add(-clockTolerance)) && modified.Before(finished.Add(clockTolerance))
 	return during || modified.Unix() == u.Modified.Unix()
 }
 
-// untouched reports whether nothing has happened to the destination since it was published.
+// untouched reports whether the destination is unchanged since it was published.
 func untouched(destination Destination, remembered *Remembered) bool {
-	// A file was uploaded, and someone may since have replaced it with another of the same size and time. A
-	// server keeps no token of the upload, so the comparisons below would find two empty tokens equal, and
-	// the other file would count as current. An uploaded file is therefore always checked further, if
-	// possible by its checksum. TestCompare shows this, in the case "upload with other content".
+	// An uploaded file may have been replaced by another with the same size and time. Servers store no upload token, so
+	// the comparison below would match two empty tokens. Always check an uploaded file further, by checksum if
+	// possible. See "upload with other content" in TestCompare.
 	if remembered.Upload != nil {
 		return false
 	}

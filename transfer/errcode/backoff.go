@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/backoff"
 )
 
-// Limits of the backoff.
+// Backoff limits.
 const (
 	firstBackoff = time.Second
 	maxBackoff   = 5 * time.Minute

@@ -1,6 +1,6 @@
 package errcode
 
-// IsResponse reports whether an error is about what a web server has responded.
+// IsResponse reports whether the error describes an HTTP server's response.
 func (e *Error) IsResponse() bool {
 	switch e.Code {
 	case WebPage, RedirectMany, RedirectBody, Downgrade:
@@ -11,7 +11,8 @@ func (e *Error) IsResponse() bool {
 	return false
 }
 
-// MayConcernOneFile reports whether an error is a response that says nothing about the other files of its server.
+// MayConcernOneFile reports whether the error is a response that may be specific to one file rather than affect the
+// whole server.
 func (e *Error) MayConcernOneFile() bool {
 	const tooManyRequests, badGateway, unavailable, gatewayTimeout, loginRequired = 429, 502, 503, 504, 511
 	switch e.Status {

@@ -7,19 +7,19 @@ type Code string
 // Class determines how a transfer handles an error.
 type Class int
 
-// The classes.
+// Error classes.
 const (
-	// Permanent: a retry cannot help; the next mirror may.
+	// Permanent errors cannot be fixed by retrying, but another mirror may work.
 	Permanent Class = iota
-	// Transient: the same request may work later.
+	// Transient errors may go away if the same request is retried later.
 	Transient
-	// Restart: the stored bytes cannot be used; start again at byte 0.
+	// Restart errors invalidate the stored bytes, so the transfer starts again at byte 0.
 	Restart
-	// Refused: the request itself is invalid; nothing was done.
+	// Refused errors indicate an invalid request that had no effect.
 	Refused
 )
 
-// The codes.
+// Error codes.
 const (
 	URLEmpty      Code = "url.empty"
 	URLScheme     Code = "url.scheme"
@@ -246,10 +246,10 @@ const (
 	Internal    Code = "internal.error"
 )
 
-// LostInCopy explains the warning [NotRenamed].
+// LostInCopy is the explanation for the [NotRenamed] warning.
 const LostInCopy = "copying does not preserve ownership, hard links, extended attributes or all permission bits"
 
-// LeftProbe explains the warning [ProbeLeft] for the file at a location.
+// LeftProbe returns the [ProbeLeft] warning message for the file at location.
 func LeftProbe(location string) string {
 	return "temporary file " + location + " could not be removed after checking whether source and destination are the same"
 }

@@ -8,12 +8,12 @@ type Info struct {
 	Class Class
 	// WebStatus is the WebErrorStatus name, unless an HTTP status gives a more specific name.
 	WebStatus string
-	// Exit is the exit code of a command that ends with this error.
+	// Exit is the exit code of a command that fails with this error.
 	Exit int
 	// HTTP is the status with which the API responds.
 	HTTP int
-	// Advice tells the user what to do after the operation has failed permanently. It must fit
-	// every error with this code; see [Code.AdviceFor].
+	// Advice is the hint shown to the user after a permanent failure. It must apply to every error with this code; see
+	// [Code.AdviceFor].
 	Advice string
 }
 
@@ -31,10 +31,9 @@ func (c Code) Info() Info {
 	return info
 }
 
-// AdviceFor returns the advice to print below a message with this code, or "" if there is none. If
-// the message has its own advice after a semicolon, that advice takes precedence; advice that fits
-// only one case belongs there. An invalid request needs no advice, because its message states the
-// rule. A refusal by a server has no advice, because its causes vary too much.
+// AdviceFor returns the hint to print below a message with this code, or "" if there is none. A case-specific hint
+// belongs in the message, after a semicolon, and takes precedence. Invalid requests get no hint, because the message
+// states the rule. Neither does http.status, because its causes vary too much.
 func (c Code) AdviceFor(message string) string {
 	if info := c.Info(); info.Exit != exitUsage && c != Status && !HasAdvice(message) {
 		return info.Advice
@@ -42,10 +41,10 @@ func (c Code) AdviceFor(message string) string {
 	return ""
 }
 
-// Class returns what an error means for the transfer.
+// Class returns the code's retry class.
 func (c Code) Class() Class { return c.Info().Class }
 
-// Retryable reports whether the same request may work later.
+// Retryable reports whether the same request may succeed later.
 func (c Code) Retryable() bool { return c.Class().temporary() }
 
 // String returns the name that the documentation uses for the class.

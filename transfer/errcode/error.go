@@ -6,19 +6,18 @@ import (
 	"time"
 )
 
-// Error is a failure that users see. It has a stable code, and [Code.Class] alone decides whether
-// that code is retried.
+// Error is a user-facing error with a stable code. [Code.Class] alone determines whether it is retried.
 type Error struct {
 	Code   Code
 	Reason Reason
 	// Op is the operation, and Subject is its object, such as a host, a path or a field's value.
 	// Neither ever holds a secret. Op is only for logs, so no decision depends on it.
 	Op, Subject string
-	// Noun says what Subject is, such as "transfer", if the reason concerns a record.
+	// Noun is the type of Subject, such as "transfer", if the reason concerns a record.
 	Noun string
 	// Field is the request field concerned, for validation errors.
 	Field string
-	// Message says what happened. Advice for this case may follow after a semicolon.
+	// Message describes the error. A case-specific hint may follow after a semicolon.
 	Message string
 	// Status is the HTTP status that caused the error, or 0.
 	Status int
@@ -50,8 +49,8 @@ func (e *Error) Text() string {
 	return e.Message + " [" + string(e.Code) + "]"
 }
 
-// Attribute makes e an error of the operation op. The reason that e had in another operation no longer applies,
-// except for public ones, and those without which a long-retry job would not wait.
+// Attribute sets e's operation to op. It clears the reason, which applied to the previous operation, unless the reason
+// is public or a long-retry job needs it to keep retrying.
 func (e *Error) Attribute(op string) {
 	e.Op = op
 	if !e.Reason.ConcernsLogin() && e.Reason != Unproved && e.Reason != NoRoute && !e.Reason.Public() {
@@ -62,16 +61,16 @@ func (e *Error) Attribute(op string) {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// Is matches errors of the same code.
+// Is reports whether target is an *Error with the same code.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
 	return ok && t.Code == e.Code
 }
 
-// Errorf makes an Error with a formatted message.
+// Errorf returns an Error with a formatted message.
 func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
-// Has reports whether err is or wraps an error with a code.
+// Has reports whether err is or wraps an Error with the given code.
 func Has(err error, code Code) bool { return err != nil && errors.Is(err, &Error{Code: code}) }

@@ -1,49 +1,51 @@
 package errcode
 
-// Reason tells apart errors of one code that godwit itself handles differently. Most errors have none. A reason
-// takes the place of the operation in logs and records; see [Error.Operation].
+// Reason distinguishes errors that share a code but that godwit handles differently. Most errors have none. In logs and
+// records, the reason replaces the operation; see [Error.Operation].
 type Reason string
 
-// The reasons. Records have these values, so they never change.
+// Internal reasons. These values are persisted in records and must not change.
 const (
-	// AtSource is the reason of an error that an upload has met at its source.
+	// AtSource indicates that an upload failed while reading its source.
 	AtSource Reason = "read source"
-	// PathTaken means that a store has a folder where a file should be, or the reverse.
+	// PathTaken indicates that a store has a folder where a file should be, or vice versa.
 	PathTaken Reason = "take path"
-	// InTheWay means that a sync cannot write a file while another name exists at the destination.
+	// InTheWay indicates that a sync cannot write a file because a conflicting name exists at the destination.
 	InTheWay Reason = "make room"
-	// Misnamed means that one place of a sync cannot have the name of a file.
+	// Misnamed indicates that a file's name is not valid on one side of a sync.
 	Misnamed Reason = "name"
-	// Lapsed means that a store refuses requests until the credentials are renewed, or the clock is corrected.
+	// Lapsed indicates that a store rejects requests until the credentials are renewed or the clock is corrected.
 	Lapsed Reason = "renew login"
-	// MaybeLapsed is like Lapsed, but the credentials may also have been wrong from the start. The backend cannot tell
-	// after a restart, so the job decides; see [RetryPolicy.Underway].
+	// MaybeLapsed is like Lapsed, but the credentials may never have been valid. After a restart the backend cannot
+	// distinguish the two cases, so the job decides; see [RetryPolicy.Underway].
 	MaybeLapsed Reason = "check login"
-	// NoRoute means that a host is unreachable although this machine has a network. Its router may have lost the uplink.
+	// NoRoute indicates that a host is unreachable although this machine has a network, for example because the router
+	// lost its uplink.
 	NoRoute Reason = "find route"
-	// Unproved means that a response is not what its server would send, and that no certificate proves who has sent it.
+	// Unproved indicates an unexpected response whose sender was not authenticated by a certificate, such as a captive
+	// portal.
 	Unproved Reason = "pass portal"
-	// HeldByGroup means that a transfer cannot be deleted, because the task of its completion group needs the record.
+	// HeldByGroup indicates that a transfer cannot be deleted because its completion group's task needs the record.
 	HeldByGroup Reason = "keep member"
 )
 
-// The reasons that the API shows. Clients decide by them, so they never change either.
+// Reasons exposed by the API. Clients depend on these values, so they must not change either.
 const (
-	// PasswordRefused means that an SFTP server needs a password, or rejected the one it got.
+	// PasswordRefused indicates that an SFTP server requires a password or rejected the one given.
 	PasswordRefused Reason = "password_refused"
-	// AtJumpHost means that the error occurred at an SSH jump host, which never gets the password.
+	// AtJumpHost indicates that the error occurred at an SSH jump host, which is never sent the password.
 	AtJumpHost Reason = "jump_host"
-	// NoRetry means that a failed completion group cannot be retried.
+	// NoRetry indicates that a failed completion group cannot be retried.
 	NoRetry Reason = "no_retry"
-	// UnknownField means that a JSON request has a field that this version lacks.
+	// UnknownField indicates that a JSON request contains a field that this version does not support.
 	UnknownField Reason = "unknown_field"
-	// ContentChanged means that the result of a completed transfer has its size, but other content.
+	// ContentChanged indicates that a completed transfer's result still has the same size but different content.
 	ContentChanged Reason = "content_changed"
-	// UnknownHost means that a bucket is unavailable because the host name of its endpoint does not exist.
+	// UnknownHost indicates that a bucket is unavailable because its endpoint's host name does not exist.
 	UnknownHost Reason = "unknown_host"
 )
 
-// Public reports whether the API shows the reason.
+// Public reports whether the reason is exposed by the API.
 func (r Reason) Public() bool {
 	switch r {
 	case PasswordRefused, AtJumpHost, NoRetry, UnknownField, ContentChanged, UnknownHost:
@@ -52,16 +54,16 @@ func (r Reason) Public() bool {
 	return false
 }
 
-// The reasons for which a record was set aside. [Error.Noun] says what the record describes.
+// Reasons why a record could not be loaded and was set aside. [Error.Noun] is the record's type.
 const (
-	// RecordUnserved means that the state store serves other records, but not this one.
+	// RecordUnserved indicates that the state store returns other records but fails for this one.
 	RecordUnserved Reason = "record unserved"
-	// RecordUnreadable covers all other causes, such as damage or a missing key.
+	// RecordUnreadable covers all other causes, such as corruption or a missing key.
 	RecordUnreadable Reason = "record unreadable"
 )
 
 // ConcernsLogin reports whether the reason is [Lapsed] or [MaybeLapsed].
 func (r Reason) ConcernsLogin() bool { return r == Lapsed || r == MaybeLapsed }
 
-// ConcernsRecord reports whether a record was set aside for this reason.
+// ConcernsRecord reports whether the reason is [RecordUnserved] or [RecordUnreadable].
 func (r Reason) ConcernsRecord() bool { return r == RecordUnserved || r == RecordUnreadable }

@@ -6,42 +6,44 @@ import (
 	"godwit/transfer/backoff"
 )
 
-// RetryPolicy is the rule that says how long a transfer or a sync keeps trying.
+// RetryPolicy determines how long a transfer or sync keeps retrying.
 type RetryPolicy struct {
-	// Retries is how many quick attempts may follow the first.
+	// Retries is the number of regular retries after the first attempt.
 	Retries int
-	// For is how long failures that [RetryPolicy.Outlasts] may go on without progress. With 0, only Retries counts.
+	// For is how long errors covered by [RetryPolicy.Outlasts] are retried without progress. If it is 0, only Retries
+	// applies.
 	For time.Duration
-	// Interceptable means that no certificate proves who responds, so a page or a redirect may be a portal's.
+	// Interceptable is set if the server is not authenticated by a certificate, so that a page or redirect may come
+	// from a captive portal.
 	Interceptable bool
-	// Underway means that the job is past its first attempt: it waited, or it copied something. Only such a job waits
-	// after [MaybeLapsed]. Any other job fails at once, so that its user sees a mistake in the credentials.
+	// Underway is set if the job is past its first attempt: it was delayed or has copied something. Only such a job
+	// keeps retrying after [MaybeLapsed]. Other jobs fail immediately, so that the user notices wrong credentials.
 	Underway bool
 }
 
-// Streak describes the failures of some work since its last progress.
+// Streak describes a job's consecutive failures since it last made progress.
 type Streak struct {
-	// Failures counts them. Since is the time of the first, and Err the error of the last.
+	// Failures is the number of failures, Since is the time of the first, and Err is the most recent error.
 	Failures int
 	Since    time.Time
 	Err      *Error
 }
 
-// Step is what work does after a failure.
+// Step is the action that a job takes after a failure.
 type Step int
 
-// The steps.
+// Step values.
 const (
-	// GiveUp fails the work.
+	// GiveUp fails the job.
 	GiveUp Step = iota
-	// TryAgain is one of the usual quick attempts.
+	// TryAgain schedules a regular retry.
 	TryAgain
-	// KeepWaiting is like TryAgain, but the work would have failed without patience, so it needs attention.
+	// KeepWaiting is like TryAgain, but the job would have failed without long retry, so it needs attention.
 	KeepWaiting
 )
 
-// Next returns the step after a failure at the time now, and the delay before the next attempt. The argument random
-// is uniform in [0,1).
+// Next returns the step to take after a failure at time now, and the delay before the next attempt. random must be
+// uniform in [0,1).
 func (p RetryPolicy) Next(s Streak, now time.Time, random float64) (Step, time.Duration) {
 	away := now.Sub(s.Since)
 	quick := Retry(s.Err.Code.Class(), s.Failures, p.Retries)
@@ -56,23 +58,25 @@ func (p RetryPolicy) Next(s Streak, now time.Time, random float64) (Step, time.D
 		delay = LaterPause
 	}
 	delay = max(min(delay, LongestPause(away), p.For-away), s.Err.RetryAfter)
-	// A long-retry job has shorter delays, so it uses up its retries before other work would have failed.
-	// Work that takes turns with other work has fewer attempts, and may never use them up.
+	// A long-retry job has shorter delays, so it exhausts its retries before a regular job would have failed. A job
+	// that takes turns with other jobs makes fewer attempts and may never exhaust them. Check the elapsed time as well
+	// as the count.
 	if (quick && away < LaterPause) || (s.Err.Code.Retryable() && away < usualTime(p.Retries)) {
 		return TryAgain, delay
 	}
 	return KeepWaiting, delay
 }
 
-// The pauses leave some time for the attempt, so that work ends within one minute or ten minutes of a return.
+// These delays leave time for the attempt itself, so that a job finishes within one minute of a server's recovery
+// during the first hour, and within ten minutes after that.
 const (
 	firstHour  = time.Hour
 	earlyPause = 50 * time.Second
-	// LaterPause is the time between two attempts after the first hour.
+	// LaterPause is the delay between attempts after the first hour.
 	LaterPause = 9 * time.Minute
 )
 
-// LongestPause returns the longest time between two attempts of a long-retry job whose other side has been away so long.
+// LongestPause returns the maximum delay between a long-retry job's attempts, given how long the outage has lasted.
 func LongestPause(away time.Duration) time.Duration {
 	if away < firstHour {
 		return earlyPause
@@ -80,7 +84,7 @@ func LongestPause(away time.Duration) time.Duration {
 	return LaterPause
 }
 
-// usualTime returns how long the delays of so many retries take on average without patience.
+// usualTime returns the average total backoff for the given number of retries without long retry.
 func usualTime(retries int) (total time.Duration) {
 	for n := range retries {
 		total += backoff.Delay(firstBackoff, maxBackoff, n+1) / 2
@@ -88,7 +92,7 @@ func usualTime(retries int) (total time.Duration) {
 	return total
 }
 
-// Outlasts reports whether a long-retry job waits for the end of an error.
+// Outlasts reports whether err is covered by long retry, so that the job waits for it to clear.
 func (p RetryPolicy) Outlasts(err *Error) bool {
 	if err.Reason == MaybeLapsed && !p.Underway {
 		return false
@@ -96,13 +100,14 @@ func (p RetryPolicy) Outlasts(err *Error) bool {
 	return p.For != 0 && (err.IsOutage() || (p.Interceptable && err.MayBePortal()))
 }
 
-// Accepts reports whether a new long-retry job is accepted despite an error. After a lapsed login it is not, because the
-// user is still there to log in again.
+// Accepts reports whether a new long-retry job is accepted despite err. It is not if the credentials expired, because
+// the user is still present and can log in again.
 func (p RetryPolicy) Accepts(err *Error) bool { return p.Outlasts(err) && !err.Reason.ConcernsLogin() }
 
-// IsOutage reports whether a network, a portal, a server that is away, a missing disk or a lapsed login can cause an
-// error. A refused login is not among these: repeating it can lock an account. An unknown name is, because the names
-// of a VPN vanish with it, and nothing tells that from a typing mistake.
+// IsOutage reports whether the error could be caused by a network failure, a captive portal, an unavailable server, a
+// missing disk or expired credentials. Rejected logins are excluded, because retrying can lock the account. Unknown
+// host names are included, because names on a VPN stop resolving when it disconnects, which is indistinguishable from a
+// typo.
 func (e *Error) IsOutage() bool {
 	const loginRequired = 511
 	switch e.Code {
@@ -113,7 +118,8 @@ func (e *Error) IsOutage() bool {
 	return (e.Status == loginRequired && !e.MayBePortal()) || e.Reason.ConcernsLogin() || e.Reason == Unproved
 }
 
-// MayBePortal reports whether an error is about a page or a redirect in place of the expected response.
+// MayBePortal reports whether the error could be caused by a captive portal that sent a page or redirect instead of the
+// expected response.
 func (e *Error) MayBePortal() bool {
 	switch e.Code {
 	case WebPage, ListFailed, RedirectMany, RedirectBody, Downgrade:

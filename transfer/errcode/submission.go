@@ -2,17 +2,18 @@ package errcode
 
 const overwriteAdvice = "to overwrite it anyway, run the command again"
 
-// NewerDestination returns the error of a delayed job for a file that it does not replace.
+// NewerDestination returns the error for a delayed job that does not overwrite a file because it changed after
+// submission.
 func NewerDestination() *Error {
 	return Errorf(DestChanged, "not overwritten: the destination changed after the job was submitted; "+overwriteAdvice)
 }
 
-// NewerStatus is like [NewerDestination], for a local file of which only the status change time is newer.
+// NewerStatus is like [NewerDestination] but for a local file where only the ctime is newer.
 func NewerStatus() *Error {
 	return Errorf(DestChanged, "not overwritten: the destination was replaced, or its mode or links changed, after the job was submitted; "+overwriteAdvice)
 }
 
-// NewerSource returns the error of a delayed move for a file that it skips.
+// NewerSource returns the error for a delayed move that skips a file because it changed after submission.
 func NewerSource() *Error {
 	return Errorf(SourceChanged, "not moved: the source was modified after the move was submitted; to move it, run the command again")
 }

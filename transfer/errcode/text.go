@@ -7,22 +7,22 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// Records have no fields for the reason and the advice of an error, and released versions read both
-// from its text. This file writes that text, and is the only one that takes it apart.
+// Records have no fields for an error's reason and hint, and released versions parse both from the error's text. This
+// file formats that text and is the only place that parses it.
 
 const (
-	// adviceMark stands between what has happened and what to do.
+	// adviceMark separates an error's description from its hint.
 	adviceMark = "; "
-	// sourceMark begins the message of an error that could be mistaken for one of the destination.
+	// sourceMark prefixes the message of a source error that could be mistaken for a destination error.
 	sourceMark = "source: "
-	// recordOp begins the operation of an error whose reason concerns a record.
+	// recordOp prefixes the operation of an error whose reason concerns a record.
 	recordOp = "read the record of "
 )
 
-// UnservedText is part of the message of an error with the reason [RecordUnserved].
+// UnservedText appears in the message of every [RecordUnserved] error.
 const UnservedText = "the state store serves other records, but not this one"
 
-// Operation returns the operation as logs and records have it, which also stands for the reason.
+// Operation returns the operation as written to logs and records, where it also encodes the reason.
 func (e *Error) Operation() string {
 	if e.Reason.ConcernsRecord() {
 		return recordOp + e.Noun
@@ -30,8 +30,8 @@ func (e *Error) Operation() string {
 	return cmp.Or(string(e.Reason), e.Op)
 }
 
-// FromStored returns an error that was read from a record or a page, with its reason. The field Op of stored
-// has what [Error.Operation] has returned.
+// FromStored restores the reason of an error that was read from a record or page. stored.Op must hold the value
+// returned by [Error.Operation].
 func FromStored(stored Error) *Error {
 	e := stored
 	switch reason := Reason(stored.Op); reason {
@@ -50,10 +50,10 @@ func FromStored(stored Error) *Error {
 	return &e
 }
 
-// HasAdvice reports whether a message says what to do: "what happened; what to do".
+// HasAdvice reports whether a message includes a hint, as in "what happened; what to do".
 func HasAdvice(message string) bool { return WithoutAdvice(message) != message }
 
-// WithoutAdvice returns the part of a message that says what has happened.
+// WithoutAdvice returns the message without its hint.
 func WithoutAdvice(message string) string {
 	for _, at := range semicolon().FindAllStringIndex(message, -1) {
 		if message[at[0]:at[1]] == adviceMark {
@@ -63,11 +63,11 @@ func WithoutAdvice(message string) string {
 	return message
 }
 
-// semicolon matches adviceMark, together with the next word if that continues a name such as "Smith; Jones.txt"
-// or "a; b.txt". No advice begins with a capitalized word, a word that is not ASCII, or a file name.
+// semicolon matches adviceMark, plus the next word if that word continues a name such as "Smith; Jones.txt" or "a;
+// b.txt". A hint never starts with a capitalized word, a non-ASCII word or a file name.
 var semicolon = lazyregexp.New(adviceMark + `([A-Z][a-z]{2}|\w*[^[:ascii:]]|[\w-]+[./]\w)?`)
 
-// WithoutNames removes the elements of paths from a message if [HasAdvice] could mistake them for advice.
+// WithoutNames removes from message any elements of paths that [HasAdvice] could mistake for a hint.
 func WithoutNames(message string, paths ...string) string {
 	for name := range strings.SplitSeq(strings.Join(paths, "/"), "/") {
 		if strings.Contains(name, adviceMark) {
@@ -77,7 +77,7 @@ func WithoutNames(message string, paths ...string) string {
 	return message
 }
 
-// AboutSource returns a message that says that it concerns the source.
+// AboutSource adds a prefix to message that marks it as a source error.
 func AboutSource(message string) string { return sourceMark + message }
 
 // IsAboutSource reports whether a message comes from [AboutSource].

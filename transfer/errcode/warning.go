@@ -1,6 +1,6 @@
 package errcode
 
-// IsContentWarning reports whether a warning with this code means that the result may have wrong or too few bytes.
+// IsContentWarning reports whether a warning with this code indicates that the result may be corrupt or incomplete.
 func (c Code) IsContentWarning() bool {
 	return c.DisprovesContent() || c == MaybePage || c == Protocol || c == WrongSize
 }

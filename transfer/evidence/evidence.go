@@ -22,17 +22,17 @@ import (
 	"godwit/transfer/place"
 )
 
-// Strength is how reliable the evidence for a verdict must be. Evidence of one strength also satisfies the
-// strengths before it.
+// Strength specifies how reliable the evidence for a result must be. Evidence of one strength also satisfies all lower
+// strengths.
 type Strength int
 
-// The strengths.
+// Strength values, weakest first.
 const (
-	// Likely is the weakest strength. Besides what Proof accepts, it accepts checksums that a writer has
-	// stored with a file, and equal modification times if [Question.Now] is set.
+	// Likely is the weakest strength. In addition to what Proof accepts, it accepts checksums that a writer stored with
+	// a file, and equal modification times if [Question.Now] is set.
 	Likely Strength = iota
-	// Proof needs the bytes of each file, or a checksum that its place has computed or verified. It allows
-	// the removal of a source.
+	// Proof requires each file's content, or a checksum that its disk, bucket or server computed or verified. It is
+	// sufficient for removing a source.
 	Proof
 	// Bytes reads both files, and compares their CRC-64.
 	Bytes
@@ -40,20 +40,18 @@ const (
 	Digest
 )
 
-// Origin says how far a checksum can be trusted. A lower value is more reliable.
+// Origin describes where a checksum came from. Lower values are more reliable.
 type Origin int
 
-// The origins. Only a computed checksum can show a difference.
+// Origin values. Only a computed checksum can prove that files differ.
 const (
-	// Computed means that godwit or the place has computed the checksum from the content.
+	// Computed is a checksum that godwit or the server computed from the content.
 	Computed Origin = iota
-	// Stored means that the place keeps the checksum, but any writer can set it, as with the MD5 of a blob in
-	// Azure.
+	// Stored is a checksum that the server stores but any writer can set, such as an Azure blob's MD5.
 	Stored
-	// Noted means that the uploader has put the checksum into the user metadata of an object.
+	// Noted is a checksum that the uploader put in an object's user metadata.
 	Noted
-	// Tag means that the entity tag of an object looks like a checksum. It need not be one, for example in an
-	// encrypted bucket.
+	// Tag is an ETag that looks like a checksum. It may not be one, for example in an encrypted bucket.
 	Tag
 )
 
@@ -63,28 +61,27 @@ type Sum struct {
 	Origin Origin
 }
 
-// File is what is known about one of two files.
+// File holds the known facts about one of the two files being compared.
 type File struct {
 	// Size is in bytes; negative if unknown.
 	Size int64
-	// Time has the modification time that a copy of the file gets, and the change time of a local file.
+	// Time holds the modification time that a copy of the file would get, and a local file's ctime.
 	Time content.Version
-	// Undated means that an object has no modification time in its metadata, so Time is that of its upload. A
-	// copy of the object gets that time. But if the object is itself a copy, its time says nothing about its
-	// source.
+	// Undated is set if an object has no modification time in its metadata, so Time is its upload time. A copy of the
+	// object gets that time, but if the object is itself a copy, the time says nothing about its source.
 	Undated bool
-	// Sums has the most reliable checksum first. Refuted has the checksums that the content was found not
-	// to have.
+	// Sums lists the checksums, most reliable first. Refuted lists the checksums that the content was found not to
+	// match.
 	Sums    []Sum
 	Refuted []content.Checksum
 
-	// Local means that reading the file is cheap.
+	// Local is set if reading the file is cheap.
 	Local bool
-	// Describable means that the place may have checksums, and has not been asked for them.
+	// Describable is set if the file may have stored checksums that have not been fetched yet.
 	Describable bool
-	// NoRead means that the file cannot be read.
+	// NoRead is set if the file cannot be read.
 	NoRead bool
-	// Read means that the file was read during this comparison.
+	// Read is set if the file was read during this comparison.
 	Read bool
 }
 
@@ -92,9 +89,9 @@ type File struct {
 // earlier slice.
 func (f *File) Add(sum content.Checksum, origin Origin) {
 	digits, _, _ := strings.Cut(sum.Digits, "-")
-	// Some S3 servers report an entity tag of zeros for every object whose checksum they lack. If that
-	// counted as a checksum, any two such objects of one size would be equal, and a sync would skip a file
-	// that differs. TestJudge shows this, in the case "tags of zeros".
+	// Some S3 servers report an all-zero ETag for every object without a known checksum. Treating that as a checksum
+	// would make any two such objects of the same size equal, and a sync would skip a file that differs. See "tags of
+	// zeros" in TestJudge.
 	if sum.Algorithm == "" || (origin == Tag && strings.Trim(digits, "0") == "") {
 		return
 	}
@@ -102,7 +99,7 @@ func (f *File) Add(sum content.Checksum, origin Origin) {
 	slices.SortStableFunc(f.Sums, func(a, b Sum) int { return int(a.Origin - b.Origin) })
 }
 
-// computed returns the computed checksum in an algorithm.
+// computed returns the file's computed checksum for the given algorithm.
 func (f *File) computed(algorithm string) (content.Checksum, bool) {
 	i := slices.IndexFunc(f.Sums, func(s Sum) bool { return s.Origin == Computed && s.Algorithm == algorithm })
 	if i < 0 {
@@ -111,54 +108,54 @@ func (f *File) computed(algorithm string) (content.Checksum, bool) {
 	return f.Sums[i].Checksum, true
 }
 
-// Budget limits what is read, for a caller that copies the file if the verdict is [Unknown].
+// Budget limits which files are read, for a caller that copies the file if the result is [Unknown].
 type Budget int
 
-// The budgets.
+// Budget values.
 const (
 	// ReadAnything reads both files if necessary.
 	ReadAnything Budget = iota
-	// ReadSource reads local files, and also a source on a server. It does not read that source if the copy
-	// was found not to have a checksum that the source reports.
+	// ReadSource reads local files and a remote source. It does not read the remote source if the copy was found not to
+	// match a checksum that the source reports.
 	ReadSource
 	// ReadLocal reads only local files.
 	ReadLocal
 )
 
-// Question asks whether a file is a copy of a source.
+// Question is a request to check whether a file is a copy of a source.
 type Question struct {
 	Need         Strength
 	Budget       Budget
 	Source, Copy File
-	// Now, if set, lets equal modification times count; see [TimeShowsCopy].
+	// Now, if set, allows equal modification times as evidence; see [TimeShowsCopy].
 	Now time.Time
-	// WithinStore means that godwit has written the copy from this source, and one store has both. Equal
-	// checksums then count whatever their origin, because that store has derived them.
+	// WithinStore is set if godwit made the copy from this source and both are in the same store. Equal checksums then
+	// count regardless of their origin, because that store derived both.
 	WithinStore bool
 }
 
-// Result is the answer to a [Question].
+// Result is the outcome of a comparison; see [Question].
 type Result int
 
-// The verdicts.
+// Result values.
 const (
-	// Unknown is the verdict while steps remain, and if a file would have to be read that has NoRead set or
-	// exceeds the budget.
+	// Unknown is the result while steps remain, or if a file would have to be read but has NoRead set or exceeds the
+	// budget.
 	Unknown Result = iota
 	Different
 	Equal
-	// EqualByTime means that only sizes and modification times were compared.
+	// EqualByTime indicates that only sizes and modification times were compared.
 	EqualByTime
 )
 
 // Action is a way to gather evidence.
 type Action int
 
-// The actions.
+// Action values.
 const (
-	// Done ends a comparison.
+	// Done indicates that the comparison is finished.
 	Done Action = iota
-	// Describe asks the place for the checksums and the time of a file.
+	// Describe fetches a file's checksums and modification time.
 	Describe
 	// Read reads a file, and computes its CRC-64.
 	Read
@@ -166,11 +163,11 @@ const (
 	Hash
 )
 
-// Step is a verdict, or the next action.
+// Step is either a result or the next action to take.
 type Step struct {
 	Result Result
 	Action Action
-	// OnCopy means that the action applies to the copy, and not to the source.
+	// OnCopy is set if the action applies to the copy rather than the source.
 	OnCopy bool
 	// Test, unless it is the zero value, is a checksum that Read must confirm or refute.
 	Test content.Checksum
@@ -179,36 +176,34 @@ type Step struct {
 // cargoTime is the Unix time of the files in a Rust crate.
 const cargoTime = 1153704088
 
-// IsPackageDate reports whether a time is a constant that a packaging tool gives to the files of every
-// release: 1970 in container images, 1980 in ZIP archives, 1985 in npm, or that of Rust crates.
+// IsPackageDate reports whether t is a fixed timestamp that a packaging tool assigns to the files of every release:
+// 1970 in container images, 1980 in ZIP archives, 1985 in npm, or the constant used in Rust crates.
 func IsPackageDate(t time.Time) bool {
 	return !t.IsZero() && (t.Year() < 1990 || t.Unix() == cargoTime)
 }
 
-// isPlaceholder reports whether a time may be a constant of a packaging tool. Besides those of
-// [IsPackageDate], tools choose a midnight in some time zone, such as 2010-01-01 in Bazel or 2020-02-02 in
-// Python wheels. If a real time is mistaken for a placeholder, the only cost is that the file is read.
+// isPlaceholder reports whether t may be a fixed timestamp set by a packaging tool. Besides the dates in
+// [IsPackageDate], tools use midnight in some time zone, such as 2010-01-01 in Bazel or 2020-02-02 in Python wheels. If
+// a real time is mistaken for a placeholder, the only cost is that the file is read.
 func isPlaceholder(t, now time.Time) bool {
 	const zoneStep = 15 * time.Minute
 	round := t.Truncate(zoneStep).Equal(t) && t.Before(now.AddDate(-1, 0, 0))
 	return round || IsPackageDate(t)
 }
 
-// IsUndated reports whether the times of a local file cannot tell it from another. A device without a clock gives the
-// files on all its cards the same date. On FAT that is also the change time, which elsewhere tells files apart.
+// IsUndated reports whether a local file's timestamps are placeholders that cannot distinguish it from another file. A
+// device without a clock gives the same date to the files on all its memory cards. On FAT that date is also the ctime,
+// which would otherwise distinguish them.
 func IsUndated(modified, changed, now time.Time) bool {
 	return !changed.IsZero() && isPlaceholder(changed, now) && isPlaceholder(modified, now)
 }
 
-// TimeShowsCopy reports whether one file seems to have got its modification time from the other, as a copy
-// does.
+// TimeShowsCopy reports whether one file's modification time appears to have been copied from the other.
 //
-// Different files can also have equal times: two releases of a package have the same placeholder time, and
-// two files that were written at the same moment have the same real time. If their sizes are equal too, a
-// sync would take one for a copy of the other, and never copy the new content. So a time does not count if it
-// is a placeholder, if it is shortly before now, or if it is still the status change time of both files,
-// which shows that nobody has set it. TestTimeShowsCopy shows this, in the cases "npm", "recent" and "written
-// in one tick".
+// Different files can have equal times too: two releases of a package share a placeholder time, and two files written
+// at the same moment share a real time. If their sizes were also equal, a sync would never copy the new content. A time
+// is therefore ignored if it is a placeholder, if it is very recent, or if it equals the ctime of both files, which
+// shows that it was never set explicitly. See "npm", "recent" and "written in one tick" in TestTimeShowsCopy.
 func TimeShowsCopy(a, b *content.Version, now time.Time) bool {
 	timeOnly := content.Version{ModTime: a.ModTime, Seen: now}
 	neverSet := a.Changed.Equal(a.ModTime) && b.Changed.Equal(b.ModTime)

@@ -8,20 +8,21 @@ import (
 )
 
 const (
-	// clockTolerance covers the two dates in whole seconds from which the age of a file on a server follows.
+	// clockTolerance allows for rounding: a remote file's age is computed from two timestamps with one-second
+	// precision.
 	clockTolerance = 2 * time.Second
 	// presumeAfter is the age at which a job with a retry period is presumed to be delayed.
 	presumeAfter = 3 * time.Second
 )
 
-// Submission is the submission of a job. Its permission to replace and remove files covers the files that existed then.
+// Submission records when a job was submitted. The job may replace and remove only the files that existed at that time.
 type Submission struct {
 	// Time is when the job was submitted, or last repeated.
 	Time time.Time `record:"time"`
 	// Delayed reports that the job was delayed by an outage, a pause or a crash. Other jobs do not check the times of
 	// files, which would cost a request for each.
 	Delayed bool `record:"waited"`
-	// presumed reports that Waited follows only from the age of the job.
+	// presumed is set if Delayed was inferred only from the job's age.
 	presumed bool
 }
 
@@ -30,8 +31,8 @@ func (o Submission) MayBeDelayed(retryFor time.Duration) bool {
 	return o.Delayed || (retryFor > 0 && !o.Time.IsZero())
 }
 
-// ForDestination returns the order that limits what a job may replace or delete. A queue, a full node or a busy host
-// delays a job without recording it, so a job with a retry period counts as delayed once it is a few seconds old.
+// ForDestination returns the submission that limits what a job may replace or delete. Delays caused by a queue, a full
+// node or a busy host are not recorded, so a job with a retry period counts as delayed once it is a few seconds old.
 func (o Submission) ForDestination(retryFor time.Duration, now time.Time) Submission {
 	if !o.Delayed && o.MayBeDelayed(retryFor) && now.Sub(o.Time) > presumeAfter {
 		o.Delayed = true
@@ -40,10 +41,10 @@ func (o Submission) ForDestination(retryFor time.Duration, now time.Time) Submis
 	return o
 }
 
-// Yields reports whether the job is delayed and the file was written after the job was submitted. The argument now is
-// when the version was received. Without a time there is no evidence, and the job proceeds.
+// Yields reports whether the job is delayed and the file was written after the job was submitted. now is when the
+// version was received. If the file has no timestamp, Yields returns false and the job proceeds.
 func (o Submission) Yields(file *content.Version, now time.Time) bool {
-	// The status change time also shows a copy that kept the modification time of its original.
+	// Prefer the ctime, which also reveals a copy that kept its original's modification time.
 	written := cmp.Or(file.Changed, file.ModTime)
 	if !o.Delayed || written.IsZero() {
 		return false
@@ -54,7 +55,7 @@ func (o Submission) Yields(file *content.Version, now time.Time) bool {
 	}
 	latest := now.Add(content.MaxAhead)
 	if file.Precision >= time.Second {
-		// The clock of a server may differ from ours by hours, but the age of its file is the same by both.
+		// The server's clock may differ from ours by hours, but the file's age is the same on both.
 		age := cmp.Or(file.Seen, now).Sub(written)
 		written = now.Add(-age - clockTolerance)
 		if o.presumed {
@@ -70,8 +71,8 @@ func (o Submission) YieldsByClock(modified time.Time, offset time.Duration, now 
 		t = t.Add(-clockTolerance)
 		return t.After(o.Time) && t.Before(now.Add(clockTolerance))
 	}
-	// A date that a client set follows that client's clock. East of UTC, such a date cannot be told from one that
-	// the server gave to a file a few hours earlier.
+	// A date set by a client follows that client's clock. East of UTC, such a date is indistinguishable from one that
+	// the server assigned a few hours earlier.
 	ambiguous := offset > 0 && offset < content.MaxAhead
 	return o.Delayed && (sinceOrder(modified.Add(-offset)) || (!ambiguous && sinceOrder(modified)))
 }

@@ -6,9 +6,9 @@ import (
 	"godwit/transfer/content"
 )
 
-// table has the kinds of evidence, the cheapest first. The first row that applies decides.
+// table lists the kinds of evidence, cheapest first. The first row that applies determines the step.
 var table = []struct {
-	// upTo is the greatest strength that the evidence has.
+	// upTo is the highest strength that the evidence satisfies.
 	upTo Strength
 	// apply returns the zero value if the row does not apply.
 	apply func(*Question) Step
@@ -24,7 +24,7 @@ var table = []struct {
 	{Digest, readBothFiles},
 }
 
-// Judge returns the verdict on a question, or the next action that is needed to reach one.
+// Judge returns the result for q, or the next action needed to reach one.
 func Judge(q *Question) Step {
 	for _, row := range table {
 		if q.Need > row.upTo {
@@ -64,26 +64,25 @@ func (q *Question) mayRead(f *File) bool {
 	case f.Local, q.Budget == ReadAnything:
 		return true
 	}
-	// If the copy lacks a checksum that the source reports, the files most likely differ. Downloading the
-	// source to make sure would cost as much as copying it, and the copy would then download it a second
-	// time. TestBudget shows this, in the case "tag refuted".
+	// If the copy does not match a checksum that the source reports, the files most likely differ. Downloading the
+	// source to confirm this would cost as much as copying it, and the copy would then download it again. See "tag
+	// refuted" in TestBudget.
 	return q.Budget == ReadSource && f == &q.Source && len(q.Copy.Refuted) == 0
 }
 
-// sums returns the checksums of a file that count for the question, the most reliable first.
+// sums returns the file's checksums that are acceptable for the question, most reliable first.
 func (q *Question) sums(f *File) []Sum {
 	return slices.DeleteFunc(slices.Clone(f.Sums), func(s Sum) bool {
 		switch s.Origin {
-		// Any writer can set such a checksum, so an object can carry the MD5 of content that it does not
-		// have. If the checksum counted as proof, a move would remove its source although the object differs.
-		// It counts only for the strength Likely, or with [Question.WithinStore]. TestJudge shows this, in
-		// the case "stored by a writer".
+		// Any writer can set a stored checksum, so it may not match the content. If it counted as proof, a move could
+		// remove its source although the object differs. It counts only for Likely or with [Question.WithinStore]. See
+		// "stored by a writer" in TestJudge.
 		case Stored:
 			return q.Need > Likely && !q.WithinStore
-		// An uploader has put an MD5 into the metadata, and another program has later changed the content and
-		// kept that metadata. If the stale MD5 counted, a sync would take the changed object for a copy and
-		// never repair it. Such a change gives the object another time, so the MD5 counts only if both files
-		// have the same time, and never as proof. TestJudge shows this, in the case "noted, other time".
+		// An MD5 in user metadata goes stale if another program changes the content but keeps the metadata. A sync
+		// would then treat the changed object as a copy and never repair it. Such a change updates the object's time,
+		// so the MD5 counts only if both files have the same time, and never as proof. See "noted, other time" in
+		// TestJudge.
 		case Noted:
 			return q.Need > Likely || !q.haveSameTime()
 		}
@@ -95,7 +94,7 @@ func (q *Question) haveSameTime() bool {
 	return q.Source.Time.SameTime(&q.Copy.Time) && !q.Copy.Undated
 }
 
-// compareSizes decides if the sizes are known and differ. Equal sizes decide nothing.
+// compareSizes returns Different if both sizes are known and differ. Equal sizes are inconclusive.
 func compareSizes(q *Question) Step {
 	if q.Source.Size >= 0 && q.Copy.Size >= 0 && q.Source.Size != q.Copy.Size {
 		return Step{Result: Different}
@@ -103,7 +102,7 @@ func compareSizes(q *Question) Step {
 	return Step{}
 }
 
-// compareComputedSums decides if both files have a computed checksum in one algorithm.
+// compareComputedSums returns a result if both files have a computed checksum in the same algorithm.
 func compareComputedSums(q *Question) Step {
 	for _, sum := range q.Source.Sums {
 		if other, ok := q.Copy.computed(sum.Algorithm); ok && sum.Origin == Computed {
@@ -113,9 +112,8 @@ func compareComputedSums(q *Question) Step {
 	return Step{}
 }
 
-// compareWithContent uses what is known about the content of one file. The files are equal if that content
-// has a checksum that is reported for the other file. They differ if it lacks a checksum that was computed
-// for the other file.
+// compareWithContent uses what is known about one file's content. The files are equal if that content matches a
+// checksum reported for the other file. They differ if it does not match a checksum computed for the other file.
 func compareWithContent(q *Question) Step {
 	for _, f := range q.files() {
 		for _, sum := range q.sums(q.other(f)) {
@@ -153,10 +151,10 @@ func describeFiles(q *Question) Step {
 // reliable pair in a common algorithm is compared. If that pair differs, a less reliable pair cannot make the
 // files equal.
 func compareReportedSums(q *Question) Step {
-	// Two objects report the same entity tag, and it looks like an MD5. But such a tag need not be a hash of
-	// the content, so two servers can give it to different objects. If equal tags counted as proof, a move
-	// could remove a source that has no copy. So for a proof one of the files is read, unless one store has
-	// made the copy and both tags. TestJudge shows this, in the case "equal tags".
+	// An ETag that looks like an MD5 need not be a hash of the content, so two servers can give the same ETag to
+	// different objects. If equal ETags counted as proof, a move could remove a source that has no copy. Proof
+	// therefore requires reading one file, unless the same store produced the copy and both ETags. See "equal tags" in
+	// TestJudge.
 	if q.Need > Likely && !q.WithinStore {
 		return Step{}
 	}
@@ -198,9 +196,8 @@ func (q *Question) test(f *File) Step {
 	best := sums[0].Checksum
 	_, compared := f.computed(best.Algorithm)
 	_, hasCRC := f.computed(content.CRC64)
-	// The test is skipped if this file's checksum in that algorithm is known already. It is also skipped if
-	// the file is on a server and its CRC-64 is known: reading the other file then costs the same as reading
-	// this one, and always leads to a verdict.
+	// Skip the test if this file's checksum in that algorithm is already known. Also skip it if the file is remote and
+	// its CRC-64 is known: reading the other file then costs the same and always gives a result.
 	if compared || (hasCRC && !f.Local && q.mayRead(q.other(f))) {
 		return Step{}
 	}
@@ -211,8 +208,8 @@ func (q *Question) test(f *File) Step {
 	return step
 }
 
-// compareTimes accepts equal sizes and modification times. It applies only if neither place reports a
-// checksum, because a checksum is better evidence.
+// compareTimes accepts equal sizes and modification times. It applies only if no checksum is reported for either file,
+// because a checksum is better evidence.
 func compareTimes(q *Question) Step {
 	lacksSums := func(f *File) bool { return len(q.sums(f)) == 0 || (f.Local && f.Read) }
 	unknown := lacksSums(&q.Source) && lacksSums(&q.Copy)
@@ -223,8 +220,8 @@ func compareTimes(q *Question) Step {
 	return Step{}
 }
 
-// readBothFiles is the last resort: it reads each file whose checksum is still needed, and compares the
-// checksums. If one of those files cannot be read, it reads neither, because no verdict could follow.
+// readBothFiles is the last resort: it reads each file whose checksum is still needed and compares the checksums. If
+// one of those files cannot be read, it reads neither, because no result would be possible.
 func readBothFiles(q *Question) Step {
 	algorithm := content.CRC64
 	action := Read

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxLimit is the largest limit of a group.
+// maxLimit is the maximum value of Spec.Limit.
 const maxLimit = 10_000
 
 // New returns the state of a group with a normalized spec.
@@ -52,7 +52,7 @@ func normalizeLimit(s *Spec) *errcode.Error {
 }
 
 // ApplyChange applies a user's change to a group. It returns the same errors as Normalize and
-// ApplyMove, and changes nothing if it fails. m must contain all members of the group, but may be
+// applyMove, and changes nothing if it fails. m must contain all members of the group, but may be
 // nil if c does not move a member.
 func ApplyChange(s State, m *Members, c Change, now time.Time) (State, *errcode.Error) {
 	changed := s

@@ -2,10 +2,10 @@ package group
 
 import "time"
 
-// Behavior is whether the members of a group run in parallel.
+// Behavior specifies whether a group's members run in parallel.
 type Behavior string
 
-// The behaviors. Parallel is the default.
+// Behavior values. Parallel is the default.
 const (
 	// Parallel runs up to Spec.Limit members at a time.
 	Parallel Behavior = "PARALLEL"
@@ -17,8 +17,7 @@ const (
 type Spec struct {
 	Name     string   `option:"name"`
 	Behavior Behavior `option:"behavior"`
-	// Limit is how many members run at a time; 0 for no limit. It is 1 when
-	// serialized.
+	// Limit is the maximum number of members that run at once, or 0 for no limit. It is 1 for a serialized group.
 	Limit int `option:"limit"`
 	// StrictOrder means that a member keeps its permit while it is paused or waits for a retry.
 	StrictOrder bool `option:"strict_order"`
@@ -28,12 +27,12 @@ type Spec struct {
 	Labels    map[string]string `option:"labels"`
 }
 
-// State is the recorded state of a group.
+// State is a group's persisted state.
 type State struct {
 	Spec   Spec `record:",inline"`
 	Paused bool `record:"paused"`
-	// Positions has the positions of members that were moved. Each is used instead of the member's
-	// creation time, in nanoseconds since 1970.
+	// Positions holds the positions of moved members, in Unix nanoseconds. A position replaces the member's creation
+	// time for ordering.
 	Positions map[string]int64 `record:"places"`
 	Created   time.Time        `record:"created"`
 	Updated   time.Time        `record:"updated"`
@@ -62,7 +61,7 @@ type Move struct {
 	Other string
 }
 
-// Change is a user's change of a group: nil fields do not change.
+// Change is a user's update to a group. Nil fields are left unchanged.
 type Change struct {
 	Behavior    *Behavior
 	Limit       *int

@@ -13,15 +13,15 @@ import (
 // Status is the status of a member in its group.
 type Status string
 
-// The statuses.
+// Status values.
 const (
-	// Waiting means that the member is ready to run.
+	// Waiting indicates that the member is ready to run.
 	Waiting Status = "WAITING"
-	// Delayed means that the member has had a failure and can run again at Member.NotBefore.
+	// Delayed indicates that the member's last attempt failed and that it can run again at Member.NotBefore.
 	Delayed Status = "DELAYED"
 	Running Status = "RUNNING"
 	Paused  Status = "PAUSED"
-	// Idle means that the member has not been started.
+	// Idle indicates that the member has not been started.
 	Idle Status = "IDLE"
 )
 
@@ -49,17 +49,16 @@ type entry struct {
 // Members is the set of a group's unfinished members. It is not safe for concurrent use.
 type Members struct {
 	byID map[string]*entry
-	// order lists the members by rank. Members that have no rank yet are missing until the method
-	// sort adds them.
+	// order lists the members by rank. Unranked members are omitted until sort adds them.
 	order    []*entry
 	unranked map[string]*entry
 	// permits holds the members that have a permit. delayed holds the members with the status Delayed.
 	permits, delayed map[string]*entry
-	// sorted: the ranks in order are up to date.
+	// sorted is set if the ranks in order are up to date.
 	sorted bool
 }
 
-// NewMembers makes an empty set.
+// NewMembers returns an empty set.
 func NewMembers() *Members {
 	return &Members{
 		byID:     map[string]*entry{},
@@ -107,8 +106,7 @@ func (m *Members) Remove(id string) {
 	delete(m.delayed, id)
 }
 
-// removeFromOrder closes the gap by shifting the entries before e, because most members end near
-// the front.
+// removeFromOrder removes e by shifting the entries before it, because most members finish near the front.
 func (m *Members) removeFromOrder(e *entry) {
 	if i, found := slices.BinarySearchFunc(m.order, e, byRank); found {
 		copy(m.order[1:], m.order[:i])

@@ -17,10 +17,10 @@ const maxPositions = 50_000
 // moved between them.
 const frontGap = int64(time.Second)
 
-// applyMove moves a member. m must contain all members of the group: any transfer that is not in m
-// is assumed to have ended, and its recorded position is dropped. ApplyMove fails with
-// transfer.not_found if the member is not in the group. It fails with members.invalid if Other is
-// not in the group or is the member itself, or if too many members were moved.
+// applyMove moves a member. m must contain all members of the group: any transfer that is not in m is assumed to have
+// finished, and its recorded position is dropped. applyMove fails with transfer.not_found if the member is not in the
+// group. It fails with members.invalid if Other is not in the group or is the member itself, or if too many members
+// were moved.
 func applyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Error) {
 	moved, member := m.byID[mv.ID]
 	if !member {
@@ -133,8 +133,8 @@ func ranksBetween(order []*entry, from, to int) []int64 {
 	return ranks
 }
 
-// penalty returns the difference between the rank of a moved member and its recorded position. The
-// values are part of the format of records.
+// penalty returns the difference between a moved member's rank and its recorded position. The values are part of the
+// record format.
 func penalty(e *entry) int64 {
 	switch e.Priority {
 	case request.PriorityHigh:

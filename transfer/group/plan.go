@@ -39,7 +39,7 @@ func (s Spec) slots(members int) int {
 	return s.Limit
 }
 
-// planner is the state of one call of Plan.
+// planner holds the working state for one call to Plan.
 type planner struct {
 	spec  Spec
 	now   time.Time

@@ -7,8 +7,7 @@ import (
 	"godwit/transfer/link"
 )
 
-// checkTimetable refuses schedules with rates, because a group's schedule only specifies when
-// members run.
+// checkTimetable rejects schedules with rates, because a group's schedule only specifies when members run.
 func checkTimetable(text string) *errcode.Error {
 	if text == "" {
 		return nil

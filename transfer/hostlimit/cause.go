@@ -4,19 +4,19 @@ import (
 	"slices"
 )
 
-// Cause is why work waits for a host. The values appear in the API and in metrics.
+// Cause is the reason that jobs are waiting for a host. The values appear in the API and in metrics.
 type Cause string
 
 const (
-	// ByConnections is the stated or the default limit on connections.
+	// ByConnections indicates the configured or default connection limit.
 	ByConnections Cause = "host-connections"
-	// ByRequestRate is the stated rate.
+	// ByRequestRate indicates the configured request rate limit.
 	ByRequestRate Cause = "request-rate"
-	// ByRefusals means that the host has refused requests, so that a higher setting would not help.
+	// ByRefusals indicates that the host rejected requests, so raising the limits would not help.
 	ByRefusals Cause = "refusals"
 )
 
-// Cause returns why work waits, or "" if none does.
+// Cause returns the reason that jobs are waiting, or "" if none are.
 func (s Status) Cause() Cause {
 	requestsWait := slices.ContainsFunc(s.Waiting, func(w Waiting) bool { return w.Requests > 0 })
 	switch {
@@ -30,7 +30,8 @@ func (s Status) Cause() Cause {
 	return ByConnections
 }
 
-// IsStricterThan reports whether some work waits for its own limits, which s describes, and not for those of its host.
+// IsStricterThan reports whether a job is blocked by its own limits, which s describes, rather than by its host's
+// limits.
 func (s Status) IsStricterThan(host Status) bool {
 	if !host.PausedUntil.IsZero() {
 		return false

@@ -3,36 +3,38 @@ package hostlimit
 import "time"
 
 const (
-	// periodServed is how many served requests make a measurement of a host's capacity.
+	// periodServed is the number of successful requests needed to measure a host's capacity.
 	periodServed = 8
-	// Cuts are futile if refusals go on below futileFraction of the capacity. Clients that share a limit take
-	// capacity from each other, so sharedFutileFraction applies if there are signs of that.
+	// Rate cuts are considered futile if rejections continue below futileFraction of the capacity. Clients that share a
+	// limit take capacity from each other, so sharedFutileFraction applies if the limit appears to be shared.
 	futileFraction       = 0.75
 	sharedFutileFraction = 0.4
-	// shareResponses is the number of responses over which the share of refusals is averaged.
+	// shareResponses is the number of responses over which the rejection ratio is averaged.
 	shareResponses = 64
-	// maxExcess is how many refusals beyond the tolerated share bring the cuts back.
+	// maxExcess is the number of rejections above the tolerated ratio after which rate cuts resume.
 	maxExcess = 5
 )
 
-// cutCheck finds out whether cutting the rate avoids refusals. It does not if, for example, one server behind a load
-// balancer is broken.
+// cutCheck detects whether cutting the request rate reduces rejections. It does not if, for example, one server behind
+// a load balancer is broken.
 //
-// Comparing shares of refusals is not enough: a host that allows 10 requests per second without a burst refuses half
-// of 11 and half of 19. cutCheck instead measures how fast the host serves requests after a refusal. Any burst is used
-// up by then, so a real limit is at least that high, and does not explain refusals at a lower rate.
+// Comparing rejection ratios is not enough: a host that allows 10 requests per second with no burst rejects half of
+// them at both 11 and 19 per second. Instead, cutCheck measures how fast the host serves requests after a rejection.
+// Any burst allowance is used up by then, so a real limit is at least that high and cannot explain rejections at a
+// lower rate.
 type cutCheck struct {
-	// began is when the refused request was sent that started the current measurement, or zero.
+	// began is the send time of the rejected request that started the current measurement, or zero.
 	began  time.Time
 	served float64
 	// capacity is the highest measurement, in requests per second.
 	capacity float64
-	// shared is the time of the last sign of a shared limit: another node was refused, or undoing cuts was wrong.
+	// shared is the last time the limit appeared to be shared: another node was rejected, or undoing the cuts proved
+	// wrong.
 	shared time.Time
-	// share is the moving average of the refusals among the last responses.
+	// share is the moving average of the rejection ratio over recent responses.
 	share, responses float64
-	// tolerated is 0 unless the cuts were undone. It is then the share of refusals that causes no cut, and excess
-	// counts the recent refusals beyond it.
+	// tolerated is the rejection ratio that triggers no cut, or 0 unless the cuts were undone. excess counts recent
+	// rejections above that ratio.
 	tolerated, excess float64
 }
 
@@ -48,11 +50,11 @@ func (c *cutCheck) add(o Outcome) {
 	c.excess = max(c.excess+refused-c.tolerated, 0)
 }
 
-// tolerates reports whether cuts were undone, and refusals have not become more frequent since.
+// tolerates reports whether the cuts were undone and rejections have not become more frequent since.
 func (c *cutCheck) tolerates() bool { return c.tolerated > 0 && c.excess <= maxExcess }
 
-// shouldUndo is called when the refusal e is about to cut the rate. It reports whether the earlier cuts were futile,
-// which they are too if broken files explain the refusals.
+// shouldUndo is called when the rejection e is about to cut the rate. It reports whether the earlier cuts were futile,
+// which includes the case that broken files explain the rejections.
 func (c *cutCheck) shouldUndo(e Event, rate float64, brokenFiles bool) bool {
 	switch {
 	case c.tolerated > 0: // the host has a limit after all
@@ -75,7 +77,7 @@ func (c *cutCheck) shouldUndo(e Event, rate float64, brokenFiles bool) bool {
 	if rate >= fraction*c.capacity && !brokenFiles {
 		return false
 	}
-	c.tolerated = 1 - decrease*(1-c.share) // until successes are a quarter rarer than now
+	c.tolerated = 1 - decrease*(1-c.share) // tolerate until the success ratio drops by a quarter
 	c.excess = 0
 	return true
 }

@@ -1,27 +1,27 @@
 package hostlimit
 
 const (
-	// A request that gets 403 under load is repeated trialRepeats times, or provenRepeats times at a server that
-	// has served such a repetition.
+	// A request that gets a 403 under load is retried trialRepeats times, or provenRepeats times if such a retry has
+	// succeeded on this server before.
 	trialRepeats  = 2
 	provenRepeats = 8
-	// After maxUpheld requests in a row have stayed forbidden, a 403 is believed at once.
+	// After maxUpheld consecutive requests stay forbidden despite retries, a 403 is treated as final.
 	maxUpheld = 8
 )
 
-// Denials is what a login has found out by repeating requests that got 403.
+// Denials tracks, for one login, the results of retrying requests that got a 403.
 type Denials struct {
-	// Lifted is set once a repetition was served. Upheld counts the requests that have stayed forbidden since.
+	// Lifted is set once a retry succeeds. Upheld counts the requests that stayed forbidden since then.
 	Lifted bool
 	Upheld int
 }
 
-// MayBeThrottling reports whether a 403 may be due to the login's connections in use, or to its requests per second.
+// MayBeThrottling reports whether a 403 may be caused by the login's open connections or its request rate.
 func (d Denials) MayBeThrottling(inUse int, rate float64) bool {
 	return d.Upheld < maxUpheld && (d.Lifted || inUse > 1 || rate >= burstRate)
 }
 
-// Repeats returns how often a request is repeated after such a 403.
+// Repeats returns how many times to retry a request after a 403 that may be throttling.
 func (d Denials) Repeats() int {
 	if d.Lifted {
 		return provenRepeats

@@ -7,102 +7,104 @@ import (
 )
 
 const (
-	// The connections of the first requests. Each response that is served adds one.
+	// Initial connection limits. Each successful response adds one connection.
 	firstServerConnections = 8
 	firstBucketConnections = BucketConnections
 
-	// Limits are lowered when refusalsToLower different requests were refused, and refusals are more than
-	// toleratedShare of the recent responses. So neither a broken file nor a rare failure slows the rest.
+	// Limits are lowered when refusalsToLower distinct requests were rejected and rejections exceed toleratedShare of
+	// recent responses. This keeps a broken file or a rare failure from slowing down other requests.
 	refusalsToLower = 3
 	toleratedShare  = 0.1
-	// burstRate is the rate of served requests, per second, from which a 403 may be due to that rate.
+	// burstRate is the rate of successful requests per second at or above which a 403 may be rate limiting.
 	burstRate = 5
 
-	// decrease is the factor that lowers limits. They recover by growthPerSecond, but by no more than
-	// growthPerRequest, which keeps refusals rare at a host that allows very few requests.
+	// decrease is the factor by which limits are lowered. They recover by growthPerSecond, capped at growthPerRequest,
+	// which keeps rejections rare on hosts that allow very few requests.
 	decrease         = 0.75
 	growthPerSecond  = 0.05
 	growthPerRequest = 0.007
 	// connectionGrowth is added for each round of requests that uses all connections.
 	connectionGrowth = 0.05
-	// The rate stays above cautiousRate while refusals may be due to broken files or an outage, and
-	// always above leastRate.
+	// The rate stays at or above cautiousRate while rejections may be caused by broken files or an outage, and never
+	// drops below leastRate.
 	cautiousRate = 5
 	leastRate    = 0.2
 
-	// stuckInterval is the time between the connections that are added while long requests hold all others.
+	// stuckInterval is how often a connection is added while long requests occupy all existing ones.
 	stuckInterval = 5 * time.Second
-	// A limit on connections that a server has shown is first tested after firstHold, then ever more rarely.
+	// A connection limit learned from a server is first retested after firstHold, then with exponential backoff up to
+	// maxHold.
 	firstHold = 10 * time.Second
 	maxHold   = 10 * time.Minute
 )
 
-// Memory is how long lowered limits last after the last refusal.
+// Memory is how long lowered limits stay in effect after the last rejection.
 const Memory = time.Minute
 
 // Outcome is the kind of an [Event].
 type Outcome int
 
 const (
-	// Served is any response that is no refusal.
+	// Served is any response other than a rejection.
 	Served Outcome = iota
-	// TooManyRequests is the status 429, or 403 with a time to come back.
+	// TooManyRequests is status 429, or a 403 that specifies when to retry.
 	TooManyRequests
-	// Unavailable is the status 503, which may also be due to one file or to an outage.
+	// Unavailable is status 503, which may also be caused by a single file or an outage.
 	Unavailable
-	// Forbidden is the status 403, with which some servers enforce a rate.
+	// Forbidden is status 403, which some servers use for rate limiting.
 	Forbidden
-	// TooManyConnections is a connection or a session that was refused beside others.
+	// TooManyConnections indicates that a connection or session was rejected while others were open.
 	TooManyConnections
-	// Stuck means that all allowed connections have been in use for a while, and requests wait.
+	// Stuck indicates that all allowed connections have been busy for a while and requests are waiting.
 	Stuck
-	// Warned means that another node was refused.
+	// Warned indicates that the host rejected another node.
 	Warned
 )
 
-// Event is something that a node observes about a host.
+// Event is a node's observation about a host.
 type Event struct {
 	Outcome Outcome
 	// Began is when the request was sent.
 	Began, Now time.Time
-	// Subject is a hash of what was requested, and never 0.
+	// Subject is a nonzero hash of the requested resource.
 	Subject uint64
 	// InUse is the number of requests in progress, including this one.
 	InUse int
-	// RetryAfter is how long the host has asked all requests to wait.
+	// RetryAfter is how long the host asked all requests to wait.
 	RetryAfter time.Duration
-	// Limits are those of the node that has Warned.
+	// Limits holds the other node's limits in a Warned event.
 	Limits Limits
 }
 
-// Learner finds the limits that a host sets for one login on one node.
+// Learner adaptively estimates the limits that a host imposes on one login from one node.
 type Learner struct {
-	// Lowered is when a refusal last lowered the limits.
+	// Lowered is when a rejection last lowered the limits.
 	Lowered time.Time
 
 	connections float64
 	// rate is 0 unless it was lowered. It grows quickly up to threshold, and slowly beyond.
 	rate, threshold float64
-	// throttles is set once refusals are known to be due to the load.
+	// throttles is set once rejections are known to be caused by load.
 	throttles bool
 	// progressed is set if a request was served since the limits were lowered.
 	progressed bool
-	// alarmed is the time of the last refusal that has counted, and widened that of the last Stuck that has.
+	// alarmed is the time of the last counted rejection, and widened is the last time a Stuck event added a connection.
 	alarmed, widened time.Time
 
 	served, refused Meter
 	cuts            cutCheck
-	// pending has the subjects that were refused since the limits were lowered.
+	// pending holds the subjects rejected since the limits were lowered.
 	pending [refusalsToLower]uint64
 	earlier refusedFiles
 
-	// ceiling is the number of connections that the server has accepted, or 0. It is raised at heldUntil.
+	// ceiling is the number of connections that the server accepted, or 0 if there is no known limit. It is raised at
+	// heldUntil.
 	ceiling   int
 	hold      time.Duration
 	heldUntil time.Time
 }
 
-// NewLearner returns the state for a host of which nothing is known.
+// NewLearner returns the initial state for a host.
 func NewLearner(host Key) Learner {
 	if host.IsBucket() {
 		return Learner{connections: firstBucketConnections}
@@ -110,16 +112,16 @@ func NewLearner(host Key) Learner {
 	return Learner{connections: firstServerConnections}
 }
 
-// Limits returns what may be sent now. The rate is 0 if it has no limit.
+// Limits returns the current limits. A rate of 0 means unlimited.
 func (l *Learner) Limits() Limits {
 	own := Limits{Connections: int(math.Ceil(l.connections)), RequestRate: l.rate}
 	return own.Lower(Limits{Connections: l.ceiling})
 }
 
-// Throttled reports whether the limits are due to refusals.
+// Throttled reports whether rejections have lowered the limits.
 func (l *Learner) Throttled() bool { return l.rate > 0 || l.ceiling > 0 }
 
-// IsRefusal reports whether an outcome is known to be due to the load, or usually is.
+// IsRefusal reports whether an outcome is known or likely to be caused by load.
 func (l *Learner) IsRefusal(o Outcome) bool {
 	return o == TooManyRequests || o == Unavailable || o == TooManyConnections || (o == Forbidden && l.throttles)
 }
@@ -143,7 +145,7 @@ func Learn(l Learner, e Event) Learner {
 	return l
 }
 
-// forget ends the effect of old refusals. A very low rate lasts until it has recovered.
+// forget resets the state once the last rejection is older than Memory. A very low rate is kept until it recovers.
 func (l *Learner) forget(now time.Time) {
 	if now.Sub(l.alarmed) < Memory {
 		return
@@ -187,22 +189,22 @@ func (l *Learner) setRate(rate float64) {
 	l.rate = min(rate, maxRequestRate)
 }
 
-// WasRefused reports whether the last request for a subject is remembered as refused.
+// WasRefused reports whether the last request for subject is known to have been rejected.
 func (l *Learner) WasRefused(subject uint64) bool { return l.earlier.contains(subject) }
 
-// isBrokenFile reports whether e is another 429 or 503 for the same file, at a host that has served hardly any retry.
-// Such a refusal says nothing about the load of the host.
+// isBrokenFile reports whether e is a repeated 429 or 503 for the same file on a host where retries rarely succeed.
+// Such a rejection says nothing about the host's load.
 func (l *Learner) isBrokenFile(e Event) bool {
 	return e.Outcome != Forbidden && l.earlier.failedRetries >= 0 && l.WasRefused(e.Subject)
 }
 
-// hasBrokenFiles reports whether the host serves requests, but keeps refusing the files that it has refused once.
+// hasBrokenFiles reports whether the host serves some requests but consistently rejects the same files.
 func (l *Learner) hasBrokenFiles(now time.Time) bool {
 	return l.earlier.failedRetries >= servedRetryWeight && l.served.Rate(now) >= 1
 }
 
-// MayBeginBan reports whether a refusal counts toward a new ban. It does not if broken files explain it, because their
-// retries would also be the probes of the ban, and the good files would wait.
+// MayBeginBan reports whether a rejection counts toward a new ban. It does not if broken files explain it, because
+// their retries would become the ban's probes and block the good files.
 func (l *Learner) MayBeginBan(e Event) bool { return !l.isBrokenFile(e) && !l.hasBrokenFiles(e.Now) }
 
 func (l *Learner) onRefused(e Event) {
@@ -225,7 +227,7 @@ func (l *Learner) onRefused(e Event) {
 	}
 }
 
-// counts reports whether a refusal says something new about the current limits.
+// counts reports whether a rejection provides new information about the current limits.
 func (l *Learner) counts(e Event) bool {
 	if !e.Began.After(l.Lowered) || slices.Contains(l.pending[:], e.Subject) || l.isBrokenFile(e) {
 		return false
@@ -243,12 +245,12 @@ func (l *Learner) lower(e Event) {
 		l.rate = 0
 		l.connections = max(l.connections, firstServerConnections)
 	case l.rate == 0:
-		// A burst says little about the rate that is allowed, so the search for it goes on quickly.
+		// A burst says little about the allowed rate, so keep increasing the rate quickly.
 		l.rate = max(decrease*served, cautiousRate)
 		l.threshold = maxRequestRate
 		l.connections = min(l.connections, float64(e.InUse)) * decrease
 	case !l.progressed:
-		// The host is down, or a quota is used up. Once the [Pause] is over, the rate returns quickly from here.
+		// The host is down, or a quota is exhausted. Once the [Pause] ends, the rate recovers quickly from here.
 		l.setRate(max(l.rate/2, min(l.rate, cautiousRate)))
 	default:
 		used := min(l.rate, max(2*served, cautiousRate))
@@ -306,8 +308,8 @@ func (l *Learner) onStuck(now time.Time) {
 	}
 }
 
-// onWarned spares a node its own first refusals. One that has limits keeps them, because the nodes would
-// otherwise lower them several times for one overload.
+// onWarned adopts another node's limits, so that this node avoids its own initial rejections. A node that already has a
+// rate limit keeps it, because otherwise one overload would lower the limits several times.
 func (l *Learner) onWarned(e Event) {
 	l.cuts.shared = e.Now
 	if l.rate > 0 || e.Limits.RequestRate == 0 {

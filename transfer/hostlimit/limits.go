@@ -21,14 +21,14 @@ const (
 	BucketConnections = 256
 )
 
-// The range of stated limits.
+// Bounds for configured limits.
 const (
 	MaxConnections = 65_536
 	minRequestRate = 0.001
 	maxRequestRate = 1_000_000
 )
 
-// Limits are the limits of one host. A field that is 0 is not stated.
+// Limits holds the limits for one host. Zero fields are unset.
 type Limits place.HostLimits
 
 // Validate returns an error if a limit is out of range.
@@ -43,14 +43,14 @@ func (l Limits) Validate() error {
 	return nil
 }
 
-// Lower returns the stricter value of each field that l or other states.
+// Lower returns the stricter value of each field, ignoring unset fields.
 func (l Limits) Lower(other Limits) Limits {
 	a := l.or(other)
 	b := other.or(l)
 	return Limits{Connections: min(a.Connections, b.Connections), RequestRate: min(a.RequestRate, b.RequestRate)}
 }
 
-// or fills the fields that l does not state from other.
+// or returns l with its unset fields taken from other.
 func (l Limits) or(other Limits) Limits {
 	return Limits{Connections: cmp.Or(l.Connections, other.Connections), RequestRate: cmp.Or(l.RequestRate, other.RequestRate)}
 }

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// Meter is a moving average of the events per second, with a time constant of one second. The zero value
-// has seen none.
+// Meter is a moving average of events per second, with a time constant of one second. The zero value is ready to use.
 type Meter struct {
 	rate float64
 	at   time.Time

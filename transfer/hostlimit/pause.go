@@ -5,50 +5,51 @@ import (
 	"time"
 )
 
-// The time between the probes of a ban doubles from firstProbeInterval to maxProbeInterval, which outlasts a ban
-// that each request prolongs by a minute.
+// During a ban, the probe interval doubles from firstProbeInterval to maxProbeInterval. The maximum is long enough to
+// outlast a ban that each request extends by a minute.
 const (
 	firstProbeInterval = 500 * time.Millisecond
 	maxProbeInterval   = 90 * time.Second
 )
 
-// MaxBanWait returns how long work with so many retries waits for the end of a ban. It is about the longest time
-// that those retries could take: 17 minutes for ten.
+// MaxBanWait returns how long a job with the given number of retries waits for a ban to end. It is roughly the longest
+// time that those retries could take: 17 minutes for ten.
 func MaxBanWait(retries int) time.Duration {
 	const least, doubling, later = 3, 10, 5 * time.Minute
 	return time.Second<<min(max(retries, least), doubling) + later*time.Duration(max(retries-doubling, 0))
 }
 
-// Pause keeps the requests of a login from a host that has named a time, or that refuses all of them. The latter
-// is called a ban. During a ban, single requests are sent as probes. The zero value holds no request.
+// Pause blocks a login's requests to a host that sent a Retry-After time or that rejects all requests. The latter is
+// called a ban. During a ban, single requests are sent as probes, as in a circuit breaker. The zero value blocks
+// nothing.
 type Pause struct {
-	// Asked is the time that the host has named to this node, and told the one that it has named to another node.
+	// Asked is the Retry-After time that the host sent to this node, and told is the one it sent to another node.
 	Asked, told time.Time
-	// Lasted is the sum of the intervals before the probes that were refused.
+	// Lasted is the sum of the intervals that preceded rejected probes.
 	Lasted time.Duration
-	// Refusal is the outcome of the last request that was refused.
+	// Refusal is the outcome of the last rejected request.
 	Refusal Outcome
 
-	// refused has the last different subjects that were refused in a row.
+	// refused holds the most recent distinct subjects that were rejected consecutively.
 	refused [refusalsToLower]uint64
 	// banned is when the ban began, or zero.
 	banned, nextProbe time.Time
-	// interval follows the last probe, and previous came before it.
+	// interval is the delay after the last probe, and previous is the delay before it.
 	interval, previous time.Duration
-	// hurried is set once a probe was brought forward.
+	// hurried is set once a probe was sent ahead of schedule.
 	hurried bool
 }
 
-// Named returns the latest time that the host has named.
+// Named returns the latest Retry-After time sent by the host.
 func (p *Pause) Named() time.Time { return later(p.Asked, p.told) }
 
 // Until returns the time before which no request may begin.
 func (p *Pause) Until() time.Time { return later(p.Named(), p.nextProbe) }
 
-// IsBan reports whether only probes are sent.
+// IsBan reports whether a ban is in effect, so that only probes are sent.
 func (p *Pause) IsBan() bool { return !p.banned.IsZero() }
 
-// Sent records that a request begins.
+// Sent records the start of a request.
 func (p *Pause) Sent(now time.Time) {
 	if p.IsBan() {
 		p.previous = p.interval
@@ -57,8 +58,8 @@ func (p *Pause) Sent(now time.Time) {
 	}
 }
 
-// Freed records the end of a request that was served. A host that only limits connections has room now, so the first
-// such end in a ban allows a probe at once.
+// Freed records that a successful request finished. A host that only limits connections then has a free one, so the
+// first such call during a ban allows an immediate probe.
 func (p *Pause) Freed(now time.Time) {
 	if p.IsBan() && !p.hurried {
 		p.hurried = true
@@ -67,7 +68,7 @@ func (p *Pause) Freed(now time.Time) {
 	}
 }
 
-// Observe records a response or a warning.
+// Observe records a response, or a warning from another node.
 func (p *Pause) Observe(e Event) {
 	switch e.Outcome {
 	case Warned:
@@ -75,7 +76,7 @@ func (p *Pause) Observe(e Event) {
 		return
 	case TooManyRequests, Unavailable:
 		p.onRefused(e)
-	case Served, Forbidden: // a bare 403 may be final, and must not keep each file waiting for a probe
+	case Served, Forbidden: // a plain 403 may be final, so it must not make every file wait for a probe
 		if !e.Began.Before(p.banned) {
 			*p = Pause{Asked: p.Asked, told: p.told}
 		}

@@ -1,19 +1,19 @@
 package hostlimit
 
-// servedRetryWeight is how many refused retries one served retry outweighs. Even a very low rate limit lets some
-// retries through, and broken files let none.
+// servedRetryWeight is the number of rejected retries that one successful retry cancels out. Even a very low rate limit
+// lets some retries through, whereas broken files always fail.
 const servedRetryWeight = 30
 
-// refusedFiles remembers a sample of the subjects whose last request was refused, and how their retries end. The
+// refusedFiles tracks a sample of the subjects whose last request was rejected, and the outcomes of their retries. The
 // zero value is ready to use.
 type refusedFiles struct {
 	// tags is a hash table in which a subject replaces any other with the same index.
 	tags [1024]uint16
-	// failedRetries rises with each retry that is refused, and falls with each that is served.
+	// failedRetries increases with each rejected retry and decreases with each successful one.
 	failedRetries int
 }
 
-// entry returns the entry for a subject, and the value that marks the subject there, which is never 0.
+// entry returns the table slot for a subject and the nonzero tag that identifies the subject in that slot.
 func (f *refusedFiles) entry(subject uint64) (_ *uint16, tag uint16) {
 	size := uint64(len(f.tags))
 	return &f.tags[subject%size], uint16(subject/size)<<1 | 1
@@ -32,7 +32,7 @@ func (f *refusedFiles) add(subject uint64) {
 	*entry = tag
 }
 
-// remove records that a subject was served, and reports whether it had been refused.
+// remove records that a subject was served and reports whether it had been rejected before.
 func (f *refusedFiles) remove(subject uint64) bool {
 	entry, tag := f.entry(subject)
 	if *entry != tag {

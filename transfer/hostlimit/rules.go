@@ -11,19 +11,19 @@ import (
 	"godwit/transfer/place"
 )
 
-// wildcard begins a pattern for all subdomains.
+// wildcard is the prefix of a pattern that matches all subdomains.
 const wildcard = "*."
 
-// Rules has the stated limits of all hosts. It never changes. A nil *Rules states nothing.
+// Rules holds the configured limits for all hosts. It is immutable. A nil *Rules has no limits.
 type Rules struct {
 	defaults Limits
 	// patterns is keyed by the canonical form of each pattern.
 	patterns map[string]Limits
 }
 
-// NewRules checks the limits for all hosts and those for patterns. A pattern is a server ("example.org"),
-// all its subdomains ("*.example.org"), either with a port, or a bucket ("s3://lake"). A pattern without a
-// port matches every port. Each host that matches has the limits to itself.
+// NewRules validates the default and per-pattern limits and returns the rules. A pattern is a server ("example.org") or
+// all its subdomains ("*.example.org"), each with an optional port, or a bucket ("s3://lake"). A pattern without a port
+// matches every port. The limits apply to each matching host separately.
 func NewRules(defaults Limits, hosts map[string]Limits) (*Rules, error) {
 	if err := defaults.Validate(); err != nil {
 		return nil, err
@@ -52,8 +52,8 @@ func (r *Rules) add(pattern string, limits Limits) error {
 	return limits.Validate()
 }
 
-// For returns the stated limits of a host. Each field comes from the most specific pattern that states it, or
-// else from the defaults. A longer name is more specific, and for equal names a pattern with a port is.
+// For returns the configured limits for a host. Each field comes from the most specific pattern that sets it, or else
+// from the defaults. Longer names are more specific, and for equal names a pattern with a port wins.
 func (r *Rules) For(host Key) Limits {
 	if r == nil || host == "" {
 		return Limits{}
@@ -81,7 +81,7 @@ func (r *Rules) Listed(host Key) Limits {
 
 var errPattern = errors.New("invalid host: expected example.org, example.org:8080, *.example.org or s3://bucket")
 
-// parsePattern returns a pattern in the spelling of keys.
+// parsePattern normalizes a pattern to the format used by keys.
 func parsePattern(pattern string) (string, error) {
 	if place.SchemeOf(pattern).HasBuckets() {
 		return parseBucket(pattern)
@@ -90,7 +90,7 @@ func parsePattern(pattern string) (string, error) {
 	if !isWildcard {
 		return parseServer(pattern)
 	}
-	const label = "any." // an address has no subdomains, and is invalid with a label
+	const label = "any." // a dummy label makes IP addresses invalid, as they have no subdomains
 	subdomain, err := parseServer(label + domain)
 	if err != nil {
 		return "", err
@@ -120,14 +120,14 @@ func parseServer(pattern string) (string, error) {
 	}
 	_, port := Key(server).splitPort()
 	for _, scheme := range place.Schemes() {
-		if port == ":"+strconv.Itoa(scheme.Port) { // keys lack it, so the pattern would not match
+		if port == ":"+strconv.Itoa(scheme.Port) { // keys omit default ports, so the pattern would never match
 			return "", fmt.Errorf("omit the default port %d", scheme.Port)
 		}
 	}
 	return server, nil
 }
 
-// withoutSecrets removes the login and the query of a URL that was mistaken for a pattern.
+// withoutSecrets removes the credentials and query from a URL that was given instead of a pattern.
 func withoutSecrets(pattern string) string {
 	if at := strings.LastIndexByte(pattern, '@'); at >= 0 {
 		pattern = "..." + pattern[at:]

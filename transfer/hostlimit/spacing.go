@@ -6,29 +6,31 @@ import (
 )
 
 const (
-	// The pause between the requests of one file doubles from firstSpacing to maxSpacing.
+	// The delay between requests for one file doubles from firstSpacing to maxSpacing.
 	firstSpacing = 250 * time.Millisecond
 	maxSpacing   = 2 * time.Second
-	// spacingMemory outlasts the delays between the attempts of a transfer.
+	// spacingMemory is how long the state is kept. It exceeds the delay between a transfer's attempts.
 	spacingMemory = 15 * time.Minute
-	// subjectsOfAFile is how many names the work on one file may use, with its folders and temporary files.
+	// subjectsOfAFile is the number of distinct names that transferring one file may involve, including folders and
+	// temporary files.
 	subjectsOfAFile = 8
 )
 
-// Spacing finds the pause that the requests for a single file need. A server that allows no burst refuses each
-// attempt at the same request, which a [Learner] must take for a broken file. The file may indeed be broken, so
-// the pause ends as soon as the login has other work. The zero value has no pause.
+// Spacing determines the delay needed between the requests for a single file. A server that allows no bursts rejects
+// every attempt at the same request, which a [Learner] cannot distinguish from a broken file. Since the file may really
+// be broken, the delay is dropped as soon as the login makes other requests. The zero value has no delay.
 type Spacing struct {
 	pause time.Duration
-	// served is the time of the last response, unless that was a refusal. refused is that of the last refusal
-	// that has closely followed a served request.
+	// served is the time of the last response, or zero if it was a rejection. refused is the time of the last rejection
+	// that closely followed a successful request.
 	served, refused time.Time
-	// subjects has what was requested since the first such refusal, and wasRefused marks those that got one.
+	// subjects holds the resources requested since the first such rejection, and wasRefused marks those that were
+	// rejected.
 	subjects   [subjectsOfAFile]uint64
 	wasRefused [subjectsOfAFile]bool
 }
 
-// Next returns when a request may begin if its login has no other.
+// Next returns the earliest start time for a request when the login has no other requests in progress.
 func (s Spacing) Next() time.Time { return s.served.Add(s.pause) }
 
 // AwaitsRetry reports whether the state is still needed for the next attempt.
@@ -56,7 +58,7 @@ func (s Spacing) After(e Event) Spacing {
 	return s
 }
 
-// indexFor returns the index of a subject, or else a free one, or -1.
+// indexFor returns the index of subject or of a free slot, or -1 if there is neither.
 func (s Spacing) indexFor(subject uint64) int {
 	return slices.IndexFunc(s.subjects[:], func(other uint64) bool { return other == subject || other == 0 })
 }

@@ -10,31 +10,33 @@ import (
 // Status describes a host that is in use.
 type Status struct {
 	Host Key
-	// Stated has the limits of the settings. Allowed has those that apply now, which include the defaults
-	// and the effect of refusals. An allowed rate of 0 means no limit.
+	// Stated holds the configured limits. Allowed holds the effective limits, which account for defaults and
+	// rejections. An allowed rate of 0 means no limit.
 	Stated, Allowed Limits
-	// Throttled means that refusals have lowered Allowed, or that a [Pause] holds requests.
+	// Throttled is set if rejections lowered Allowed or a [Pause] is blocking requests.
 	Throttled bool
 	// PausedUntil is the end of that pause on this node, or zero.
 	PausedUntil time.Time
-	// Connections is the number of requests in progress, and RequestRate how many have recently begun per
+	// Connections is the number of requests in progress, and RequestRate is the recent number of requests started per
 	// second.
 	Connections int
 	RequestRate float64
-	// Refusals is the number of requests that the host has refused in the last minute.
+	// Refusals is the number of requests that the host rejected in the last minute.
 	Refusals int
 	// Waiting is sorted by node and namespace.
 	Waiting []Waiting
 }
 
-// Waiting counts the work of one namespace on one node that waits for a host.
+// Waiting counts the jobs and requests of one namespace on one node that are waiting for a host.
 type Waiting struct {
 	Node, Namespace string
-	// Jobs counts the transfers and batches that have not started, and Requests the requests of running work.
+	// Jobs counts the transfers and batches that have not started, and Requests counts the waiting requests of running
+	// jobs.
 	Jobs, Requests int
 }
 
-// Bottleneck names the limit for which work waits, and its setting. It returns "" if nothing waits.
+// Bottleneck describes the limit that jobs are waiting for and the flag that controls it. It returns "" if nothing is
+// waiting.
 func (s Status) Bottleneck() string {
 	switch cause := s.Cause(); {
 	case cause == "":
@@ -51,7 +53,7 @@ func (s Status) Bottleneck() string {
 	return fmt.Sprintf("the connection limit for %s (--host-connections)", s.Host)
 }
 
-// Merge combines what each node reports into one Status for each host, in order. It reorders parts.
+// Merge combines the nodes' reports into one Status per host, sorted by host. It reorders parts.
 func Merge(parts []Status) (hosts []Status) {
 	slices.SortStableFunc(parts, func(a, b Status) int { return cmp.Compare(a.Host, b.Host) })
 	for _, part := range parts {
@@ -78,7 +80,7 @@ func (s *Status) add(part Status) {
 	s.Waiting = append(s.Waiting, part.Waiting...)
 }
 
-// addUnleased raises Allowed from the sum of the nodes' shares to what the nodes could get.
+// addUnleased raises Allowed from the sum of the nodes' leased shares to the total available to them.
 func (s *Status) addUnleased() {
 	switch {
 	case s.Throttled:

@@ -8,7 +8,7 @@ import (
 // Period is how often a budget is renewed.
 type Period string
 
-// The periods.
+// Period values.
 const (
 	Day   Period = "day"
 	Month Period = "month"
@@ -51,8 +51,8 @@ func (b Budget) periodStart(now time.Time, month time.Month) time.Time {
 	return clockTime(now.Location(), first.Year(), first.Month(), day, 0)
 }
 
-// Usage has the bytes used in recent periods, the most recently added first. Periods are identified
-// by their start, so that the right period is used after the clock is set forward and back.
+// Usage holds the bytes used in recent periods, most recently added first. Periods are identified by their start time,
+// so that the right period is used after the clock is set forward and back.
 type Usage []PeriodUsage
 
 // PeriodUsage is the number of bytes used in one period.
@@ -61,7 +61,7 @@ type PeriodUsage struct {
 	Bytes int64     `record:"bytes"`
 }
 
-// maxUsage is how many periods are kept.
+// maxUsage is the maximum number of periods kept in a Usage.
 const maxUsage = 13
 
 // Bytes returns the bytes used in the period that begins at start.
@@ -79,7 +79,7 @@ func (u Usage) Add(start time.Time, n int64) Usage {
 	out := slices.Clone(u)
 	i := slices.IndexFunc(out, func(period PeriodUsage) bool { return period.Start.Equal(start) })
 	if i < 0 {
-		// The latest is first.
+		// Keep the newest period first.
 		out = slices.Insert(out[:min(len(out), maxUsage-1)], 0, PeriodUsage{Start: start})
 		i = 0
 	}

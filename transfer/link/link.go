@@ -12,12 +12,12 @@ import (
 // Class is the cost class of a link.
 type Class string
 
-// The classes.
+// Class values.
 const (
 	// Free links have no restrictions.
 	Free Class = "free"
-	// Metered links refuse transfers with the cost policy UNRESTRICTED_ONLY. They delay other
-	// transfers while the budget is being used up faster than its period passes.
+	// Metered links block transfers with the cost policy UNRESTRICTED_ONLY. They delay other transfers while the budget
+	// is being consumed ahead of schedule.
 	Metered Class = "metered"
 	// Expensive links are for transfers with the cost policy ALWAYS.
 	Expensive Class = "expensive"
@@ -27,10 +27,10 @@ const (
 type Link struct {
 	// Name is empty for the limits of the node itself.
 	Name string
-	// Rates are never exceeded, regardless of the schedule.
+	// Rates holds the maximum rates, which apply regardless of the schedule.
 	Rates     Rates
 	Timetable Timetable
-	// Location is the time zone of timetable and budget.
+	// Location is the time zone for Timetable and Budget.
 	Location *time.Location
 	Class    Class
 	Budget   Budget
@@ -56,11 +56,11 @@ type Query struct {
 	Direction request.Direction
 	Cost      request.CostPolicy
 	Usage     Usage
-	// OpenUntil is when the last opening of the link ends.
+	// OpenUntil is when the link's most recent manual override expires; see [Opening].
 	OpenUntil time.Time
 }
 
-// Decision is whether a transfer may use a link.
+// Decision specifies whether a transfer may use a link.
 type Decision struct {
 	// Pause is the reason to wait, "" if the transfer may run.
 	Pause transfer.PauseReason
@@ -103,7 +103,7 @@ func (l *Link) Decide(q Query) Decision {
 	return Decision{}
 }
 
-// AvoidsMetered reports whether a transfer must wait while the connection of its machine is metered.
+// AvoidsMetered reports whether a transfer must wait while the machine is on a metered connection.
 func AvoidsMetered(spec *request.Spec) bool {
 	local := spec.Source.Scheme().IsLocal() && spec.Destination.Scheme().IsLocal()
 	return spec.Cost == request.CostUnrestrictedOnly && !local
@@ -117,7 +117,7 @@ func OnMeteredConnection() Decision {
 	}
 }
 
-// pace delays transfers while the budget is used faster than its period passes.
+// pace delays transfers while the budget is being consumed ahead of schedule.
 func (l *Link) pace(now, start, end time.Time, used float64) Decision {
 	period := end.Sub(start)
 	if used <= float64(now.Sub(start))/float64(period)+pauseAhead {

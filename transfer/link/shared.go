@@ -12,15 +12,15 @@ type Shared struct {
 	Openings []Opening `record:"openings"`
 }
 
-// Opening is a period for which a user has opened a link. During an opening, the link's rates and
-// budget apply, but its schedule and cost policies do not.
+// Opening is a period during which a user manually overrides a link's restrictions. The link's rates and budget still
+// apply, but its schedule and cost policies do not.
 type Opening struct {
 	At    time.Time `record:"time"`
 	Until time.Time `record:"until"`
 	By    string    `record:"by"`
 }
 
-// maxOpenings is how many openings are kept.
+// maxOpenings is the maximum number of entries in Shared.Openings.
 const maxOpenings = 20
 
 // Opened returns the state with one more opening.
@@ -29,7 +29,7 @@ func (s Shared) Opened(o Opening) Shared {
 	return s
 }
 
-// OpenUntil returns when the last opening ends, zero if there was none.
+// OpenUntil returns when the most recent [Opening] expires, or the zero time if there is none.
 func (s Shared) OpenUntil() time.Time {
 	if len(s.Openings) == 0 {
 		return time.Time{}

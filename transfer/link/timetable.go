@@ -28,7 +28,7 @@ func (r Rates) Of(d request.Direction) int64 {
 
 func (r Rates) capped(by Rates) Rates { return Rates{min(r.Down, by.Down), min(r.Up, by.Up)} }
 
-// Timetable has the rates of a link by time of the week. The zero Timetable has no limit.
+// Timetable is a weekly schedule of a link's rates. The zero Timetable has no limit.
 type Timetable struct{ changes []weeklyChange }
 
 // weeklyChange sets new rates at a minute of the week.
@@ -38,7 +38,7 @@ type weeklyChange struct {
 	rates  Rates
 }
 
-// maxChanges is the limit for a timetable: one change per hour of the week.
+// maxChanges is the maximum number of changes in a timetable: one per hour of the week.
 const maxChanges = 7 * 24
 
 // ParseTimetable parses a schedule in the format of rclone's --bwlimit. The text is either a single
@@ -149,7 +149,7 @@ func parseRates(text string, parse func(string) (int64, error)) (Rates, error) {
 	return Rates{Down: downRate, Up: upRate}, err
 }
 
-// parseRate parses a rate without a time. 0 is refused, because other tools use it for no limit.
+// parseRate parses a rate without a time. It rejects 0, which other tools use to mean no limit.
 func parseRate(text string) (int64, error) {
 	if strings.EqualFold(text, "off") {
 		return Unlimited, nil
@@ -164,8 +164,8 @@ func parseRate(text string) (int64, error) {
 	return rate, nil
 }
 
-// parseChangedRate parses the rate of a change. A number without a unit is refused, because rclone
-// reads it as KiB.
+// parseChangedRate parses the rate in a schedule entry. It rejects a number without a unit, which rclone interprets as
+// KiB.
 func parseChangedRate(text string) (int64, error) {
 	text = strings.TrimSuffix(text, "/s")
 	switch last := text[max(0, len(text)-1):]; {
@@ -177,7 +177,7 @@ func parseChangedRate(text string) (int64, error) {
 	return parseRate(text)
 }
 
-// change is when new rates take effect.
+// change is a rate change at a specific time.
 type change struct {
 	at    time.Time
 	rates Rates

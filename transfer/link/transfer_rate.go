@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// The rate limit of a single transfer is a number, or a schedule in the local time of the node.
+// This file handles per-transfer rate limits, which are either a number or a schedule in the node's local time.
 
 // CheckSchedule checks the rate schedule of a transfer, which may be "".
 func CheckSchedule(schedule string) *errcode.Error {
@@ -41,7 +41,7 @@ func CheckSchedule(schedule string) *errcode.Error {
 	return nil
 }
 
-// scheduleOf returns the schedule of a spec, which CheckSchedule has accepted.
+// scheduleOf returns a spec's parsed schedule, which must have passed CheckSchedule.
 func scheduleOf(spec *request.Spec) Timetable {
 	table, _ := ParseTimetable(spec.RateSchedule) // it was checked when the transfer was created
 	return table
@@ -66,7 +66,7 @@ func OwnRate(spec *request.Spec, now time.Time) int64 {
 	return rate
 }
 
-// DecideOwn returns whether the schedule of a transfer lets it run at a time.
+// DecideOwn decides whether a transfer's own schedule allows it to run at now.
 func DecideOwn(spec *request.Spec, now time.Time) Decision {
 	if spec.RateSchedule == "" {
 		return Decision{}

@@ -13,16 +13,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Default is the namespace that always exists. All records of earlier versions belong to it.
+// Default is the namespace that always exists. All records written by earlier versions belong to it.
 const Default = "default"
 
-// All stands for all namespaces where a list selects one. It is not a valid name.
+// All selects all namespaces in a list request. It is not a valid name.
 const All = "*"
 
-// Selects reports whether a list of scope, which is a namespace or [All], covers the namespace ns.
+// Selects reports whether scope, which is a namespace or [All], includes the namespace ns.
 func Selects(scope, ns string) bool { return scope == All || scope == ns }
 
-// maxName is the longest name in bytes.
+// maxName is the maximum length of a name in bytes.
 const maxName = 63
 
 // A qualified id is the concatenation of the marker, the namespace, the separator and the plain id.
@@ -33,7 +33,7 @@ const (
 	separator = "."
 )
 
-// CheckName returns an error with the code id.invalid unless name can be the name of a namespace.
+// CheckName returns an id.invalid error if name is not a valid namespace name.
 func CheckName(name string) *errcode.Error {
 	if name == "" || len(name) > maxName || !chars.Only(name, "-") || name[0] == '-' || name != strings.ToLower(name) {
 		return errcode.Invalid(errcode.ID, "namespace",
@@ -69,7 +69,7 @@ func Of(qualified string) string {
 	return ns
 }
 
-// Plain returns a qualified id as users see it.
+// Plain returns a qualified ID without its namespace, as shown to users.
 func Plain(qualified string) string {
 	_, id := Split(qualified)
 	return id
@@ -81,7 +81,7 @@ func Derive(qualified string, derive func(plain string) string) string {
 	return Qualify(ns, derive(id))
 }
 
-// Prefix returns the beginning of the qualified ids of a namespace, "" for [Default].
+// Prefix returns the prefix of a namespace's qualified IDs, or "" for [Default].
 func Prefix(ns string) string {
 	if ns == Default {
 		return ""

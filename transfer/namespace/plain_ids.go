@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// PlainAll returns qualified ids as users see them.
+// PlainAll calls [Plain] for each ID and returns the results.
 func PlainAll(qualified []string) []string {
 	var ids []string
 	for _, id := range qualified {
@@ -15,8 +15,8 @@ func PlainAll(qualified []string) []string {
 	return ids
 }
 
-// PlainText returns a message with plain ids in place of the qualified ids of the namespace ns. An id
-// is recognized at the beginning of a word, so paths and URLs stay as they are.
+// PlainText replaces the qualified IDs of the namespace ns in text with plain IDs. An ID is recognized only at the
+// start of a word, so paths and URLs are unchanged.
 func PlainText(ns, text string) string {
 	prefix := Prefix(ns)
 	if prefix == "" || !strings.Contains(text, prefix) {
@@ -25,8 +25,7 @@ func PlainText(ns, text string) string {
 	return strings.NewReplacer(" "+prefix, " ", `"`+prefix, `"`, "("+prefix, "(").Replace(strings.TrimPrefix(text, prefix))
 }
 
-// PlainError is [PlainText] for the subject and the message of an error, which is not modified and may
-// be nil.
+// PlainError returns a copy of e with [PlainText] applied to its subject and message. e may be nil.
 func PlainError(ns string, e *errcode.Error) *errcode.Error {
 	if e == nil || ns == Default {
 		return e

@@ -6,16 +6,15 @@ import (
 	"strings"
 )
 
-// Settings specify the resources that the work of a namespace may use. Their slices are never
-// modified.
+// Settings specifies the resources that a namespace's jobs may use. Its slices are never modified.
 type Settings struct {
 	Name string
 	// Roots are the absolute paths of the folders with the namespace's files. They are inside the
 	// roots of the node. [Default] has no roots of its own: it uses the node's roots, except for
 	// the roots of other namespaces.
 	Roots []string
-	// EgressAllow are the networks that the namespace may connect to besides public addresses.
-	// [Default] has none of its own: it uses those of the node.
+	// EgressAllow lists the networks that the namespace may connect to in addition to public addresses. [Default] uses
+	// the node's list instead.
 	EgressAllow []netip.Prefix
 	// Commands are the names of the node's commands that tasks may run. [Default] may run all.
 	Commands []string

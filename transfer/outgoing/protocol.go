@@ -9,7 +9,7 @@ import (
 // Protocol is the protocol of an upload.
 type Protocol string
 
-// The protocols. ProtocolAuto, the default, probes the server.
+// Upload protocols. ProtocolAuto, the default, probes the server.
 const (
 	ProtocolAuto Protocol = "auto"
 	// ProtocolPut and ProtocolPost send everything in one request.
@@ -26,7 +26,7 @@ const (
 	// ProtocolRange sends ranges with PUT and Content-Range (RFC 9110, section
 	// 14.5).
 	ProtocolRange Protocol = "content-range"
-	// ProtocolSFTP, ProtocolFTP and ProtocolWebDAV follow from the URL; see [Protocol.WritesFiles].
+	// ProtocolSFTP, ProtocolFTP and ProtocolWebDAV are determined by the URL; see [Protocol.WritesFiles].
 	ProtocolSFTP   Protocol = "sftp"
 	ProtocolFTP    Protocol = "ftp"
 	ProtocolWebDAV Protocol = "webdav"
@@ -51,12 +51,11 @@ func (p Protocol) Resumes() bool {
 	return p.HasSession() || p == ProtocolS3 || p == ProtocolRange
 }
 
-// KeepsPartial reports whether the bytes of an unfinished upload need not be sent again. A session of WebDAV
-// keeps only a complete file.
+// KeepsPartial reports whether the bytes of an unfinished upload are kept and need not be resent. A WebDAV session
+// keeps only complete files.
 func (p Protocol) KeepsPartial() bool { return p.Resumes() && p != ProtocolWebDAV }
 
-// HasSession reports whether the server has a resource for each upload, which can be asked for its
-// progress.
+// HasSession reports whether the server creates a resource for each upload that can be queried for progress.
 func (p Protocol) HasSession() bool {
 	return p == ProtocolTus || p == ProtocolIETF || p == ProtocolGCS || p.WritesFiles()
 }
@@ -66,8 +65,8 @@ func (p Protocol) HasSession() bool {
 // server.
 func (p Protocol) WritesFiles() bool { return p != "" && !slices.Contains(Protocols, p) }
 
-// AppendsName reports whether an upload into a folder goes to the URL of the file. Other protocols
-// send the name to the server.
+// AppendsName reports whether an upload into a folder appends the file name to the URL. Other protocols send the name
+// separately.
 func (p Protocol) AppendsName() bool {
 	return p == ProtocolPut || p == ProtocolRange || p.WritesFiles()
 }

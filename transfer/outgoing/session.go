@@ -12,30 +12,30 @@ type Session struct {
 	// Protocol is the protocol in use, or "" until one is chosen. Reason explains the choice.
 	Protocol Protocol `record:"protocol"`
 	Reason   string   `record:"reason"`
-	// URL is the resource of this upload, "" until it is created.
+	// URL identifies the upload's resource on the server. It is "" until the resource is created.
 	URL string `record:"url"`
-	// Offset is how many bytes the server has confirmed, in order from 0; CRC64 is their
-	// CRC-64/NVME. It never decreases.
+	// Offset is the number of contiguous bytes from the start that the server confirmed, and CRC64 is their
+	// CRC-64/NVME. Offset never decreases.
 	Offset int64  `record:"offset"`
 	CRC64  uint64 `record:"crc64"`
-	// Synced is how many of these bytes an SFTP server has written to its disk.
+	// Synced is the number of confirmed bytes that an SFTP server flushed to disk.
 	Synced int64 `record:"synced"`
 	// Parts are the parts that were sent out of order, by number.
 	Parts []SessionPart `record:"parts"`
-	// PartSize is the size of these parts, or 0 if bytes are sent in order. Concatenate means that
-	// each part is a separate upload, and the parts are concatenated at the end.
+	// PartSize is the size of each entry in Parts, or 0 if bytes are sent in order. Concatenate is set if each part is
+	// a separate upload and the parts are concatenated at the end.
 	PartSize    int64 `record:"part_size"`
 	Concatenate bool  `record:"concatenate"`
-	// MinAppend and MaxAppend bound one request that adds bytes, 0 for no bound.
+	// MinAppend and MaxAppend limit the size of one append request. Zero means no limit.
 	MinAppend int64 `record:"min_append"`
 	MaxAppend int64 `record:"max_append"`
-	// Checksum is the algorithm for checksums of added bytes, "" for none.
+	// Checksum is the checksum algorithm for appended data, or "" for none.
 	Checksum string `record:"checksum"`
 	// Expires is when the server deletes the upload, zero if that is not known.
 	Expires time.Time `record:"expires"`
-	// Sent means that the request with the whole content was sent, and may have been executed.
+	// Sent is set if the request with the whole content was sent and may have been executed.
 	Sent bool `record:"sent"`
-	// Exposed means that an earlier attempt of an in-place upload may have written the destination.
+	// Exposed is set if an earlier attempt of an in-place upload may have written the destination.
 	Exposed bool `record:"exposed"`
 }
 
@@ -69,16 +69,16 @@ func (s *Session) Has(number int) bool {
 	return found
 }
 
-// MustBeReplaced reports whether an upload that would resume at offset must open a new session instead. A write
-// from the start truncates the temporary file, and a server may execute an interrupted one during the next attempt.
+// MustBeReplaced reports whether an upload that would resume at offset must open a new session instead. Writing from
+// offset 0 truncates the temporary file, and the server might execute an interrupted write of that kind during the next
+// attempt.
 func (s *Session) MustBeReplaced(offset int64) bool {
 	return s.Protocol.WritesFiles() && s.URL != "" && offset == 0
 }
 
-// Leftovers returns the URLs that must be deleted on the server. They include abort, the abort URL
-// of a presigned upload, even if the transfer has never run, because the user created that upload.
-// The URL abort is omitted once the upload is removed, which leaves the session with a protocol but
-// no part size.
+// Leftovers returns the URLs that must be deleted on the server. They include abort, a presigned upload's abort URL,
+// even if the transfer never ran, because the user created that upload. abort is omitted once the upload is removed,
+// which leaves the session with a protocol but no part size.
 func (s *Session) Leftovers(abort string) (urls []string) {
 	if s.URL != "" {
 		urls = append(urls, s.URL)

@@ -17,15 +17,15 @@ import (
 // finished it. Workers are identified by any distinct numbers. A Dispatcher is not safe for
 // concurrent use.
 type Dispatcher struct {
-	// endless: the size is not known, so there is one run without an end.
+	// endless is set if the size is unknown, in which case there is a single unbounded run.
 	endless bool
-	// free are the missing parts without a worker: ascending, disjoint and never adjacent.
+	// free lists the missing parts that have no worker, as ascending, disjoint, non-adjacent runs.
 	free []run
-	// taken has the remainder of each worker's run; its first part is in progress.
+	// taken holds the remainder of each worker's run, whose first part is in progress.
 	taken map[int]run
 }
 
-// run is a range of parts, both ends included.
+// run is an inclusive range of parts.
 type run struct{ first, last int }
 
 func (r run) len() int { return r.last - r.first + 1 }
@@ -142,13 +142,13 @@ func (d *Dispatcher) Busy(first, last int) int {
 	return n
 }
 
-// Run returns the rest of a worker's run, both ends included; 0 and 0 if there is none.
+// Run returns the inclusive range of parts left in a worker's run, or 0, 0 if it has none.
 func (d *Dispatcher) Run(worker int) (first, last int) {
 	r := d.taken[worker]
 	return r.first, r.last
 }
 
-// Holder returns the worker that has a part, 0 for none.
+// Holder returns the worker that part is assigned to, or 0 if there is none.
 func (d *Dispatcher) Holder(part int) int {
 	for worker, r := range d.taken {
 		if r.first <= part && part <= r.last {

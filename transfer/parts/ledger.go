@@ -11,16 +11,16 @@ import (
 // Range is a range of bytes.
 type Range struct{ Offset, Length int64 }
 
-// Ledger has the stored parts by number, and the stored beginnings of incomplete parts. The zero
-// value is empty and ready.
+// Ledger records the stored parts by number, and the stored prefixes of incomplete parts. The zero value is ready to
+// use.
 //
-// A Ledger is not safe for concurrent use. Copies share memory until one of them changes: use
-// Clone to pass one on.
+// A Ledger is not safe for concurrent use. Copies share memory until one of them changes, so use Clone before handing
+// one off.
 type Ledger struct {
 	// parts are sorted by number, each number once.
 	parts []Part
-	// begun holds the stored beginnings of incomplete parts, sorted by number. It has about one
-	// element for each connection. Elements are never changed in place.
+	// begun holds the stored prefixes of incomplete parts, sorted by number. It has about one element per connection.
+	// Elements are never changed in place.
 	begun []Part
 	// bytes is the total size of parts and begun.
 	bytes int64
@@ -51,8 +51,7 @@ func (l *Ledger) AddBeginning(p Part) bool {
 	return true
 }
 
-// Beginning returns the stored bytes of part n while it is incomplete; its size is 0 if there are
-// none.
+// Beginning returns the stored prefix of the incomplete part n. Its size is 0 if there is none.
 func (l *Ledger) Beginning(n int) Part {
 	if i, found := findPart(l.begun, n); found {
 		return l.begun[i]
@@ -60,7 +59,7 @@ func (l *Ledger) Beginning(n int) Part {
 	return Part{}
 }
 
-// Beginnings returns a copy of the beginnings in order of their numbers.
+// Beginnings returns a copy of the incomplete parts, sorted by number.
 func (l *Ledger) Beginnings() []Part { return slices.Clone(l.begun) }
 
 func (l *Ledger) dropBeginning(n int) {
@@ -102,8 +101,8 @@ func (l *Ledger) Count() int { return len(l.parts) }
 // Parts returns a copy of the parts in order of their numbers.
 func (l *Ledger) Parts() []Part { return slices.Clone(l.parts) }
 
-// Complete reports whether the stored parts are the whole content: without gaps or overlaps, and
-// as long as the plan says. It is false while the size is not known.
+// Complete reports whether the stored parts cover the planned size without gaps or overlaps. It returns false while the
+// size is unknown.
 func (l *Ledger) Complete(p Plan) bool {
 	if p.Size < 0 || l.bytes != p.Size {
 		return false

@@ -5,14 +5,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Sizes that plans are made of, in bytes.
+// Part size parameters, in bytes.
 const (
 	mebibyte = 1 << 20
 	// minUnknownPart is the minimum size of the first part for content of unknown size, in a store
 	// that has a minimum part size. With a smaller first part, ten thousand growing parts would not
 	// add up to the largest object size.
 	minUnknownPart = 6 * mebibyte
-	// maxGrownPart is the size up to which parts grow: the largest part of S3.
+	// maxGrownPart is the size at which parts stop growing: S3's maximum part size.
 	maxGrownPart = 5 << 30
 	// maxPlannedPart bounds every part, so that no offset overflows.
 	maxPlannedPart = 1 << 40
@@ -20,7 +20,7 @@ const (
 	// Smaller content is cut into parts of half the preferred size, so that connections finish
 	// closer together. For larger content, the time lost at the end of the download is negligible.
 	fineParts = 256
-	// growAfter is how many parts of one size come before the next doubling.
+	// growAfter is the number of parts after which the part size doubles.
 	growAfter = 1000
 )
 
@@ -31,15 +31,15 @@ type Limits struct {
 	MaxParts                        int
 }
 
-// Plan divides content into numbered parts without gaps or overlaps. Parts count from 1, all but
-// the last have the planned size.
+// Plan divides content into numbered parts without gaps or overlaps. Parts are numbered from 1, and all but the last
+// have the planned size.
 type Plan struct {
-	// Size of the content in bytes, or content.UnknownSize.
+	// Size is the content size in bytes, or content.UnknownSize.
 	Size int64 `record:"size,size"`
 	// PartSize is the size of the first part in bytes.
 	PartSize int64 `record:"part_size"`
-	// Growing means that the part size doubles every thousand parts. It is set for content of
-	// unknown size, and stays set when the size becomes known.
+	// Growing is set if the part size doubles every thousand parts. It is set for content of unknown size and stays set
+	// when the size becomes known.
 	Growing bool `record:"growing"`
 }
 
@@ -148,7 +148,7 @@ func (p Plan) Count() int {
 	}
 }
 
-// Part returns offset and size of part n in bytes. Beyond the end the size is 0.
+// Part returns the offset and size of part n in bytes. The size is 0 for parts past the end.
 func (p Plan) Part(n int) (offset, size int64) {
 	if n < 1 {
 		return 0, 0

@@ -32,13 +32,12 @@ const (
 	// Opening all connections at the start would exceed the limits of many mirrors.
 	tunerSlow = 64e6
 	tunerLeap = 4
-	// tunerComplaintHold is the delay until the next step after an origin has refused a connection.
+	// tunerComplaintHold is the delay before the next step after an origin rejects a connection.
 	tunerComplaintHold = 30 * time.Second
 )
 
-// Tuner chooses the number of connections of a transfer from their total rate. It starts with one
-// connection, adds connections while that helps, and removes some if the origin refuses them. It
-// has no clock; the caller passes the time to Sample.
+// Tuner chooses a transfer's connection count based on its total rate. It starts with one connection, adds connections
+// while that helps, and removes some if the origin rejects them. It has no clock; the caller passes the time to Sample.
 type Tuner struct {
 	max, target int
 	// clock is the time sampled so far.
@@ -50,8 +49,7 @@ type Tuner struct {
 	// that time. For origins that send in bursts, the rate is measured over this whole period.
 	age     time.Duration
 	brought int64
-	// warmedUp means that the first window after a change of target has passed. The rate of that
-	// window is unreliable.
+	// warmedUp is set once the first window after a target change has passed. That window's rate is unreliable.
 	warmedUp bool
 
 	// from is the number of connections before the step that is being evaluated, and base is the
@@ -64,8 +62,7 @@ type Tuner struct {
 	// trial is how long the rate may stay flat before a step is undone, and hold is the delay after
 	// the next failed step. until is the earliest time for the next step.
 	trial, hold, until time.Duration
-	// careful means that the origin has refused a connection, so each step adds only one
-	// connection.
+	// careful is set once the origin rejects a connection. Each step then adds only one connection.
 	careful bool
 }
 
@@ -94,7 +91,7 @@ func (t *Tuner) Sample(elapsed time.Duration, bytes int64) {
 	t.age += elapsed
 	t.brought += bytes
 	if t.elapsed < tunerWindow {
-		if t.target == 1 && t.isSlow() { // less time shows that
+		if t.target == 1 && t.isSlow() { // a partial window is enough to detect this
 			t.step()
 		}
 		return
@@ -111,9 +108,8 @@ func (t *Tuner) Sample(elapsed time.Duration, bytes int64) {
 	}
 }
 
-// Complain records that the origin refused or closed a connection; working is the number of
-// connections that still run. The target is capped at that number, and no connection is added for a
-// long time.
+// Complain records that the origin rejected or closed a connection. working is the number of connections still running.
+// The target is capped at that number, and no connection is added for a long time.
 func (t *Tuner) Complain(working int) {
 	t.careful = true
 	t.from = 0

@@ -8,24 +8,24 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Account selects the server and the credentials for one end of a transfer. It holds no secret. The
-// zero value selects the settings of the service or the command.
+// Account selects the server and credentials for a transfer's source or destination. It holds no secrets. The zero
+// value selects the service's or command's settings.
 type Account struct {
-	// Remote is the name of the remote that has the credentials, "" for none.
+	// Remote is the name of the remote that holds the credentials, or "" for none.
 	Remote string `record:"remote"`
-	// S3 is for object stores. With a remote it is a copy of the remote's settings at the time when
-	// the transfer was created.
+	// S3 holds the object store settings. With a remote, it is a copy of the remote's settings when the transfer was
+	// created.
 	S3 S3 `record:",inline"`
 }
 
-// S3 has the settings for an object store that differ from those of the service or the command. It has the
-// name of its field in the API; only Region, Addressing and Profile are limited to S3.
+// S3 holds object store settings that override those of the service or command. It is named after its API field; only
+// Region, Addressing and Profile are specific to S3.
 type S3 struct {
 	// Endpoint is the URL of the server. Addressing is "path", "virtual" or "".
 	Endpoint   string `option:"endpoint"`
 	Region     string `option:"region"`
 	Addressing string `option:"addressing"`
-	// Profile names a profile in the AWS files of the command.
+	// Profile names a profile in the command's AWS configuration files.
 	Profile string `option:"profile"`
 	// Unsigned sends requests without credentials.
 	Unsigned bool `option:"unsigned"`
@@ -33,11 +33,11 @@ type S3 struct {
 	RequesterPays bool `option:"requester_pays"`
 }
 
-// HasOwnServer reports whether the account selects the server, which the URL of an object does not name.
+// HasOwnServer reports whether the account selects a specific server, which an object's URL does not identify.
 func (a Account) HasOwnServer() bool { return a.S3.Endpoint != "" || a.S3.Profile != "" }
 
-// Qualify returns a string that identifies the file at url across all servers. It is the URL, and the
-// account's own server on a second line.
+// Qualify returns a string that identifies the file at url across all servers. It is the URL, followed by the account's
+// endpoint or profile, if any, on a second line.
 func (a Account) Qualify(url string) string {
 	switch {
 	case a.S3.Endpoint != "":
@@ -51,7 +51,7 @@ func (a Account) Qualify(url string) string {
 // SameServer reports whether a URL names the same file for two accounts.
 func (a Account) SameServer(other Account) bool { return a.Qualify("") == other.Qualify("") }
 
-// IsZero reports whether the account selects nothing.
+// IsZero reports whether a is the zero Account.
 func (a Account) IsZero() bool { return a == Account{} }
 
 // Identity returns a string that distinguishes accounts for which the same URL may name different
@@ -63,8 +63,7 @@ func (a Account) Identity() string {
 	return fmt.Sprintf("%q", []string{a.Remote, a.S3.Endpoint, a.S3.Profile})
 }
 
-// Normalize checks the account of a canonical URL and returns its canonical form. Field is named in
-// errors.
+// Normalize validates the account for a canonical URL and returns its canonical form. field is used in errors.
 func (a Account) Normalize(url, field string) (Account, *errcode.Error) {
 	if a == (Account{}) {
 		return a, nil
@@ -83,8 +82,7 @@ func (a Account) Normalize(url, field string) (Account, *errcode.Error) {
 // maxSetting is the length limit of a region or a profile name in bytes.
 const maxSetting = 64
 
-// Normalize checks the settings for a canonical URL and returns their canonical form. Field is named in
-// errors.
+// Normalize validates the settings for a canonical URL and returns their canonical form. field is used in errors.
 func (s S3) Normalize(url, field string) (S3, *errcode.Error) {
 	if s.Addressing == "auto" {
 		s.Addressing = ""
@@ -114,7 +112,7 @@ func (s S3) Normalize(url, field string) (S3, *errcode.Error) {
 	return s, e
 }
 
-// NormalizeEndpoint returns the canonical URL of the server of an object store. Field is named in errors.
+// NormalizeEndpoint returns the canonical URL of an object store endpoint. field is used in errors.
 func NormalizeEndpoint(url, field string) (string, *errcode.Error) {
 	endpoint, e := NormalizeURL(url, field)
 	if e == nil && (strings.ContainsAny(endpoint, "?%") || HasDotSegment(endpoint)) {
@@ -129,16 +127,15 @@ func NoProfiles(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Field, field, "AWS profiles are not supported by a service; create a remote with an access key")
 }
 
-// NoIdentity returns the error with which a service refuses to use its own credentials for a
-// namespace.
+// NoIdentity returns the error for a request to use the service's own credentials outside the default namespace.
 func NoIdentity(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Field, field, "service credentials are available only in the default namespace; use a remote with a secret, or unsigned requests")
 }
 
-// maxRemoteName is the length limit of the name of a remote in bytes.
+// maxRemoteName is the maximum length of a remote's name in bytes.
 const maxRemoteName = 64
 
-// CheckRemoteName returns an error unless name can be the name of a remote.
+// CheckRemoteName returns an error if name is not a valid remote name.
 func CheckRemoteName(name string) *errcode.Error {
 	if name == "" || len(name) > maxRemoteName || !chars.Only(name, "_-") || !chars.Only(name[:1], "") {
 		return errcode.Invalid(errcode.RemoteInvalid, "name", "remote name must be 1 to %d letters, digits, hyphens or underscores and start with a letter or digit", maxRemoteName)
@@ -146,8 +143,8 @@ func CheckRemoteName(name string) *errcode.Error {
 	return nil
 }
 
-// HasDotSegment reports whether a path has the segment "..", or could have on a server that decodes
-// escapes, treats backslashes as slashes or ignores path parameters.
+// HasDotSegment reports whether path contains a ".." segment, or would on a server that decodes escapes, treats
+// backslashes as slashes or ignores path parameters.
 func HasDotSegment(path string) bool {
 	for {
 		for segment := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' || r == '\\' }) {

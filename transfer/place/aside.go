@@ -7,12 +7,12 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// AsideSuffix ends the name that the source of a move has while it is being removed.
+// AsideSuffix is the suffix of the temporary name that a move gives its source before removing it.
 const AsideSuffix = ".moving"
 
 var asidePattern = lazyregexp.New(`(?s)^(.*[^/])\.godwit-([0-9a-f]{8})\.moving$`)
 
-// ParseAside returns the former path of a file that a move has set aside, and the tag of its version.
+// ParseAside parses the temporary name of a move's source and returns the original path and the version tag.
 func ParseAside(aside string) (original, tag string, ok bool) {
 	if !strings.HasSuffix(aside, AsideSuffix) {
 		return "", "", false

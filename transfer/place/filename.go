@@ -13,14 +13,14 @@ import (
 
 const fallbackName = "download"
 
-// WithName returns the place with the given name in the same folder as p.
+// WithName returns the location with the given name in the same folder as p.
 func (p Place) WithName(name string) Place {
 	folder := p.url[:strings.LastIndexByte(p.url, '/')+1]
 	return Of(folder).Below(name)
 }
 
-// FileName returns a file name for a URL: the last segment of its path, or "download". The
-// result is that of [SafeName].
+// FileName returns a file name for a URL: the last segment of its path, or "download". The name is sanitized with
+// [SafeName].
 func FileName(rawURL string) string {
 	scheme := SchemeOf(rawURL)
 	if path, ok := FilePath(rawURL); ok {
@@ -62,8 +62,8 @@ func HashedName(name, key string) string {
 	return fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxHashedStem), sum[:6], extension)
 }
 
-// NameInFolder returns the name that the copy of a file gets in a folder, or "" if the file has none. Only a
-// file of a web server gets a [FileName] instead of its exact name.
+// NameInFolder returns the name that a copy of the file gets in a folder, or "" if the file has no name. Files on web
+// servers use [FileName]; all others keep their exact name.
 func (p Place) NameInFolder() string {
 	if p.Scheme().TakesHTTPOptions() {
 		return FileName(p.url)

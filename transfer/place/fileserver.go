@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// nameLetters escapes the characters of a file name that would end the path of a web URL.
+// nameLetters escapes the characters in a file name that would terminate a URL's path.
 var nameLetters = strings.NewReplacer("?", "%3F", "#", "%23")
 
 // pathOnServer escapes the special characters of file names, and removes the transfer type that RFC

@@ -16,7 +16,7 @@ import (
 // Header is one request or response header.
 type Header struct{ Name, Value string }
 
-// BasicLogin returns name and password of an Authorization header of type Basic.
+// BasicLogin returns the user name and password from a Basic Authorization header.
 func BasicLogin(headers []Header) (name, password string, ok bool) {
 	for _, h := range headers {
 		kind, value, _ := strings.Cut(h.Value, " ")
@@ -97,32 +97,33 @@ func checkHeaderValue(name, value string) *errcode.Error {
 	return nil
 }
 
-// ShownHeaderName returns the name of a header for errors.
+// ShownHeaderName returns a header name that is truncated and sanitized for use in errors.
 func ShownHeaderName(name string) string { return chars.Printable(chars.Cut(name, 63)) }
 
-// IsCredential reports whether a header has credentials, judging by its name. Requests that differ only in such
-// headers count as the same, so a mere suspicion belongs in [Header.StaysWithServer].
+// IsCredential reports whether a header's name suggests that it carries credentials. Requests that differ only in such
+// headers count as the same, so less certain heuristics belong in [Header.StaysWithServer].
 func IsCredential(name string) bool {
 	name = strings.ToLower(name)
 	return slices.ContainsFunc([]string{"auth", "cookie", "token", "key", "secret", "credential", "passw", "session", "signature"},
 		func(word string) bool { return strings.Contains(name, word) })
 }
 
-// minKeyLength is the length in bytes from which a random value may be a key.
+// minKeyLength is the minimum length in bytes for a random-looking value to be treated as a key.
 const minKeyLength = 16
 
 var (
-	// keyEndings are the last words in the names of headers with keys, as in X-JFrog-Art-Api but not X-Api-Version.
+	// keyEndings lists the final words of header names that carry keys. It matches X-JFrog-Art-Api but not
+	// X-Api-Version.
 	keyEndings = []string{"api", "access", "bearer", "jwt", "login", "pass", "pwd", "sig"}
-	// harmlessBeginnings begin the names of headers whose values may look random, but are no keys.
+	// harmlessBeginnings lists the name prefixes of headers whose values may look random but are not keys.
 	harmlessBeginnings = []string{
 		"accept", "content-", "origin", "referer", "sec-", "trace", "user-agent",
 		"x-correlation-id", "x-repo-commit", "x-request-id", "x-trace",
 	}
 )
 
-// StaysWithServer reports whether a header must not go to another server than the one that it was given for. Products
-// name their headers freely, so a value that looks like a key counts too.
+// StaysWithServer reports whether a header must be sent only to the server it was given for. Vendors use arbitrary
+// header names, so this includes any header whose value looks like a key.
 func (h Header) StaysWithServer() bool {
 	name := strings.ToLower(h.Name)
 	lastWord := name[strings.LastIndexAny(name, "-_")+1:]

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Lengths of names in bytes (RFC 1035, section 2.3.4).
+// Maximum name lengths in bytes (RFC 1035, section 2.3.4).
 const (
 	maxHost  = 253
 	maxLabel = 63

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/chars"
 )
 
-// RefusesName returns why no place of the scheme can have the bytes of a name or a path, or "" if it can.
+// RefusesName returns the reason that a name or path is invalid for the scheme, or "" if it is valid.
 func (s Scheme) RefusesName(name string) (why string) {
 	switch {
 	case strings.Contains(name, "\x00"):
@@ -22,8 +22,8 @@ func (s Scheme) RefusesName(name string) (why string) {
 	return ""
 }
 
-// MayGarbleName returns why some servers of the scheme take a name for another one, or "" if none does.
-// A user who knows the server may still name such a file.
+// MayGarbleName returns the reason that some servers for the scheme may misinterpret name, or "" if none do. A user who
+// knows the server may still request such a file explicitly.
 func (s Scheme) MayGarbleName(name string) (why string) {
 	if s.telnet && strings.IndexByte(name, 0xFF) >= 0 {
 		return "name contains byte 0xFF, which some FTP servers interpret as a Telnet command"

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Network has the network settings for a server. All of them are secret: proxies have passwords,
-// and there may be a private key.
+// Network holds the network settings for a server. All of them are treated as secret, since proxy URLs may contain
+// passwords and there may be a private key.
 type Network struct {
 	// Proxy is the URL of the proxy for every host that NoProxy does not name. If Proxy is empty,
 	// each of the other fields applies to the URLs of its scheme, and FTPProxy also applies to
@@ -17,10 +17,9 @@ type Network struct {
 	HTTPSProxy string `option:"https_proxy"`
 	FTPProxy   string `option:"ftp_proxy"`
 	SFTPProxy  string `option:"sftp_proxy"`
-	// NoProxy are hosts, domains and networks, separated by commas, that are
-	// connected to directly; "*" is all.
+	// NoProxy is a comma-separated list of hosts, domains and networks that bypass the proxy. "*" matches all.
 	NoProxy string `option:"no_proxy"`
-	// ProxyS3 means that the Proxy of a server also leads to the other end, if that is in S3.
+	// ProxyS3 is set if Proxy also applies to the transfer's other end when that end is in S3.
 	ProxyS3 bool `record:"proxy_s3" json:",omitempty"`
 	// Authorities are PEM CA certificates that are trusted in addition to those of the system.
 	Authorities string `api:"ca_certificates" record:"authorities"`
@@ -31,10 +30,10 @@ type Network struct {
 	// HostKey lists SHA-256 fingerprints, separated by commas, of which an SSH server must match
 	// one. If it is empty, the node's known host keys apply.
 	HostKey string `option:"host_key"`
-	// SSHConfig has settings for SSH servers in the format of ssh_config.
+	// SSHConfig holds settings for SSH servers in ssh_config format.
 	SSHConfig string `option:"ssh_config"`
-	// SFTPMode tells whether an SFTP server keeps a file that has been read. The tag keeps the keys of
-	// shared downloads as earlier versions have stored them.
+	// SFTPMode specifies whether an SFTP server keeps a file after it is read. The omitempty tag keeps shared download
+	// keys compatible with those stored by earlier versions.
 	SFTPMode SFTPMode `option:"sftp_mode" json:",omitempty"`
 	// InsecureTLS accepts any certificate of the server, and ProxyInsecure any certificate of an
 	// https proxy.
@@ -46,14 +45,14 @@ type Network struct {
 	FirstByteTimeout time.Duration `option:"first_byte_timeout"`
 }
 
-// WithoutRouting returns the settings that do not change how a server is reached or verified, and so
-// cannot lead a secret to someone else.
+// WithoutRouting returns only the settings that do not affect how a server is reached or verified, and so cannot leak a
+// secret to a third party.
 func (n Network) WithoutRouting() Network {
 	return Network{DigestOnly: n.DigestOnly, FirstByteTimeout: n.FirstByteTimeout, SFTPMode: n.SFTPMode}
 }
 
-// TakeProxyVariables gives an end on a server other proxy variables, unless it has a proxy for all schemes. The hosts
-// that were excluded stay so, because the user may have named them for this work.
+// TakeProxyVariables replaces the per-scheme proxies of an End on a server, unless it has a proxy for all schemes.
+// Existing NoProxy entries are kept, because the user may have specified them for this job.
 func (e *End) TakeProxyVariables(variables *Network) {
 	n := &e.Network
 	if !e.Scheme().HasHost() || n.Proxy != "" {
@@ -68,7 +67,7 @@ func (e *End) TakeProxyVariables(variables *Network) {
 	}
 }
 
-// HostKeyProblem returns why no server can match a value of [Network.HostKey], or "".
+// HostKeyProblem returns the reason that a [Network.HostKey] value can never match a server, or "" if it can.
 func HostKeyProblem(hostKey string) string {
 	isFingerprint := func(pin string) bool { return strings.HasPrefix(strings.TrimSpace(pin), "SHA256:") }
 	if hostKey == "" || slices.ContainsFunc(strings.Split(hostKey, ","), isFingerprint) {
@@ -77,17 +76,17 @@ func HostKeyProblem(hostKey string) string {
 	return "invalid host key: expected only the SHA256:… fingerprint printed by 'ssh-keygen -lf KEY.pub'"
 }
 
-// SFTPMode tells whether an SFTP server keeps a file that has been read.
+// SFTPMode specifies whether an SFTP server keeps a file after it is read.
 type SFTPMode string
 
 const (
-	// SFTPAuto decides by the server's software.
+	// SFTPAuto detects the mode from the server's software.
 	SFTPAuto SFTPMode = ""
 	// SFTPFiles is for a server that keeps its files.
 	SFTPFiles SFTPMode = "files"
-	// SFTPMailbox is for a server that may deliver a file only once.
+	// SFTPMailbox is for a delete-on-read server, which may deliver a file only once.
 	SFTPMailbox SFTPMode = "mailbox"
 )
 
-// SFTPModeWords are the modes as users write them.
+// SFTPModeWords lists the user-facing names of the modes.
 var SFTPModeWords = []string{"auto", string(SFTPFiles), string(SFTPMailbox)}

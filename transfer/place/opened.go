@@ -6,8 +6,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// MayHaveOpened reports whether a request for content, which has ended with err or nil, may have opened the
-// file. A server that fails without a refusal may still count the file as delivered.
+// MayHaveOpened reports whether a content request that returned err, which may be nil, could have opened the file. A
+// server that fails without rejecting the request may still consider the file delivered.
 func (s Scheme) MayHaveOpened(err *errcode.Error) bool {
 	if err == nil {
 		return true

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Parse checks the URL of a file or a folder with any scheme, and returns its place with the canonical
-// URL. Errors name the field and never repeat the URL.
+// Parse validates a file or folder URL with any scheme and returns a Place with the canonical URL. Errors name the
+// field and never include the URL.
 func Parse(raw, field string) (Place, *errcode.Error) {
 	var canonical string
 	var err *errcode.Error
@@ -79,8 +79,8 @@ func BelowURL(folder, name string) string {
 	return path + strings.Join(segments, "/") + query
 }
 
-// NamesFolder reports whether a URL, which need not be valid or canonical, is that of a folder: its
-// path ends in a slash, or it names only a bucket or a repository.
+// NamesFolder reports whether url, which need not be valid or canonical, refers to a folder: its path ends in a slash,
+// or it names only a bucket or repository.
 func NamesFolder(url string) bool {
 	if SchemeOf(url).HasBuckets() && !strings.Contains(NameInStore(url), "/") {
 		return true

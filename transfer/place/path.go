@@ -16,9 +16,9 @@ const (
 	maxDepth = 255
 )
 
-// cleanPath returns an absolute path without empty and "." components; the path of a folder keeps
-// its final slash. Paths with "..", relative paths and paths of other operating systems fail with
-// path.escape. Names that no file can have fail with path.invalid.
+// cleanPath returns an absolute path without empty and "." components; a folder's path keeps its trailing slash. Paths
+// with "..", relative paths and paths from other operating systems fail with path.escape. Invalid file names fail with
+// path.invalid.
 func cleanPath(raw, field string) (string, *errcode.Error) {
 	if !strings.HasPrefix(raw, "/") {
 		return "", errcode.Invalid(errcode.PathEscape, field, "path must be absolute: file:///absolute/path")
@@ -46,7 +46,7 @@ func cleanPath(raw, field string) (string, *errcode.Error) {
 
 func separator(r rune) bool { return r == '/' || r == '\\' }
 
-// nameTrouble returns why a file cannot have a name, or "".
+// nameTrouble returns the reason that name is not a valid file name, or "" if it is valid.
 func nameTrouble(name string) string {
 	switch {
 	case len(name) > maxName:

@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/chars"
 )
 
-// redacted replaces removed parts.
+// redacted is the placeholder for removed parts of a URL.
 const redacted = "REDACTED"
 
 // RedactURL returns a URL that is safe to display, without userinfo, query, fragment and characters
@@ -39,9 +39,9 @@ func RedactURL(raw string) string {
 	return scheme + "://" + chars.Printable(authority+target)
 }
 
-// RedactLocation is [RedactURL] for either end of a transfer. The key of an object is
-// literal: a question mark or a control character belongs to its name, so a terminal needs it escaped. Only
-// a signature is removed.
+// RedactLocation is like [RedactURL] but also handles object URLs. Object keys are literal, so question marks and
+// control characters are kept as part of the name and must be escaped before printing to a terminal. Only a signature
+// is removed.
 func RedactLocation(raw string) string {
 	_, rest, _ := strings.Cut(raw, "://")
 	bucket, _, _ := strings.Cut(rest, "/")

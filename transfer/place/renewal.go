@@ -8,7 +8,8 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// These patterns match a parameter of a query. signatureTerms has those that accompany a signature or a token.
+// These patterns match query parameters. signatureTerms matches those that accompany a signature or token, such as its
+// expiry time.
 var (
 	signatureParameter = lazyregexp.New(`(?i)^(sig|signature|hmac|x-(amz|goog)-signature)=`)
 	tokenParameter     = lazyregexp.New(`(?i)^((access|auth)?_?token|auth|jwt)=`)
@@ -28,12 +29,13 @@ func IsRenewal(a, b string) bool {
 func withoutToken(url string) string {
 	rest := withoutProof(url, tokenParameter())
 	if !strings.Contains(rest, "?") && Nameless(rest) {
-		return url // in download?token=1, only the token can select the file
+		return url // in download?token=1, the token must be what identifies the file
 	}
 	return rest
 }
 
-// withoutProof removes the parameters that match proof from the URL of a web server, together with their terms.
+// withoutProof removes the query parameters that match proof from a web URL, along with those that match
+// signatureTerms.
 func withoutProof(url string, proof *regexp.Regexp) string {
 	path, query, _ := strings.Cut(url, "?")
 	parameters := strings.Split(query, "&")

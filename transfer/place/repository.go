@@ -22,8 +22,8 @@ type RepoPath struct {
 
 const hubPrefix = "hf://"
 
-// CommitHeader names the commit of a file in a hub's response. Among the headers of a download, it names the
-// commit that takes the place of the URL's revision, so that the download keeps its URL and its id.
+// CommitHeader is the header in which a hub reports a file's commit. In a download's request headers, it overrides the
+// URL's revision, so that the download can be pinned to a commit without changing its URL and ID.
 const CommitHeader = "X-Repo-Commit"
 
 // DefaultRevision is the branch of a URL without a revision.
@@ -86,8 +86,8 @@ func plainElements(path string) bool {
 	})
 }
 
-// WhyFolder returns the end of a sentence that calls a URL a folder. It is empty unless the URL may lack its
-// organization, as hf://gpt2/config.json does.
+// WhyFolder returns a suffix for an error message that explains why a URL refers to a folder. It is empty unless the
+// URL may be missing its organization, as in hf://gpt2/config.json.
 func WhyFolder(url string) string {
 	if p, e := ParseRepoPath(url, ""); SchemeOf(url).Repositories && e == nil && p.Path == "" {
 		return " (the whole repository " + p.ID + "; file URLs must include the organization, as in hf://ORG/NAME/FILE)"

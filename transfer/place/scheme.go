@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// schemes is the table of all schemes. Other code never compares schemes; it asks a [Scheme] for a
-// capability instead.
+// schemes is the table of all schemes. Other code checks a [Scheme]'s capabilities instead of comparing schemes.
 var schemes = []*Scheme{
 	{
 		Name:    "file",
@@ -148,8 +147,8 @@ var schemes = []*Scheme{
 	},
 }
 
-// Register adds a row to the table of schemes. Call it only while the program is initialized. It panics
-// if the scheme has no kind, or if its name is taken or not in lower case.
+// Register adds a scheme to the table. Call it only during program initialization. It panics if the scheme has no kind,
+// or if its name is taken or not lowercase.
 func Register(s Scheme) {
 	if !s.Known() || s.Name == "" || s.Name != strings.ToLower(s.Name) || lookUp(s.Name) != nil {
 		panic("place: invalid or duplicate scheme " + s.Name)
@@ -161,9 +160,8 @@ func Register(s Scheme) {
 // scheme's PlainPort is used.
 var aliases = map[string]string{"ftpes": "ftps"}
 
-// Scheme describes how the URLs of a scheme are parsed, and the capabilities of the places (files,
-// objects and folders) that they name. The zero Scheme represents an unknown scheme and has no
-// capabilities.
+// Scheme describes how a scheme's URLs are parsed and which operations their files, objects and folders support. The
+// zero Scheme represents an unknown scheme and has no capabilities.
 type Scheme struct {
 	// Name is in lower case, without "://".
 	Name string
@@ -175,21 +173,19 @@ type Scheme struct {
 	// Over is "http" or "https" if the server is reached with HTTP requests, so that headers, cookies,
 	// redirects and status codes apply.
 	Over string
-	// TLS means that the server is verified by its certificate.
+	// TLS is set if the server is verified by its certificate.
 	TLS bool
-	// SSH means that host keys and the user's SSH keys apply, and that /~/ is the home folder.
+	// SSH is set if host keys and the user's SSH keys apply, and /~/ is the home folder.
 	SSH bool
-	// S3 means that the servers speak the protocol of Amazon S3, so that regions, profiles, access keys,
-	// the AWS credentials, x-amz headers and Amazon's rules for bucket names apply. What holds for every
-	// object store is [Scheme.HasBuckets].
+	// S3 is set if the servers use the Amazon S3 protocol, so that regions, profiles, access keys, AWS credentials,
+	// x-amz headers and Amazon's bucket naming rules apply. To test for any object store, use [Scheme.HasBuckets].
 	S3 bool
-	// RequesterPays means that a bucket can charge its readers.
+	// RequesterPays is set if a bucket can charge its readers.
 	RequesterPays bool
-	// StorageClasses has the names of the storage classes, separated by spaces. It is "" if only the server
-	// knows them.
+	// StorageClasses is a space-separated list of storage classes, or "" if they depend on the server.
 	StorageClasses string
-	// Repositories means that URLs name a repository (see [RepoPath]) in place of a host. The server and
-	// its token come from the settings of the node or the command.
+	// Repositories is set if URLs name a repository (see [RepoPath]) instead of a host. The server and its token come
+	// from the node's or command's settings.
 	Repositories bool
 	// Proxy is the proxy setting that applies unless a proxy is set for all schemes.
 	Proxy Proxy
@@ -198,38 +194,38 @@ type Scheme struct {
 	// connections per client, and lose the data in flight when a range ends early.
 	Connections int
 
-	// Hashes means that the server has a hash of every file, which is also the file's entity tag. The hash
-	// is checked even if that slows a transfer down.
+	// Hashes is set if the server has a hash of every file, which is also the file's entity tag. The hash is checked
+	// even if that slows down the transfer.
 	Hashes bool
-	// Immutable means that files are replaced but never changed, so that none grows while it is read.
+	// Immutable is set if files are replaced but never modified, so they cannot grow while being read.
 	Immutable bool
 
 	Writes WriteMode
-	// MinPart is the smallest part size in bytes that a request may ask for, or 0 for no limit of the scheme.
+	// MinPart is the minimum part size in bytes that a request may specify, or 0 if the scheme has no minimum.
 	MinPart int64
-	// SecretUploads means that the id of an upload is enough to write to it, so that records seal the id.
+	// SecretUploads is set if an upload's ID grants write access to it. Such IDs are encrypted in records.
 	SecretUploads bool
-	// ChangesNames means that the store changes backslashes and final dots in names.
+	// ChangesNames is set if the store alters backslashes and trailing dots in names.
 	ChangesNames bool
-	// InPlace means that a file can be written under its final name, on request.
+	// InPlace is set if a file can optionally be written directly under its final name.
 	InPlace bool
-	// Lists and Removes mean that folders can be listed, and files removed.
+	// Lists is set if folders can be listed, and Removes if files can be removed.
 	Lists, Removes bool
 
 	// Format is the oldest record format version whose readers support the scheme, or 0 if all
 	// versions support it.
 	Format uint32
 
-	// typeCode means that a path may end in ";type=i" (RFC 1738).
+	// typeCode is set if a path may end in ";type=i" (RFC 1738).
 	typeCode bool
-	// telnet means that names are sent in the lines of a Telnet connection (RFC 959).
+	// telnet is set if names are sent over a line-based Telnet connection (RFC 959).
 	telnet bool
 }
 
-// Kind is a kind of place. It decides how a URL is parsed.
+// Kind is a category of location. It determines how a URL is parsed.
 type Kind int
 
-// The kinds of places.
+// Kind values.
 const (
 	// Local is the file system of a node. A URL has an absolute path and no host.
 	Local Kind = iota + 1
@@ -241,23 +237,23 @@ const (
 	FileServer
 )
 
-// WriteMode is how content is written to a place.
+// WriteMode specifies how content is written to a location.
 type WriteMode int
 
-// The ways of writing.
+// WriteMode values.
 const (
-	// ReadOnly places cannot be destinations.
+	// ReadOnly locations cannot be destinations.
 	ReadOnly WriteMode = iota
-	// InParts is for places that accept parts in any order.
+	// InParts is for locations that accept parts in any order.
 	InParts
-	// AsStream is for places that accept bytes in order, from the offset that the server reports.
+	// AsStream is for locations that accept bytes in order, starting at the offset that the server reports.
 	AsStream
 )
 
 // Proxy names one of the proxy settings of a transfer.
 type Proxy int
 
-// The proxy settings.
+// Proxy values.
 const (
 	NoProxy Proxy = iota
 	HTTPProxy
@@ -275,7 +271,7 @@ func Schemes() []Scheme {
 	return all
 }
 
-// SchemeNamed returns the scheme with a name or an alias, in any case.
+// SchemeNamed returns the scheme with the given name or alias, ignoring case.
 func SchemeNamed(name string) Scheme {
 	if s := lookUp(name); s != nil {
 		return *s
@@ -283,7 +279,7 @@ func SchemeNamed(name string) Scheme {
 	return Scheme{}
 }
 
-// lookUp returns the row of the table with a name or an alias, or nil.
+// lookUp returns the table entry with the given name or alias, or nil.
 func lookUp(name string) *Scheme {
 	for _, s := range schemes {
 		if s.Name == name {
@@ -297,7 +293,7 @@ func lookUp(name string) *Scheme {
 	return nil
 }
 
-// SchemeOf returns the scheme of a text that may be a URL. Code that has a [Place] asks the Place.
+// SchemeOf returns the scheme of a string that may be a URL. For a [Place], use [Place.Scheme] instead.
 func SchemeOf(url string) Scheme {
 	if name, _, found := strings.Cut(url, "://"); found {
 		return SchemeNamed(name)
@@ -311,14 +307,14 @@ func (s Scheme) Prefix() string { return s.Name + "://" }
 // Known reports whether the scheme is in the table.
 func (s Scheme) Known() bool { return s.Kind != 0 }
 
-// IsLocal reports whether places are files of the node, to which file roots apply.
+// IsLocal reports whether the scheme's URLs name files on the node, to which file roots apply.
 func (s Scheme) IsLocal() bool { return s.Kind == Local }
 
-// HasBuckets reports whether places are objects, which have headers and no real folders.
+// HasBuckets reports whether the scheme is an object store, which has headers and no real folders.
 func (s Scheme) HasBuckets() bool { return s.Kind == Bucket }
 
-// HasProvider reports whether places are in an object store other than S3. An account there is an endpoint, a
-// user and a secret, which only the store's backend interprets.
+// HasProvider reports whether the scheme is an object store other than S3. Its accounts consist of an endpoint, a user
+// and a secret, which only the store's backend interprets.
 func (s Scheme) HasProvider() bool { return s.HasBuckets() && !s.S3 }
 
 // IsStore reports whether the scheme's URLs name files or objects that the node accesses through
@@ -329,7 +325,7 @@ func (s Scheme) IsStore() bool { return s.Kind == Local || s.Kind == Bucket }
 // apply.
 func (s Scheme) HasHost() bool { return s.Kind == Web || s.Kind == FileServer }
 
-// OverNetwork reports whether places are on other machines: on a server or in an object store.
+// OverNetwork reports whether the scheme's files are remote, on a server or in an object store.
 func (s Scheme) OverNetwork() bool { return s.Known() && !s.IsLocal() }
 
 // TakesHTTPOptions reports whether the user can customize requests with a query, a method, a body,
@@ -355,12 +351,10 @@ func (s Scheme) ReadsUnchecked() bool { return s.HasHost() && !s.OverHTTP() }
 // servers are allowed; schemes that use the user's keys are not.
 func (s Scheme) IsRedirectTarget() bool { return s.Kind == Web || (s.ReadsUnchecked() && !s.SSH) }
 
-// UsesOwnIdentity reports whether access depends on an identity of the process: its credentials for
-// object stores, or its SSH keys.
+// UsesOwnIdentity reports whether access depends on the process's own object store credentials or SSH keys.
 func (s Scheme) UsesOwnIdentity() bool { return s.Kind == Bucket || s.SSH }
 
-// Where converts has, a test for a capability of a scheme, into a function that applies the test to
-// the scheme of a URL.
+// Where converts a predicate on schemes into a predicate on URLs.
 func Where(has func(Scheme) bool) func(url string) bool {
 	return func(url string) bool { return has(SchemeOf(url)) }
 }

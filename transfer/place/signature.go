@@ -2,12 +2,12 @@ package place
 
 import "strings"
 
-// minLoneSignature is the length from which the parameter sig is taken for that of a SAS without any other
-// parameter. A signature has 44 characters before it is escaped.
+// minLoneSignature is the minimum length at which a sig parameter is treated as a SAS signature even without other SAS
+// parameters. A signature has 44 characters before escaping.
 const minLoneSignature = 40
 
-// CutSignature returns a text without the query of a SAS or of a presigned URL, and whether it has such a query.
-// Any other question mark stays.
+// CutSignature removes the query of a SAS or presigned URL from text and reports whether it found one. Other question
+// marks are kept.
 func CutSignature(text string) (before string, found bool) {
 	for i := len(text); i > 0; {
 		end := i

@@ -2,14 +2,14 @@ package place
 
 import "strings"
 
-// The URL of an object does not name its server, so a record has a site: the servers that the settings of the
-// command or the service named when the work was created. Its first line is for S3, in the form of that
-// backend. Each further line has the scheme and the endpoint of another store.
+// An object's URL does not identify its server, so each record stores a site: the servers that were configured for the
+// command or service when the job was created. The first line is for S3, in that backend's format. Each further line
+// holds the scheme and endpoint of another store.
 
-// SiteLine returns the text that adds the endpoint of a scheme with a provider to a site.
+// SiteLine returns the site line for the endpoint of an object store other than S3.
 func SiteLine(scheme, endpoint string) string { return "\n" + scheme + " " + endpoint }
 
-// CompleteSite returns a site with the servers of another one for the stores that it does not name.
+// CompleteSite returns site with any missing servers filled in from other.
 func CompleteSite(site, other string) string {
 	for _, s := range schemes {
 		switch server := s.SiteIn(other); {
@@ -32,14 +32,14 @@ func (s Scheme) SiteIn(site string) string {
 	return part
 }
 
-// ServerIn returns the endpoint that a site has for the scheme. It is "" for AWS.
+// ServerIn returns the site's endpoint for the scheme, or "" for AWS.
 func (s Scheme) ServerIn(site string) string {
 	server, _, _ := strings.Cut(s.SiteIn(site), "?")
 	return strings.TrimRight(server, "/")
 }
 
-// IsOtherSite reports whether the settings name a different server than the one where work began. It ignores
-// a store for which one of the two sites names no server.
+// IsOtherSite reports whether the site wanted has a different server than begun, the site where the job started. Stores
+// that are missing from either site are ignored.
 func IsOtherSite(begun, wanted string) bool {
 	for _, s := range schemes {
 		if !s.HasBuckets() || s.SiteIn(begun) == "" {
@@ -52,8 +52,8 @@ func IsOtherSite(begun, wanted string) bool {
 	return false
 }
 
-// AtSite returns the end with the endpoint that a site has for it, for comparisons with other ends. An end in
-// S3 stays as it is, because the stored names of syncs are derived from it.
+// AtSite returns e with its endpoint filled in from site, so that it can be compared with other Ends. An End in S3 is
+// returned unchanged, because stored sync names are derived from it.
 func (e End) AtSite(site string) End {
 	if e.Scheme().HasProvider() && !e.Account.HasOwnServer() {
 		e.Account.S3.Endpoint = e.Scheme().SiteIn(site)
@@ -61,7 +61,8 @@ func (e End) AtSite(site string) End {
 	return e
 }
 
-// MovesBetween reports whether two sites put the end on different servers. An empty site tells nothing.
+// MovesBetween reports whether e resolves to different servers in the sites a and b. It returns false if either site
+// has no entry for e's scheme.
 func (e End) MovesBetween(a, b string) bool {
 	s := e.Scheme()
 	if !s.HasBuckets() || e.Account.HasOwnServer() || s.SiteIn(a) == "" || s.SiteIn(b) == "" {

@@ -12,10 +12,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// fileScheme turns a path into a URL.
+// fileScheme is the prefix of local file URLs.
 const fileScheme = "file://"
 
-// MaxKey is the longest object key in bytes.
+// MaxKey is the maximum length of an object key in bytes.
 const MaxKey = 1024
 
 // ReservedPrefix is the default prefix of the records in a bucket.
@@ -59,7 +59,7 @@ func escapeLocal(path string) string {
 	return chars.Escape(out.String())
 }
 
-// isEscape reports whether a text begins with a percent escape.
+// isEscape reports whether s begins with a percent escape.
 func isEscape(s string) bool { return len(s) >= 3 && s[0] == '%' && isHex(s[1]) && isHex(s[2]) }
 
 // Literal returns a file:// URL without escapes, and any other URL unchanged. Records use this form
@@ -80,7 +80,7 @@ func FromLiteral(url string) string {
 	return url
 }
 
-// S3Name returns "bucket/key" of a URL in S3, and false for any other URL.
+// S3Name returns "bucket/key" for an S3 URL, and false for any other URL.
 func S3Name(url string) (string, bool) {
 	if p := Of(url); p.Scheme().S3 {
 		return p.Name(), true
@@ -111,8 +111,8 @@ func keyLength(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Key, field, "object key must be 1 to %d bytes long", MaxKey)
 }
 
-// lowerEscape matches the escape of a byte above ASCII that has a lower-case digit. If that byte is not
-// UTF-8, the percent sign is more likely part of a name such as "100%effort".
+// lowerEscape matches the escape of a non-ASCII byte that uses a lowercase hex digit. If the result is not valid UTF-8,
+// the percent sign is more likely part of a name such as "100%effort".
 var lowerEscape = lazyregexp.New(`%([a-f][[:xdigit:]]|[89A-F][a-f])`)
 
 // normalizeLocal returns the canonical URL of a local file or folder. The path is percent-decoded. A

@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxURL is the longest URL in bytes.
+// maxURL is the maximum length of a URL in bytes.
 const maxURL = 8 << 10
 
 // NormalizeURL returns the canonical form of an http or https URL. It lower-cases the scheme and
@@ -60,8 +60,8 @@ func normalizeURL(raw, field string, allowed func(Scheme) bool) (string, *errcod
 	return canonical, nil
 }
 
-// checkURLBytes refuses bytes that no part of a URL may contain. Only some parsers treat a
-// backslash as a slash, which can be used to smuggle a host.
+// checkURLBytes rejects bytes that are not allowed anywhere in a URL. This includes backslashes, which only some
+// parsers treat as slashes and which can therefore be used to smuggle in a different host.
 func checkURLBytes(raw, field string) *errcode.Error {
 	switch {
 	case !utf8.ValidString(raw):

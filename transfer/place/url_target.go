@@ -7,14 +7,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// NormalizeTarget returns the canonical URL of a file or folder on a server that receives content.
-// It refuses a URL with a fragment, because the "#" may be part of the file name. Dropping the
-// fragment would then overwrite a different file.
+// NormalizeTarget returns the canonical URL of an upload's destination file or folder. It rejects a URL with a
+// fragment, because the "#" may be part of the file name, and dropping the fragment would then overwrite a different
+// file.
 func NormalizeTarget(raw, field string) (string, *errcode.Error) {
 	streams := func(s Scheme) bool { return s.Writes == AsStream }
 	switch scheme := SchemeOf(raw); {
 	case !streams(scheme):
-		return normalizeURL(raw, field, streams) // names what is wrong
+		return normalizeURL(raw, field, streams) // returns the appropriate error
 	case scheme.ServesFiles():
 		return normalizeFile(raw, field)
 	}
@@ -36,8 +36,7 @@ func NormalizeWebTarget(raw, field string) (string, *errcode.Error) {
 // restOfName matches an apparent query that is really the end of a file name.
 var restOfName = lazyregexp.New(`^[^=&/:]*\.[A-Za-z][A-Za-z0-9]{0,4}$`)
 
-// CheckTarget refuses a destination URL in which part of the file name would be taken for a query
-// or a fragment.
+// CheckTarget rejects a destination URL in which part of the file name would be parsed as a query or fragment.
 func CheckTarget(url, field string) *errcode.Error {
 	url, _, fragment := strings.Cut(url, "#")
 	_, query, _ := strings.Cut(url, "?")
@@ -52,9 +51,8 @@ func CheckTarget(url, field string) *errcode.Error {
 	return nil
 }
 
-// NormalizeReplacement returns the canonical form of a URL that replaces the source or the
-// destination of a transfer. The URL of a web server keeps its fragment, so that [CheckTarget] can
-// refuse a fragment in a destination.
+// NormalizeReplacement returns the canonical form of a URL that replaces a transfer's source or destination. A web URL
+// keeps its fragment, so that [CheckTarget] can reject a fragment in a destination.
 func NormalizeReplacement(raw, field string) (string, *errcode.Error) {
 	l, err := Parse(raw, field)
 	if _, fragment, found := strings.Cut(raw, "#"); found && l.Scheme().TakesHTTPOptions() {

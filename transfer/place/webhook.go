@@ -26,7 +26,7 @@ func RedactWebhook(raw string) string {
 	return origin + strings.Join(segments, "/")
 }
 
-// Limits of readable text, in bytes.
+// Length limits in bytes for path segments and words that are not treated as secrets.
 const (
 	maxShortSegment    = 4
 	maxReadableSegment = 40
@@ -36,10 +36,10 @@ const (
 var (
 	// alphanumeric matches the parts of a segment between punctuation.
 	alphanumeric = lazyregexp.New(`[\pL\pN]+`)
-	// readablePart matches either a small number, or words in lower case or camel case that may be
-	// followed by a small number. With anchors, compiling the pattern would delay every command.
+	// readablePart matches either a small number, or lowercase or camel-case words optionally followed by a small
+	// number. It is unanchored, because compiling an anchored pattern would slow down every command.
 	readablePart = lazyregexp.New(`\p{Lu}?\p{Ll}{2,}(?:\p{Lu}\p{Ll}{2,})*\d{0,2}|\d{1,4}`)
-	// unpronounceable matches more consonants in a row than words have.
+	// unpronounceable matches a run of consonants that is too long for a real word.
 	unpronounceable = lazyregexp.New(`(?i)[b-df-hj-np-tv-xz]{6}`)
 	// camelWord matches each word of a part in camel case.
 	camelWord = lazyregexp.New(`\p{Lu}?\p{Ll}+`)
@@ -70,7 +70,7 @@ func LooksSecret(segment string) bool {
 	return false
 }
 
-// isReadable reports whether letters and digits are words or a small number.
+// isReadable reports whether an alphanumeric string consists of words or a small number.
 func isReadable(part string) bool {
 	if readablePart().FindString(part) != part || unpronounceable().MatchString(part) {
 		return false

@@ -13,27 +13,27 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// MaxAge is how long a node uses a remote without reading its record again.
+// MaxAge is how long a node caches a remote before rereading its record.
 const MaxAge = 2 * time.Second
 
 // Remote is a named folder together with the credentials and settings for accessing it.
 type Remote struct {
 	Name string
-	// Root is the canonical URL of the folder, with a slash at its end. With "s3://" alone, paths
-	// begin with the bucket.
+	// Root is the folder's canonical URL, with a trailing slash. If it is just "s3://", paths start with the bucket
+	// name.
 	Root     string   `api:"url" record:"root"`
 	S3       place.S3 `api:"s3,omitempty"`
 	ReadOnly bool     `option:"read_only"`
-	// HostLimits apply to all work that uses the remote, together.
+	// HostLimits is shared by all jobs that use the remote.
 	HostLimits place.HostLimits `option:"host_limits,omitempty"`
 	SFTPMode   place.SFTPMode   `option:"sftp_mode"`
-	// User, HostKey and Authorities are as in the login and the [place.Network] of a transfer. In a store
-	// with a provider, User is the account or the project.
+	// User is the login name, and HostKey and Authorities are as in [place.Network]. For object stores other than S3,
+	// User is the account or project.
 	User        string `option:"user"`
 	HostKey     string `option:"host_key"`
 	Authorities string `api:"ca_certificates" record:"authorities"`
 	Secret      Secret
-	// SecretErr is why the stored secret cannot be read, nil if it can.
+	// SecretErr is set if the stored secret cannot be read.
 	SecretErr *errcode.Error
 	Created   time.Time `record:"created"`
 	Updated   time.Time `record:"updated"`
@@ -42,7 +42,7 @@ type Remote struct {
 	CreatedByUser string `record:"created_by_user"`
 }
 
-// Secret has one kind of credentials. It prints as a placeholder.
+// Secret holds one kind of credentials. It prints as a placeholder.
 type Secret struct {
 	AccessKeyID     string `option:"access_key_id"`
 	SecretAccessKey string `option:"secret_access_key"`
@@ -50,7 +50,7 @@ type Secret struct {
 	Password        string `option:"password"`
 	Token           string `option:"token"`
 	PrivateKey      string `option:"private_key"`
-	// Credentials are for a store with a provider, in any form that the provider knows.
+	// Credentials is for object stores other than S3, in any format that the provider supports.
 	Credentials string `option:"credentials"`
 }
 
@@ -92,13 +92,13 @@ func (s Secret) Kind() string {
 // maxSecret is the length limit of a secret in bytes.
 const maxSecret = 16 << 10
 
-// Cut splits NAME:PATH. It reports false for a URL, and if NAME cannot be the name of a remote.
+// Cut splits NAME:PATH. It returns false if text is a URL or NAME is not a valid remote name.
 func Cut(text string) (name, path string, ok bool) {
 	name, path, ok = strings.Cut(text, ":")
 	return name, path, ok && !strings.HasPrefix(path, "//") && place.CheckRemoteName(name) == nil
 }
 
-// NotFound returns the error for a name that no remote has.
+// NotFound returns the error for an unknown remote.
 func NotFound(name string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.RemoteNotFound,
@@ -147,7 +147,7 @@ func normalizeRoot(root string) (string, *errcode.Error) {
 	return folder.URL(), nil
 }
 
-// checkLogin refuses credentials that do not fit the kind of server.
+// checkLogin rejects credentials that do not match the type of server.
 func (r *Remote) checkLogin() *errcode.Error {
 	s := r.Secret
 	kinds := []string{KindPassword, KindToken}
@@ -211,7 +211,7 @@ func (r *Remote) checkLogin() *errcode.Error {
 // Account returns the account of a new transfer that uses the remote.
 func (r *Remote) Account() place.Account { return place.Account{Remote: r.Name, S3: r.S3} }
 
-// Recipient identifies the server that gets the secret, and how that server is verified.
+// Recipient returns a string that identifies the server that receives the secret and how that server is verified.
 func (r *Remote) Recipient() string {
 	switch scheme := place.SchemeOf(r.Root); {
 	case scheme.S3:
@@ -234,7 +234,7 @@ func Join(root, path string) (string, *errcode.Error) {
 	return place.BelowURL(root, path), nil
 }
 
-// IsHome reports whether a root is the folder in which an SFTP or FTP login begins.
+// IsHome reports whether root is the home folder of an SFTP or FTP login.
 func IsHome(root string) bool {
 	scheme := place.SchemeOf(root)
 	if scheme.SSH {
@@ -280,7 +280,7 @@ func (r *Remote) HasLogin() bool { return r.User != "" || r.Secret != Secret{} }
 // precedence.
 func (r *Remote) Apply(headers []place.Header, n place.Network) ([]place.Header, place.Network) {
 	n.HostKey = cmp.Or(r.HostKey, n.HostKey)
-	if r.SFTPMode != place.SFTPAuto && n.SFTPMode != place.SFTPMailbox { // one folder of the remote may be a mailbox
+	if r.SFTPMode != place.SFTPAuto && n.SFTPMode != place.SFTPMailbox { // one folder of the remote may be delete-on-read
 		n.SFTPMode = r.SFTPMode
 	}
 	n.Authorities = cmp.Or(r.Authorities, n.Authorities)

@@ -7,9 +7,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// RefuseSignature returns an error if the query of a SAS or of a presigned URL follows the URL of an object store, or
-// NAME:PATH. Those are literal, so the secret would become part of a name that everyone who may list the folder can
-// read. It is for what a user gives, and not for the names in a listing.
+// RefuseSignature returns an error if an object store URL or NAME:PATH is followed by the query of a SAS or presigned
+// URL. Such paths are literal, so the secret would become part of a name visible to anyone who can list the folder. Use
+// it for user input, not for names from a listing.
 func RefuseSignature(text, field string) *errcode.Error {
 	before, signed := place.CutSignature(text)
 	_, path, short := Cut(before)

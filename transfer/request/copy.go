@@ -13,8 +13,8 @@ func DirectionTo(destination place.Place) Direction {
 	return Download
 }
 
-// SetDirection corrects the direction. Headers and network settings that were given for the transfer as a
-// whole then belong to its other end, unless they were given for a server.
+// SetDirection changes the direction. Headers and network settings that were given for the transfer as a whole move to
+// the new [Spec.Server], unless they already belong to a server.
 func (s *Spec) SetDirection(d Direction) {
 	before := s.Server()
 	s.Direction = d
@@ -34,8 +34,8 @@ func (s *Spec) BetweenServers() bool {
 	return s.Direction == Upload && s.Source.Scheme().HasHost()
 }
 
-// TwoUsersNote returns an addition to the message that refuses two ends for having the same files, or ""
-// unless the ends have different logins on one server.
+// TwoUsersNote returns a hint to append to the error for an identical source and destination. It returns "" unless they
+// use different logins on the same server.
 func TwoUsersNote(s *Spec) string {
 	from := s.Source
 	to := s.Destination
@@ -46,8 +46,8 @@ func TwoUsersNote(s *Spec) string {
 		"copy through a local folder"
 }
 
-// normalizeSourceEnd checks the headers and network settings for the source of a copy between two
-// servers, by the rules for those of a download.
+// normalizeSourceEnd validates the source's headers and network settings for a copy between two servers, using the same
+// rules as for a download.
 func normalizeSourceEnd(s *Spec) *errcode.Error {
 	switch {
 	case s.Direction == Download && s.Destination.HasConnection():

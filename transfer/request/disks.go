@@ -3,37 +3,38 @@ package request
 import "cmp"
 
 const (
-	// ReasonOtherDisk is the reason of work that was canceled because its disk has been replaced.
+	// ReasonOtherDisk is the cancel reason for a job whose disk was replaced.
 	ReasonOtherDisk = "a later command has found another disk at the mount point"
-	// OtherDiskField is the field of the conflict between a request and a transfer whose disk has been replaced.
+	// OtherDiskField is the error field for a conflict between a request and a transfer whose disk was replaced.
 	OtherDiskField = "disk"
 )
 
-// Disk is the disk that holds a local end. The zero value stands for an end that needs no particular disk.
+// Disk identifies the disk that holds a local source or destination. The zero value means that no particular disk is
+// required.
 type Disk struct {
 	MountPoint string `record:"mount_point"`
-	// UUID is that of the file system, or "" if the system does not tell it.
+	// UUID is the file system's UUID, or "" if the operating system does not report it.
 	UUID string `record:"uuid"`
 }
 
-// Differs reports whether two disks that have had the same mount point are provably not the same. Without both
-// UUIDs they count as one, or else work would wait for ever for a disk that has only lost its name.
+// Differs reports whether two disks with the same mount point are known to be different. If either UUID is missing,
+// they count as the same, since a job would otherwise wait forever for a disk whose UUID merely became unavailable.
 func (d Disk) Differs(o Disk) bool {
 	return d.MountPoint == o.MountPoint && d.UUID != "" && o.UUID != "" && d.UUID != o.UUID
 }
 
-// Disks has the disks of both ends.
+// Disks holds the source and destination disks.
 type Disks struct {
 	Source      Disk `record:"source,omitempty"`
 	Destination Disk `record:"destination,omitempty"`
 }
 
-// Differ reports whether [Disk.Differs] holds for one of the ends.
+// Differ reports whether [Disk.Differs] is true for the source or the destination.
 func (d Disks) Differ(o Disks) bool {
 	return d.Source.Differs(o.Source) || d.Destination.Differs(o.Destination)
 }
 
-// Or returns d, with the disk of o for each end that has none.
+// Or returns d with its missing disks taken from o.
 func (d Disks) Or(o Disks) Disks {
 	return Disks{cmp.Or(d.Source, o.Source), cmp.Or(d.Destination, o.Destination)}
 }
@@ -49,12 +50,12 @@ func (d Disks) Identified() Disks {
 	return d
 }
 
-// Disks returns the disks that the work needs.
+// Disks returns the disks that the job requires.
 func (s *Spec) Disks() Disks {
 	return Disks{Disk{s.SourceMount, s.SourceUUID}, Disk{s.DestinationMount, s.DestinationUUID}}
 }
 
-// SetDisks sets the disks that the work needs.
+// SetDisks sets the disks that the job requires.
 func (s *Spec) SetDisks(d Disks) {
 	s.SourceMount = d.Source.MountPoint
 	s.SourceUUID = d.Source.UUID

@@ -10,19 +10,19 @@ import (
 	"godwit/transfer/place"
 )
 
-// DeclaredEncoding returns the content coding that the destination is meant to hold according to its
-// Content-Encoding or its name, or "".
+// DeclaredEncoding returns the content coding that the destination's Content-Encoding or file name implies, or "".
 func (s *Spec) DeclaredEncoding() string {
 	header := cmp.Or(headerValue(s.ObjectHeaders, "Content-Encoding"), headerValue(s.Destination.Headers, "Content-Encoding"))
 	name, _, _ := strings.Cut(s.Destination.URL(), "?")
 	return cmp.Or(header, content.EncodingOfName(name))
 }
 
-// KeptEncoding is [Spec.DeclaredEncoding], or [content.AnyEncoding] if the bytes are kept as they are sent.
+// KeptEncoding returns [Spec.DeclaredEncoding], or [content.AnyEncoding] if the bytes are saved exactly as sent.
 //
-// That is the case with a checksum, which an archive publishes for the bytes that it stores. It is also the case if
-// nothing tells whether the user wants a compressed file: the file gets another name, as on standard output, and neither
-// name has an extension. Such a transfer has a warning. Neither applies if the user has sent Accept-Encoding.
+// The bytes are saved as sent if there is a checksum, because archives publish checksums of the stored bytes. They are
+// also saved as sent, with a warning, if it is unclear whether the user wants a compressed file: the file gets a
+// different name, as on standard output, and neither name has an extension. Neither case applies if the user set
+// Accept-Encoding.
 func (s *Spec) KeptEncoding() string {
 	if declared := s.DeclaredEncoding(); declared != "" || headerValue(s.Source.Headers, "Accept-Encoding") != "" {
 		return declared
@@ -36,8 +36,8 @@ func (s *Spec) KeptEncoding() string {
 	return ""
 }
 
-// KnownSize returns the size in bytes that the user has declared or a sync has listed, or 0. A compressed response of
-// that size is the file itself.
+// KnownSize returns the size in bytes that the user declared or a sync listed, or 0. A compressed response of that size
+// is the file itself.
 func (s *Spec) KnownSize() int64 { return max(s.Size, s.ListedSize, 0) }
 
 // headerValue returns the value of the first header with a name, converted to lower case, or "".

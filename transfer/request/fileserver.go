@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// checkFileServer refuses options that would have no effect on a file server. For an HTTP server,
-// it refuses a client key that has no certificate.
+// checkFileServer rejects options that would have no effect on a file server. For an HTTP server, it rejects a client
+// key without a certificate.
 func checkFileServer(s *Spec) *errcode.Error {
 	scheme := s.Server().Scheme()
 	onlyLogin := scheme.HasHost() && !scheme.OverHTTP()

@@ -5,7 +5,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// HostKey returns the host for whose connections a transfer waits. It is empty for a copy between local folders.
+// HostKey returns the key of the host whose connection limits apply to the transfer. It is empty for a copy between
+// local folders.
 func (s *Spec) HostKey() hostlimit.Key { return hostlimit.KeyOf(s.limitedEnd().Place) }
 
 // limitedEnd returns [Spec.Server], or the destination of a copy from a local disk.

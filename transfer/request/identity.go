@@ -12,12 +12,11 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxID is the longest id in bytes.
+// maxID is the maximum length of an ID in bytes.
 const maxID = 128
 
-// CheckID returns an error unless an id is acceptable: letters, digits, dots, hyphens
-// and underscores, at most 128, the first one a letter or a digit. It fails
-// with id.invalid.
+// CheckID validates an ID, which must be 1 to 128 letters, digits, dots, hyphens or underscores and start with a letter
+// or digit. It fails with id.invalid.
 func CheckID(id string) *errcode.Error {
 	if id == "" || len(id) > maxID || !chars.Only(id, "_.-") || !chars.Only(id[:1], "") {
 		return errcode.Invalid(errcode.ID, "id",
@@ -44,8 +43,8 @@ const (
 
 var idEncoding = base32.NewEncoding(derivedDigits).WithPadding(base32.NoPadding)
 
-// HasDerivedID reports whether the id comes from [DeriveID], so that a repeated request may take the next
-// id of its series.
+// HasDerivedID reports whether the ID comes from [DeriveID], in which case a repeated request may use the next numbered
+// ID in the series.
 func (s *Spec) HasDerivedID() bool { return IsDerivedID(namespace.Plain(s.ID)) }
 
 // IsDerivedID reports whether a plain id comes from [DeriveID], or belongs to the series of such an id.
@@ -67,7 +66,7 @@ func (s *Spec) Identity() string {
 		identity = append(identity, account)
 	}
 	for _, h := range s.Server().Headers {
-		if !place.IsCredential(h.Name) && h.Name != place.CommitHeader { // these change while the request stays
+		if !place.IsCredential(h.Name) && h.Name != place.CommitHeader { // these may change between repeated requests
 			identity = append(identity, h.Name, h.Value)
 		}
 	}

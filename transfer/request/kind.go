@@ -2,11 +2,11 @@ package request
 
 import "godwit/transfer/place"
 
-// Kind is the direction of a transfer as users see it. [Direction] only says how the destination is
-// written, so it is Download for a local file that goes to a bucket.
+// Kind is a transfer's direction as shown to users. It differs from [Direction], which only describes how the
+// destination is written and is therefore Download for a local file sent to a bucket.
 type Kind string
 
-// The kinds of transfers. A copy has two local ends, or two remote ends.
+// Kind values. In a copy, the source and destination are both local or both remote.
 const (
 	KindDownload Kind = "download"
 	KindUpload   Kind = "upload"
@@ -16,7 +16,7 @@ const (
 // Kinds lists all kinds.
 var Kinds = [...]Kind{KindDownload, KindUpload, KindCopy}
 
-// KindOf returns the kind of a transfer between two places. A form has the zero source.
+// KindOf returns the kind of a transfer between two schemes. For a form upload, source is the zero Scheme.
 func KindOf(source, destination place.Scheme) Kind {
 	switch {
 	case source.OverNetwork() == destination.OverNetwork():
@@ -35,10 +35,11 @@ func (s *Spec) Kind() Kind {
 	return KindOf(s.Source.Scheme(), s.Destination.Scheme())
 }
 
-// KindMove is the kind that lists show for a move. Rates count a move by its ends, so it is not in [Kinds].
+// KindMove is the kind shown for a move in lists. Rate statistics classify a move by its source and destination, so it
+// is not in [Kinds].
 const KindMove Kind = "move"
 
-// ListedKind returns the kind that lists show and select by.
+// ListedKind returns the kind used for display and filtering in lists.
 func (s *Spec) ListedKind() Kind {
 	if s.RemoveSource {
 		return KindMove

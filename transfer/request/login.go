@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Login identifies the credentials with which a transfer reaches a server. The zero value stands for
-// anonymous requests. A weak password can be guessed from a Login, so it must not leave the process.
+// Login identifies the credentials that a transfer uses for a server. The zero value represents anonymous requests. A
+// weak password could be brute-forced from a Login, so it must not leave the process.
 type Login [16]byte
 
 // Login returns the credentials for [Spec.HostKey]. Servers count requests by credentials, so
@@ -52,9 +52,9 @@ func hasCredentialInQuery(end *place.End) bool {
 	if !found || !end.Scheme().TakesHTTPOptions() {
 		return false
 	}
-	parameters, _ := url.ParseQuery(query) // it returns those that are valid
+	parameters, _ := url.ParseQuery(query) // the valid parameters are returned even on error
 	for name := range parameters {
-		if place.IsCredential(name) || name == "sig" { // as in the shared access signatures of Azure
+		if place.IsCredential(name) || name == "sig" { // as in Azure shared access signatures
 			return true
 		}
 	}

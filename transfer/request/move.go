@@ -5,7 +5,7 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// checkMove refuses a move whose source cannot be removed, or whose copy would prove nothing.
+// checkMove rejects a move whose source cannot be removed or whose copy cannot be verified.
 func checkMove(s *Spec) *errcode.Error {
 	from := s.Source.Scheme()
 	to := s.Destination.Scheme()
@@ -28,7 +28,7 @@ func checkMove(s *Spec) *errcode.Error {
 	return CheckMoveOptions(s, "removeSource")
 }
 
-// CheckMoveOptions refuses the options with which neither a transfer nor a sync may remove a source.
+// CheckMoveOptions rejects options that make it unsafe for a transfer or sync to remove its source.
 func CheckMoveOptions(s *Spec, field string) *errcode.Error {
 	switch {
 	case s.Outgoing.InPlace:

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Segment is a part of an upload's content: a text, or a stored source.
+// Segment is a piece of an upload's content: either literal text or a stored source.
 type Segment struct {
 	Text []byte
 	// Source is a file:// or s3:// URL, or "" for Text. Pin is the version that the source must
@@ -49,7 +49,7 @@ func (s *Spec) ContentType() string {
 	return BinaryType
 }
 
-// BinaryType is the media type of a file for which the user has given none.
+// BinaryType is the default media type for files.
 const BinaryType = "application/octet-stream"
 
 // TypedParts returns a copy of the parts in which each file has a media type. Without one, a part is text (RFC 7578,

@@ -5,8 +5,8 @@ import "godwit/transfer/errcode"
 // maxNetwork limits the total size of the strings in a Network, in bytes.
 const maxNetwork = 512 << 10
 
-// checkNetwork limits the size of the network settings in a record. Proxies and certificates are
-// validated by the code that uses them.
+// checkNetwork limits the size of the network settings in a record. Proxies and certificates are validated by the code
+// that uses them.
 func checkNetwork(s *Spec) *errcode.Error {
 	n := &s.Server().Network
 	if n.FirstByteTimeout < 0 {

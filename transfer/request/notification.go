@@ -11,14 +11,13 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// ChannelLog is the channel that every node has: its log.
+// ChannelLog is the built-in channel that writes to the node's log.
 const ChannelLog = "log"
 
 // maxNotifications is the maximum number of notifications of a transfer or a set.
 const maxNotifications = 8
 
-// Limits of a notification: the bytes of its text before and after expansion, the bytes of its tag,
-// and its TTL.
+// Notification limits: the text size in bytes before and after expansion, the tag size in bytes, and the TTL.
 const (
 	maxText   = 1 << 10
 	maxNotice = 4 << 10
@@ -28,18 +27,19 @@ const (
 
 // Notice holds the values of the variables in a notification's text.
 type Notice struct {
-	// ID and Status are those of the transfer or set, Error describes its
-	// failure in a sentence that ends with the code, if there is one.
+	// ID and Status describe the transfer or set. Error describes its failure, if any, in a sentence that ends with the
+	// error code.
 	ID, Status, Error string
-	// Warning describes, as Error does, why a success needs attention. It is appended to every text.
+	// Warning explains why a successful transfer needs attention, in the same format as Error. It is appended to every
+	// message.
 	Warning string
 	// Total is the number of members, or 1 for a single transfer. The other fields count the
 	// members by outcome.
 	Total, Completed, Failed, Canceled int
 }
 
-// NormalizeNotifications is NormalizeNotification for a list of at most 8. It
-// does not change its argument.
+// NormalizeNotifications applies normalizeNotification to a list of at most 8 notifications and returns the normalized
+// list. It does not modify its argument.
 func NormalizeNotifications(list []Notification) ([]Notification, *errcode.Error) {
 	if len(list) > maxNotifications {
 		return nil, errcode.Invalid(errcode.Template, "notifications", "too many notifications: maximum is %d, got %d", maxNotifications, len(list))
@@ -96,8 +96,8 @@ func (n Notice) Render(text string) (string, *errcode.Error) {
 	return WithWarning(out, n.Warning), err
 }
 
-// WithWarning returns the text of a notification as it is sent. Without the doubt, which may be "", a text such as
-// "{id} has arrived" would announce a plain success. An empty text stays empty, because it is not sent.
+// WithWarning returns the final text of a notification, with warning appended if it is not empty. Without the warning,
+// a text such as "{id} has arrived" would suggest plain success. An empty text stays empty, because it is not sent.
 func WithWarning(text, warning string) string {
 	if text != "" && warning != "" {
 		text += " (needs attention: " + warning + ")"

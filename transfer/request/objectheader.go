@@ -26,7 +26,7 @@ var objectPrefixes, objectHeaders = []string{"x-amz-grant-", UserMetadataPrefix}
 	"x-amz-server-side-encryption-bucket-key-enabled", "x-amz-server-side-encryption-context",
 }
 
-// checkObjectHeaders brings the headers of a result into canonical form.
+// checkObjectHeaders validates and normalizes s.ObjectHeaders.
 func checkObjectHeaders(s *Spec) *errcode.Error {
 	const field = "objectHeaders"
 	if len(s.ObjectHeaders) > 0 && !s.Destination.Scheme().HasBuckets() {

@@ -8,13 +8,13 @@ import (
 	"godwit/transfer/place"
 )
 
-// Outgoing has the options of an upload.
+// Outgoing holds the upload options.
 type Outgoing struct {
 	Protocol outgoing.Protocol `option:"protocol"`
-	// SourcePin is the version that a stored source had when the transfer was created, or after a change
-	// of its status. For a source on a server, it has the size and time of the version being sent.
+	// SourcePin is a stored source's version when the transfer was created, or after its ctime changed. For a source on
+	// a server, it holds the size and time of the version being sent.
 	SourcePin Pin `record:"source_pin,omitempty"`
-	// Spooled: the source was written only for this transfer, and is removed with it.
+	// Spooled is set if the source was written only for this transfer and is removed with it.
 	Spooled bool `option:"spooled"`
 	// Name is the file name to upload under if the destination ends in a slash. It is "" if the
 	// destination already includes the name.
@@ -36,7 +36,7 @@ type Outgoing struct {
 	// AllowedHosts are origins, such as https://h:8443, that may receive content and headers in
 	// addition to the origin of the destination.
 	AllowedHosts []string `option:"allowed_hosts"`
-	// Presigned has the settings for outgoing.ProtocolS3.
+	// Presigned holds the settings for outgoing.ProtocolS3.
 	Presigned Presigned `record:",inline"`
 }
 
@@ -65,11 +65,10 @@ type Form struct {
 
 // FormPart is one part of a form: either a text or the content of a source.
 type FormPart struct {
-	// Name and FileName make the Content-Disposition; a Name is needed for
-	// form-data.
+	// Name and FileName go into the Content-Disposition header. Name is required for form-data.
 	Name     string `record:"name"`
 	FileName string `record:"file_name"`
-	// Headers are further headers, Content-Type among them.
+	// Headers holds additional headers, including Content-Type.
 	Headers []place.Header `record:"headers"`
 	Text    string         `record:"text"`
 	// Source is a file or an object. Pin is the version that the source must have.
@@ -95,10 +94,10 @@ func (s *Spec) PresignedPartSize() int64 {
 	return max(least, (s.ContentSize()+urls-1)/urls)
 }
 
-// MaxPresigned is how many parts a presigned upload may have.
+// MaxPresigned is the maximum number of parts in a presigned upload.
 const MaxPresigned = 10000
 
-// PartURL returns the URL for part n, from 1 on, of a presigned upload; "" if there is none.
+// PartURL returns the URL for part n of a presigned upload, or "" if there is none. Parts are numbered from 1.
 func (p *Presigned) PartURL(destination string, n int) string {
 	if len(p.PartURLs) > 0 {
 		if n < 1 || n > len(p.PartURLs) {

@@ -2,12 +2,12 @@ package request
 
 import "time"
 
-// Offset returns what a priority adds to the time of creation in Rank. An unknown priority counts
-// as the default.
+// Offset returns the duration that [Rank] adds to the creation time for priority p. An unknown priority counts as the
+// default.
 func Offset(p Priority) time.Duration {
 	switch p {
 	case PriorityHigh:
-		return -50 * 365 * 24 * time.Hour // more than any transfer waits
+		return -50 * 365 * 24 * time.Hour // longer than any transfer can wait
 	case PriorityLow:
 		return 30 * time.Minute
 	}

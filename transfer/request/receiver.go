@@ -13,11 +13,10 @@ type Receiver struct {
 	Hook
 }
 
-// EventFormat is how the event of a webhook is sent.
+// EventFormat specifies how a webhook event is encoded.
 type EventFormat string
 
-// The formats. The empty format means CloudEvents, with a fallback to JSON if the receiver does not
-// accept it.
+// EventFormat values. The empty format means CloudEvents, with a fallback to JSON if the receiver does not accept it.
 const (
 	// CloudEvents sends the event with the CloudEvents media type.
 	CloudEvents EventFormat = "CLOUDEVENTS"
@@ -27,7 +26,7 @@ const (
 	Binary EventFormat = "BINARY"
 )
 
-// Hook has the options of a Webhook.
+// Hook holds a webhook's options.
 type Hook struct {
 	// Headers are sent with each delivery. They are secret.
 	Headers []place.Header `record:"headers"`
@@ -38,9 +37,8 @@ type Hook struct {
 	Timeout time.Duration `record:"timeout"`
 }
 
-// Fallback returns simpler options to retry with, if the HTTP status shows that the receiver
-// refused a delivery because of its size or media type. It returns false if there are no simpler
-// options.
+// Fallback returns simpler options to retry with if the HTTP status shows that the receiver rejected a delivery because
+// of its size or media type. It returns false if there are no simpler options.
 func (h Hook) Fallback(status int) (Hook, bool) {
 	switch {
 	case status == http.StatusRequestEntityTooLarge && !h.Summary:

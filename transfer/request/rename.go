@@ -6,15 +6,15 @@ import (
 	"godwit/transfer/place"
 )
 
-// MayRename reports whether a move from the source to the destination is a rename, if the place allows it:
-// both are in one place, and no option asks for anything that only a copy provides.
+// MayRename reports whether a move can be attempted as a rename: the source and destination are both local or on the
+// same file server, and no option requires a copy.
 func (s *Spec) MayRename() bool {
 	needsCopy := s.NoMetadata || len(s.ObjectHeaders) > 0 || (s.WantSHA256 && s.SHA256 == "")
 	return !needsCopy && inOnePlace(s.Source, s.Destination)
 }
 
-// inOnePlace reports whether two ends are local, or are on one file server that they reach in the same way and
-// with the same login. For another user or behind another proxy, a URL may name another file.
+// inOnePlace reports whether a and b are both local, or are on the same file server with the same route and login. For
+// another user or through another proxy, the same URL may name a different file.
 func inOnePlace(a, b place.End) bool {
 	if a.Scheme().IsLocal() {
 		return b.Scheme().IsLocal()
@@ -23,8 +23,7 @@ func inOnePlace(a, b place.End) bool {
 	return sameLogin && a.Scheme().ServesFiles() && place.OriginOf(a.URL()) == place.OriginOf(b.URL())
 }
 
-// routeAndKeys returns the settings without those that only decide whether to trust a server, how to read from it,
-// or how long to wait for it.
+// routeAndKeys returns n without the settings that only affect server verification, read mode or timeouts.
 func routeAndKeys(n place.Network) place.Network {
 	n.HostKey = ""
 	n.Authorities = ""

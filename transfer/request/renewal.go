@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// RenewedBy returns a copy of s with the tokens, passwords and signatures of the repeated request o. It takes
-// nothing that belongs to another user or selects another file.
+// RenewedBy returns a copy of s with the tokens, passwords and signatures from the repeated request o. It ignores any
+// that belong to another user or would select a different file.
 func (s *Spec) RenewedBy(o *Spec) Spec {
 	out := *s
 	if s.CreatedBy == o.CreatedBy {

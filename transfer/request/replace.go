@@ -22,7 +22,7 @@ func CheckReplacement(s Spec, url string) *errcode.Error {
 		s.Mirrors = nil
 	}
 	steps := []func(*Spec) *errcode.Error{normalizeAccounts, checkMove}
-	if !scheme.TakesHTTPOptions() { // a web server takes all options of the other kinds
+	if !scheme.TakesHTTPOptions() { // web servers support every option of the other schemes
 		steps = append(steps, normalizeEnds, checkStoredSource, checkFileServer, checkInPlace)
 	}
 	for _, step := range steps {

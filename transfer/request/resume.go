@@ -48,7 +48,7 @@ func differInCredentialsOnly(a, b []place.Header) bool {
 	return slices.Equal(slices.DeleteFunc(slices.Clone(a), isCredential), slices.DeleteFunc(slices.Clone(b), isCredential))
 }
 
-// isCredential is stricter than [remote.IsCredential], which also matches metadata and encryption keys.
+// isCredential is stricter than [place.IsCredential], which also matches metadata and encryption keys.
 func isCredential(h place.Header) bool {
 	return slices.ContainsFunc([]string{"Authorization", "Cookie", "Token", "Api-Key"}, func(end string) bool { return strings.HasSuffix(h.Name, end) })
 }

@@ -8,13 +8,13 @@ import (
 	"godwit/transfer/place"
 )
 
-// BackgroundRetryFor is the patience of background work, and MaxRetryFor the greatest that a Spec may have.
+// BackgroundRetryFor is the retry period for background jobs, and MaxRetryFor is the maximum value of Spec.RetryFor.
 const (
 	BackgroundRetryFor = 14 * 24 * time.Hour
 	MaxRetryFor        = 365 * 24 * time.Hour
 )
 
-// RetryPolicy returns the retry rule of a transfer, or of the sync whose template s is.
+// RetryPolicy returns the retry policy for a transfer, or for the sync that uses s as its template.
 func (s *Spec) RetryPolicy() errcode.RetryPolicy {
 	return errcode.RetryPolicy{
 		Retries:       s.Retries,
@@ -23,10 +23,11 @@ func (s *Spec) RetryPolicy() errcode.RetryPolicy {
 	}
 }
 
-// interceptable reports whether a portal can respond in place of the server of an end.
+// interceptable reports whether a captive portal could respond instead of e's server.
 func (s *Spec) interceptable(e, other *place.End) bool {
 	scheme := e.Scheme()
-	// A web server at the other end decides alone, or a login page over HTTPS would count as a portal's.
+	// Ignore the bucket's endpoint if the other side is a web server. Otherwise a login page served over HTTPS would be
+	// mistaken for a captive portal.
 	if scheme.HasBuckets() && !other.Scheme().OverHTTP() {
 		scheme = place.SchemeOf(cmp.Or(e.Account.S3.Endpoint, scheme.ServerIn(s.Site)))
 	}

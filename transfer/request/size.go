@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// CheckSize refuses content whose size in bytes is not the declared one. The error names the operation op.
+// CheckSize returns an error if size differs from the declared size in bytes. op is the operation named in the error.
 func (s *Spec) CheckSize(op string, size int64) *errcode.Error {
 	e := &errcode.Error{Op: op, Subject: s.ID, Field: "size"}
 	switch {
@@ -22,7 +22,7 @@ func (s *Spec) CheckSize(op string, size int64) *errcode.Error {
 	return nil
 }
 
-// CheckMaxSize returns an error if a download may not have so many bytes.
+// CheckMaxSize returns an error if size exceeds the download's maximum size.
 func (s *Spec) CheckMaxSize(size int64) *errcode.Error {
 	if s.MaxSize == 0 || size <= s.MaxSize {
 		return nil

@@ -113,7 +113,8 @@ type Spec struct {
 	NoMetadata bool `option:"no_metadata" template:"no_metadata"`
 	// RemoveSource removes the source once its copy is durable.
 	RemoveSource bool `option:"remove_source"`
-	// KeepIdentical accepts an existing destination with the content of the source; see [Spec.ComparesExisting].
+	// KeepIdentical accepts an existing destination that has the same content as the source; see
+	// [Spec.ComparesExisting].
 	KeepIdentical bool `option:"keep_identical"`
 	// ReplaceETag, if set, allows overwriting the destination only if it has this ETag.
 	ReplaceETag string `record:"replace_etag"`
@@ -294,7 +295,8 @@ func (s *Spec) ContinuesDestination() bool {
 	return s.IfExists == IfExistsFail && !s.ContinueFrom.IsZero() && s.ContinueFrom == s.Destination.Place
 }
 
-// ComparesExisting reports whether an existing destination is compared with the source before it fails the transfer.
+// ComparesExisting reports whether an existing destination is compared with the source instead of failing the transfer
+// immediately.
 func (s *Spec) ComparesExisting() bool {
 	// Such a request may have side effects, or its link may work only once.
 	singleUse := s.Source.Scheme().TakesHTTPOptions() &&
@@ -306,7 +308,8 @@ func (s *Spec) ComparesExisting() bool {
 // Replaces reports whether the result may replace an existing object.
 func (s *Spec) Replaces() bool { return s.IfExists == IfExistsOverwrite || s.ContinuesDestination() }
 
-// PipeSuffix turns the URL of spooled content into that of a source that continues with the rest of a command's input.
+// PipeSuffix is appended to the URL of spooled content to denote a source that continues with the rest of a command's
+// input.
 const PipeSuffix = "-rest"
 
 // Piped reports whether the source is an input that did not fit on the disk, and can therefore be read only once.

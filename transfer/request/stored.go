@@ -25,7 +25,7 @@ func fetchIntoStore(s *Spec) *errcode.Error {
 	return nil
 }
 
-// checkStoredSource refuses options that would have no effect on a source in a store.
+// checkStoredSource rejects options that would have no effect on a source in a store.
 func checkStoredSource(s *Spec) *errcode.Error {
 	if s.Direction != Download || !s.Source.Scheme().IsStore() {
 		return nil

@@ -19,7 +19,7 @@ import (
 // LeastRate is the lowest rate limit in bytes per second.
 const LeastRate = 1 << 10
 
-// MaxMirrors is the number of mirrors that a download may have.
+// MaxMirrors is the maximum number of mirrors for a download.
 const MaxMirrors = 255
 
 // maxMirrorBytes limits the total size of the mirror URLs, which are part of every write of a
@@ -82,7 +82,7 @@ func normalizeEnums(s *Spec) *errcode.Error {
 	return nil
 }
 
-// oneOf reports whether a word is allowed. It sets an empty word to the first allowed word.
+// oneOf reports whether *word is one of allowed. If *word is empty, it is set to the first allowed value.
 func oneOf[T ~string](word *T, allowed ...T) bool {
 	if *word == "" {
 		*word = allowed[0]
@@ -90,7 +90,7 @@ func oneOf[T ~string](word *T, allowed ...T) bool {
 	return slices.Contains(allowed, *word)
 }
 
-// normalizeEnds brings source, mirrors and destination into canonical form.
+// normalizeEnds normalizes the source, mirrors and destination.
 func normalizeEnds(s *Spec) *errcode.Error {
 	if s.Direction == Upload {
 		return normalizeUploadEnds(s)
@@ -216,7 +216,7 @@ func checkNumbers(s *Spec) *errcode.Error {
 	return CheckRetries(s.Retries)
 }
 
-// CheckRetries refuses a number of retries that is negative or too large.
+// CheckRetries returns an error if retries is negative or too large.
 func CheckRetries(retries int) *errcode.Error {
 	if retries < 0 || retries > maxRetries {
 		return errcode.Invalid(errcode.Retries, "retries", "retries must be between 0 and %d, got %d", maxRetries, retries)
@@ -238,9 +238,8 @@ func normalizeRecoverable(s *Spec) *errcode.Error {
 
 func checkLabels(s *Spec) *errcode.Error { return CheckLabels(s.Labels) }
 
-// CheckLabels returns an error unless labels are acceptable: at most 32, with plain keys
-// of at most 63 bytes and printable values of at most 256. It fails with
-// label.invalid.
+// CheckLabels validates labels: there may be at most 32, with plain keys of at most 63 bytes and printable values of at
+// most 256 bytes. It fails with label.invalid.
 func CheckLabels(labels map[string]string) *errcode.Error {
 	if len(labels) == 0 {
 		return nil

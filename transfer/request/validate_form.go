@@ -16,15 +16,15 @@ const (
 	maxPartHeaders = 16
 	maxBoundary    = 70
 	maxPartName    = 1 << 10
-	// maxFormText bounds texts, names and headers of all parts together.
+	// maxFormText limits the total size of all parts' texts, names and headers.
 	maxFormText = 1 << 20
 )
 
 // formField is the field name in errors about a form.
 const formField = "upload.form"
 
-// normalizeForm checks a form and brings its sources and headers into canonical form. Errors
-// identify a part by its position, starting at 1, and never quote its content.
+// normalizeForm validates a form and normalizes its sources and headers. Errors identify a part by its position,
+// starting at 1, and never quote its content.
 func normalizeForm(s *Spec) *errcode.Error {
 	f := &s.Outgoing.Form
 	if len(f.Parts) == 0 {
@@ -99,8 +99,7 @@ func validPartName(name string) bool {
 	return len(name) <= maxPartName && utf8.ValidString(name) && !strings.ContainsFunc(name, chars.Unprintable)
 }
 
-// normalizeHeaders refuses the headers that the form sets itself, and the headers that no request
-// may have.
+// normalizeHeaders rejects headers that the form sets itself or that are not allowed in any request.
 func (p *FormPart) normalizeHeaders(number int) *errcode.Error {
 	if len(p.Headers) > maxPartHeaders {
 		return errcode.Invalid(errcode.Form, formField, "part %d has more than %d headers", number, maxPartHeaders)

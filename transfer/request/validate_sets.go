@@ -8,10 +8,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// Validation of the settings beyond the HTTP request: a transfer's groups, its resolver and its
+// This file validates the settings that are not part of the HTTP request: a transfer's groups, resolver and
 // notifications.
 
-// Bounds of the time that a transfer may wait for attention.
+// Bounds for Spec.AttentionTTL.
 const (
 	leastAttention = time.Minute
 	mostAttention  = 90 * 24 * time.Hour
@@ -21,8 +21,7 @@ const (
 // attention, unless its Spec sets a different time.
 const DefaultAttentionTTL = 7 * 24 * time.Hour
 
-// CheckGroupName returns an error unless a transfer group may have this name, by the rules
-// of [CheckID]. Field is named in the error.
+// CheckGroupName validates a transfer group name by the rules of [CheckID]. field is used in the error.
 func CheckGroupName(name, field string) *errcode.Error {
 	if err := CheckID(name); err != nil {
 		return errcode.Invalid(errcode.ID, field, "%s", err.Message)
@@ -30,8 +29,8 @@ func CheckGroupName(name, field string) *errcode.Error {
 	return nil
 }
 
-// CheckCompletionID returns an error unless a completion group may have this id. Dots are not
-// allowed, because other names are built from the id with a dot as separator.
+// CheckCompletionID validates a completion group ID. Dots are not allowed, because other names are built from the ID
+// with a dot as the separator.
 func CheckCompletionID(id, field string) *errcode.Error {
 	if err := CheckGroupName(id, field); err != nil {
 		return err
@@ -42,8 +41,8 @@ func CheckCompletionID(id, field string) *errcode.Error {
 	return nil
 }
 
-// checkBodySource checks the location of a stored request body, and brings it into canonical form.
-// The body's version (Spec.BodyPin) is set elsewhere, by code that has access to the store.
+// checkBodySource validates and normalizes the location of a stored request body. The body's version (Spec.BodyPin) is
+// set elsewhere, by code that has access to the store.
 func checkBodySource(s *Spec) *errcode.Error {
 	if len(s.Body) > 0 {
 		return errcode.Invalid(errcode.Body, "bodySource", "specify either a body or a body location, not both")
@@ -58,7 +57,7 @@ func checkBodySource(s *Spec) *errcode.Error {
 	return err
 }
 
-// checkContinueFrom brings Spec.ContinueFrom into canonical form.
+// checkContinueFrom validates and normalizes Spec.ContinueFrom.
 func checkContinueFrom(s *Spec) *errcode.Error {
 	if s.ContinueFrom.IsZero() {
 		return nil

@@ -52,8 +52,7 @@ func normalizeOutgoing(s *Spec) *errcode.Error {
 	return CheckUploadHeaders(s.Destination.Headers, len(s.Outgoing.Form.Parts) > 0)
 }
 
-// normalizeUploadEnds brings both ends of an upload into canonical form. A form
-// has its sources in its parts.
+// normalizeUploadEnds normalizes an upload's source and destination. A form's sources are in its parts instead.
 func normalizeUploadEnds(s *Spec) *errcode.Error {
 	far, err := place.NormalizeTarget(s.Destination.URL(), "destination")
 	if err != nil {
@@ -72,7 +71,7 @@ func normalizeUploadEnds(s *Spec) *errcode.Error {
 	return err
 }
 
-// refuseDownloadFields refuses fields that would have no effect on an upload.
+// refuseDownloadFields rejects fields that would have no effect on an upload.
 func refuseDownloadFields(s *Spec) *errcode.Error {
 	switch {
 	case s.IfExists != IfExistsFail && !s.Destination.Scheme().ServesFiles():
@@ -205,7 +204,7 @@ func normalizePresigned(s *Spec) *errcode.Error {
 	}
 	for i, url := range urls {
 		if i >= 1 && i <= 2 && *url == "" {
-			continue // these are optional
+			continue // AbortURL and ObjectURL are optional
 		}
 		normal, err := place.NormalizeWebTarget(*url, field)
 		if err != nil {
@@ -216,7 +215,7 @@ func normalizePresigned(s *Spec) *errcode.Error {
 	return nil
 }
 
-// CheckPartToken refuses a destination at which all parts would have the same URL.
+// CheckPartToken rejects a destination that would give all parts the same URL.
 func CheckPartToken(o *Outgoing, destination string) *errcode.Error {
 	if o.Protocol == outgoing.ProtocolS3 && len(o.Presigned.PartURLs) == 0 && !strings.Contains(destination, partToken) {
 		return errcode.Invalid(errcode.Presigned, "upload.presigned", "part URLs are required unless the destination URL contains %s", partToken)
@@ -250,8 +249,8 @@ func CheckPresigned(s *Spec) *errcode.Error {
 	return nil
 }
 
-// CheckUploadHeaders refuses the headers that upload protocols set themselves.
-// place.NormalizeHeaders checks all other headers.
+// CheckUploadHeaders rejects headers that upload protocols set themselves. place.NormalizeHeaders checks all other
+// headers.
 func CheckUploadHeaders(headers []place.Header, form bool) *errcode.Error {
 	for _, h := range headers {
 		name := strings.ToLower(h.Name)
@@ -260,7 +259,7 @@ func CheckUploadHeaders(headers []place.Header, form bool) *errcode.Error {
 			return errcode.Invalid(errcode.HeaderResrvd, "headers", "Content-Type cannot be set for a form upload")
 		case name == "idempotency-key":
 			return errcode.Invalid(errcode.HeaderResrvd, "headers", "set the idempotency key with its option, not as a header")
-		case name == "upload-metadata": // of tus, for which only the user knows it
+		case name == "upload-metadata": // allowed: tus metadata must come from the user
 		case name == "content-range", strings.HasPrefix(name, "upload-"), strings.HasPrefix(name, "tus-"):
 			return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit and cannot be overridden", place.ShownHeaderName(h.Name))
 		}

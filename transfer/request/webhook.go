@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// SecretPrefix begins the secret of a webhook (Standard Webhooks).
+// SecretPrefix is the prefix of a webhook secret, as defined by Standard Webhooks.
 const SecretPrefix = "whsec_"
 
 // Limits of a webhook's key in bytes. A shorter key can be guessed, and a longer key adds nothing
@@ -18,8 +18,8 @@ const (
 	mostSecret  = 64
 )
 
-// NormalizeWebhook checks a receiver of signed requests and brings its URL into canonical form.
-// Errors name the field, and never contain the URL or the secret.
+// NormalizeWebhook validates a webhook and normalizes its URL. Errors name the field and never contain the URL or the
+// secret.
 func NormalizeWebhook(w Webhook, field string) (Webhook, *errcode.Error) {
 	canonical, err := place.NormalizeURL(w.URL, field+".url")
 	if err != nil {

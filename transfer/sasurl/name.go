@@ -2,8 +2,8 @@ package sasurl
 
 import "strings"
 
-// NameProblem says how Azure would silently change the name of a blob, and what to do. It returns "" if
-// Azure keeps the name.
+// NameProblem explains how Azure would silently change a blob name and how to avoid that. It returns "" if Azure keeps
+// the name.
 func NameProblem(name string) string {
 	switch {
 	case strings.Contains(name, `\`):

@@ -11,16 +11,16 @@ import (
 	"godwit/transfer/place"
 )
 
-// URL has the parts of a SAS URL that are not secret.
+// URL holds the non-secret parts of a SAS URL.
 type URL struct {
-	// Endpoint is the URL of the account. Container and Path have no escapes, and may be empty.
+	// Endpoint is the account's URL. Container and Path are unescaped and may be empty.
 	Endpoint, Container, Path string
-	// OneBlob means that the SAS covers only the blob at the URL.
+	// OneBlob is set if the SAS covers only the blob at the URL.
 	OneBlob bool
 }
 
-// Parse reports false for any other text. That includes the URLs of Azure's other services, and those whose query
-// selects an operation.
+// Parse parses a Blob Storage SAS URL. It returns false for any other text, including URLs of other Azure services and
+// URLs whose query selects an operation.
 func Parse(text string) (URL, bool) {
 	if !strings.Contains(text, "sig=") || !place.SchemeOf(text).TakesHTTPOptions() {
 		return URL{}, false
@@ -46,7 +46,7 @@ func signsBlobs(u *url.URL) bool {
 	return coversAccount || slices.Contains([]string{"b", "c", "d"}, query.Get("sr"))
 }
 
-// Split returns the parts of a URL that is known to be one of Blob Storage.
+// Split returns the parts of u, which must be a Blob Storage URL.
 func Split(u *url.URL) URL {
 	parts := URL{Endpoint: u.Scheme + "://" + u.Host, OneBlob: u.Query().Get("sr") == "b"}
 	path := strings.TrimPrefix(u.Path, "/")
@@ -59,8 +59,8 @@ func Split(u *url.URL) URL {
 	return parts
 }
 
-// ContainerAsFolder ends the path of a container's URL with a slash, which Azure's portal omits. It returns any
-// other text as it is. That includes a URL at a custom domain, whose path may begin inside the container.
+// ContainerAsFolder adds a trailing slash, which the Azure portal omits, to the path of a container's SAS URL. Any
+// other text is returned unchanged, including a URL on a custom domain, whose path may start inside the container.
 func ContainerAsFolder(text string) string {
 	u, ok := Parse(text)
 	if !ok || u.OneBlob || u.Path != "" || u.Container == "" || strings.Contains(u.Container, ".") {
@@ -75,7 +75,7 @@ func ContainerAsFolder(text string) string {
 	return strings.TrimSuffix(address, "/") + "/?" + query
 }
 
-// Advice returns the command that makes the place usable for all that plain HTTP cannot do.
+// Advice returns instructions for creating a remote from the URL, for operations that plain HTTP does not support.
 func (u URL) Advice() string {
 	root := "az://"
 	if u.Container != "" {

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// everyHour has the bits of all hours in a parsed expression.
+// everyHour is the hour bitmask of an expression that matches all hours.
 const everyHour = 1<<24 - 1
 
 var weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
@@ -86,7 +86,7 @@ func (x expression) next(now time.Time) time.Time {
 	if zone == time.Local {
 		zone = now.Location()
 	}
-	x.Location = time.UTC // the search is over clock readings, which have no gaps or repetitions
+	x.Location = time.UTC // search wall-clock times, ignoring DST gaps and repeats
 	for reading := x.Next(clockAt(now, zone)); !reading.IsZero(); reading = x.Next(reading) {
 		if due := firstReached(reading, zone); due.After(now) {
 			return due.In(now.Location())
@@ -95,7 +95,7 @@ func (x expression) next(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// clockAt returns what a clock in zone shows at t, as a time in UTC.
+// clockAt returns the wall-clock time in zone at t, represented as a time in UTC.
 func clockAt(t time.Time, zone *time.Location) time.Time {
 	_, offset := t.In(zone).Zone()
 	return t.UTC().Add(time.Duration(offset) * time.Second)

@@ -15,29 +15,29 @@ import (
 
 const (
 	transferPrefix = "sync."
-	// pathHashSize is the length in bytes of the hash in the id of a transfer.
+	// pathHashSize is the length in bytes of the path hash in a transfer ID.
 	pathHashSize = 12
 )
 
-// Of returns the usual id of the transfer that copies a large file of a sync. The id is the same in
-// every run, so that a later run resumes the transfer.
+// Of returns the default ID of the transfer that copies one of a sync's large files. The ID is the same in every run,
+// so that a later run resumes the transfer.
 func Of(sync, path string) string { return Variant(sync, path, 0) }
 
-// Variant returns one of the ids that the transfer of a file can have; see [Variants]. They differ in
-// the last byte of the hash.
+// Variant returns one of the possible IDs for a file's transfer; see [Variants]. The IDs differ in the last byte of the
+// hash.
 func Variant(sync, path string, variant uint8) string {
 	sum := sha256.Sum256([]byte(path))
 	sum[pathHashSize-1] ^= variant
 	return Prefix(sync) + hex.EncodeToString(sum[:pathHashSize])
 }
 
-// SameFile reports whether two ids of transfers are equal, or variants of each other.
+// SameFile reports whether two transfer IDs are equal or variants of each other.
 func SameFile(a, b string) bool { return stem(a) == stem(b) }
 
-// stem returns what the variants of an id have in common.
+// stem returns the prefix shared by all variants of an ID.
 func stem(id string) string { return id[:max(0, len(id)-hex.EncodedLen(1))] }
 
-// Prefix returns the beginning of the ids of a sync's transfers.
+// Prefix returns the common prefix of a sync's transfer IDs.
 func Prefix(sync string) string {
 	return namespace.Derive(sync, func(name string) string { return transferPrefix + name + "." })
 }

@@ -5,27 +5,27 @@ import (
 	"slices"
 )
 
-// A transfer avoids the shards of the last neighborsPerNode transfers per node, and of at most maxNeighbors.
-// If a node has more transfers than that, the others make up for two that stay together.
+// A new transfer avoids the shards of the most recent transfers: neighborsPerNode for each other node, up to
+// maxNeighbors in total. With more transfers per node than that, the others can balance out two that share a shard.
 const (
 	neighborsPerNode = 8
 	maxNeighbors     = 768
 )
 
-// Variants chooses the ids for the transfers of a plan's large files. Transfers in one shard run on one
-// node, so those that run at the same time should have a shard each.
+// Variants chooses the transfer IDs for a plan's large files. Transfers in the same shard run on the same node, so
+// concurrent transfers should each get their own shard.
 type Variants struct {
 	sync    string
 	shardOf func(id string) int
-	// existing has the ids of the sync's transfers, by their stems.
+	// existing maps ID stems to the IDs of the sync's existing transfers.
 	existing map[string]string
-	// taken has the shards of the last transfers, at most limit.
+	// taken holds the shards of the most recent transfers, up to limit.
 	taken []int
 	limit int
 }
 
-// NewVariants returns the Variants of a sync that runs on a number of nodes. existing has the ids of the
-// transfers that the sync has now.
+// NewVariants returns a Variants for a sync that runs on the given number of nodes. existing lists the IDs of the
+// sync's current transfers.
 func NewVariants(sync string, nodes int, existing []string, shardOf func(id string) int) *Variants {
 	v := &Variants{
 		sync:     sync,

@@ -19,11 +19,11 @@ func New(id string, spec Spec, now time.Time) State {
 	return State{ID: id, Spec: spec, Phase: PhasePending, Created: now, Updated: now}
 }
 
-// Apply decides what a task does next. Given the state and an event, it returns the new state and
-// the effects to execute, in order. The given state must not be used afterwards.
+// Apply is the task's state transition function. It returns the new state and the effects to execute, in order. The
+// caller must not use s afterwards.
 //
-// Only an Update of a task that is not a webhook is refused. Events that do not fit the phase are
-// ignored.
+// The only event that fails is an Update of a task that is not a webhook. Events that do not apply to the current phase
+// are ignored.
 func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	m := &machine{State: s, c: c}
 	var refused *errcode.Error
@@ -33,7 +33,7 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	case Due:
 		m.onDue()
 	case Permitted:
-		if m.isExtra() { // it is not due yet
+		if m.isExtra() { // the permit is for an extra attempt
 			m.onTryAgain()
 		}
 		m.onDue()
@@ -53,7 +53,7 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	return m.State, m.effects, refused
 }
 
-// machine is the state of one call of Apply.
+// machine holds the working state for one call to Apply.
 type machine struct {
 	State
 	c       Context
@@ -75,7 +75,7 @@ func (m *machine) onRecovered() {
 		// The attempt is recorded before it starts, so it may have run.
 		m.failed(Attempt{Err: m.unknownOutcome("outcome unknown: the node running this attempt is gone")})
 	default:
-		// The previous owner may have stopped before it reported the end.
+		// The previous owner may have stopped before reporting the outcome.
 		m.do(Report{})
 	}
 }
@@ -94,7 +94,7 @@ func (m *machine) onDue() {
 		m.end(PhaseDeadLetter, m.expiredError())
 	case m.NotBefore.After(m.c.Now):
 		m.do(Wait{Until: m.NotBefore})
-	case m.c.Throttled: // nothing is persisted, so that a takeover of many waiting tasks needs no writes
+	case m.c.Throttled: // not persisted, so that taking over many waiting tasks needs no writes
 		m.NotBefore = time.Time{}
 		m.do(AwaitPermit{})
 	default:
@@ -102,7 +102,7 @@ func (m *machine) onDue() {
 	}
 }
 
-// begin starts the next attempt of the plan.
+// begin starts the next regular attempt.
 func (m *machine) begin() {
 	m.NotBefore = time.Time{}
 	m.attempt()
@@ -140,7 +140,7 @@ func (m *machine) onDelivered(ev Delivered) {
 	m.end(PhaseSucceeded, nil)
 }
 
-// addSubmitted adds transfers to those of earlier attempts.
+// addSubmitted appends ids to Submitted, skipping duplicates.
 func (m *machine) addSubmitted(ids []string) {
 	m.Submitted = slices.Clone(m.Submitted)
 	for _, id := range ids {
@@ -171,10 +171,11 @@ func (m *machine) failed(a Attempt) {
 	m.do(Wait{Until: m.NotBefore})
 }
 
-// isExtra reports whether the current attempt is no part of the plan, whose next time it has kept.
+// isExtra reports whether the current attempt is an extra one outside the retry schedule. NotBefore then still holds
+// the time of the next regular attempt.
 func (m *machine) isExtra() bool { return !m.NotBefore.IsZero() }
 
-// delayAfter returns the wait after the current attempt has failed.
+// delayAfter returns how long to wait after the current attempt failed with err.
 func (m *machine) delayAfter(err *errcode.Error) time.Duration {
 	if m.isExtra() {
 		return max(m.NotBefore.Sub(m.c.Now), min(err.RetryAfter, maxRetryAfter))
@@ -182,9 +183,9 @@ func (m *machine) delayAfter(err *errcode.Error) time.Duration {
 	return backoff(m.Planned, err.RetryAfter, m.c.Random)
 }
 
-// onInterrupted handles an attempt that was stopped by its node. The receiver is not at fault, so
-// the attempt does not count toward the plan, and the next owner repeats it immediately. An attempt
-// to run a command stays in the history, and the next attempt has a new number.
+// onInterrupted handles an attempt that was stopped by its node. The receiver is not at fault, so the attempt does not
+// count toward the limit, and the next owner repeats it immediately. An attempt to run a command stays in the history,
+// and the next attempt gets a new number.
 func (m *machine) onInterrupted(ev Interrupted) {
 	if m.Phase != PhaseRunning || ev.Number != m.Attempts {
 		return
@@ -203,32 +204,33 @@ func (m *machine) onInterrupted(ev Interrupted) {
 	m.persist()
 }
 
-// onRedeliver delivers the task again. An ended task starts a new plan (a new series of attempts)
-// under the same id. A pending task starts its next attempt immediately.
+// onRedeliver delivers the task again. A finished task starts a new series of attempts under the same ID. A pending
+// task starts its next attempt immediately.
 func (m *machine) onRedeliver() {
 	switch {
 	case m.Phase == PhasePending:
 		m.begin()
 	case m.Phase.Ended():
-		m.Spec.Expires = time.Time{} // the user wants it delivered in any case
+		m.Spec.Expires = time.Time{} // manual redelivery overrides the expiry
 		m.restartPlan()
 	}
 }
 
-// onTryAgain starts an extra attempt. If that counted, a few runs of an inbox would use up the plan in minutes.
+// onTryAgain starts an extra attempt. It does not count toward the limit, or a few inbox runs would use up all attempts
+// within minutes.
 func (m *machine) onTryAgain() {
 	switch {
 	case !m.MayTryAgain(m.c.Now):
 	case m.Phase == PhasePending:
 		m.attempt()
-	case m.Phase == PhaseDeadLetter: // the last attempt of the plan is repeated
+	case m.Phase == PhaseDeadLetter: // repeat the final attempt
 		m.Planned = m.Spec.Kind.maxAttempts() - 1
 		m.Finished = time.Time{}
 		m.begin()
 	}
 }
 
-// MayTryAgain reports whether the last attempt has failed in a way that allows an extra one.
+// MayTryAgain reports whether the last attempt failed in a way that allows an extra attempt.
 func (s *State) MayTryAgain(now time.Time) bool {
 	if s.Err == nil || len(s.History) == 0 || s.Err.Code == errcode.TaskCanceled || isPermanent(s.Spec.Kind, s.Err) {
 		return false
@@ -239,7 +241,7 @@ func (s *State) MayTryAgain(now time.Time) bool {
 	return !mayCrashNode && !askedToWait
 }
 
-// restartPlan starts a new plan, that is, a new series of attempts.
+// restartPlan resets the retry schedule and starts a new series of attempts.
 func (m *machine) restartPlan() {
 	m.Phase = PhasePending
 	m.Planned = 0
@@ -275,7 +277,7 @@ func (m *machine) onUpdate(by Spec) *errcode.Error {
 	return nil
 }
 
-// onCancel cancels a task that has not ended.
+// onCancel cancels an unfinished task.
 func (m *machine) onCancel() {
 	if m.Phase.Ended() {
 		return
@@ -299,12 +301,12 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 	m.do(Report{})
 }
 
-// expired reports whether the message is obsolete at a time.
+// expired reports whether the message is expired at the given time.
 func (m *machine) expired(at time.Time) bool {
 	return !m.Spec.Expires.IsZero() && !at.Before(m.Spec.Expires)
 }
 
-// expiredError returns the error of a task that has expired.
+// expiredError returns the error for an expired task.
 func (m *machine) expiredError() *errcode.Error {
 	if m.Err != nil {
 		return m.Err

@@ -6,8 +6,8 @@ import "godwit/transfer/errcode"
 // retried within seconds, but the second only after minutes.
 const alarmingFailures = 2
 
-// Attention returns why a person should look at the task, or nil. The task was abandoned although nobody has
-// canceled it, or it keeps failing.
+// Attention returns the reason the task needs attention, or nil. A task needs attention if it keeps failing or was
+// abandoned without being canceled.
 func (s *State) Attention() *errcode.Error {
 	failures := s.Planned
 	if s.Phase == PhaseRunning {

@@ -5,11 +5,11 @@ import "time"
 // Event is an input of Apply. Only the types in this package implement it.
 type Event interface{ event() }
 
-// The events.
+// Events accepted by Apply.
 type (
 	// Recovered reports that the state was loaded from its record, which may be out of date.
 	Recovered struct{}
-	// Due reports that the time of a Wait has come.
+	// Due reports that the timer set by Wait fired.
 	Due struct{}
 	// Permitted is the response to AwaitPermit.
 	Permitted struct{}
@@ -26,10 +26,10 @@ type (
 		Number  int
 		Attempt Attempt
 	}
-	// Redeliver delivers an ended task again, or a pending task immediately.
+	// Redeliver delivers a finished task again, or a pending task immediately.
 	Redeliver struct{}
-	// TryAgain makes an extra attempt at a task that has failed, because other work waits for it. The plan stays
-	// as it is.
+	// TryAgain makes an extra attempt at a failed task because another job is waiting for it. The retry schedule is
+	// unchanged.
 	TryAgain struct{}
 	// Update changes how the webhook is called. Fields that are set replace those of the task.
 	Update struct{ Spec Spec }
@@ -52,20 +52,19 @@ func (Cancel) event()      {}
 // has written it.
 type Effect interface{ effect() }
 
-// The effects.
+// Effects returned by Apply.
 type (
 	// Persist writes the record.
 	Persist struct{}
-	// Deliver starts the attempt with this number. Answered by Delivered or Interrupted.
+	// Deliver starts the attempt with this number. The response is Delivered or Interrupted.
 	Deliver struct{ Number int }
 	// Stop stops the current attempt. It needs no response.
 	Stop struct{}
-	// Wait requests Due at a time. A later Wait replaces it.
+	// Wait schedules a Due event for Until. A later Wait replaces it.
 	Wait struct{ Until time.Time }
 	// AwaitPermit requests Permitted as soon as an attempt may start. A later Deliver cancels it.
 	AwaitPermit struct{}
-	// Report reports the end of the task to the transfer or group that triggered it. It may come
-	// twice.
+	// Report notifies the transfer or group that triggered the task that it finished. It may be repeated.
 	Report struct{}
 )
 
@@ -76,15 +75,15 @@ func (Wait) effect()        {}
 func (AwaitPermit) effect() {}
 func (Report) effect()      {}
 
-// Context has the inputs of Apply that are not part of an event.
+// Context holds the inputs to Apply that are not part of an event.
 type Context struct {
 	Now time.Time
 	// Node is the name of this node, for the history.
 	Node string
 	// Random is uniform in [0,1), for jitter.
 	Random float64
-	// Leaving means that the task is about to get another owner, who makes the next attempt.
+	// Leaving is set if the task is about to move to another owner, which makes the next attempt.
 	Leaving bool
-	// Throttled means that the node is at its limit of concurrent attempts for the task's command or host.
+	// Throttled is set if the node is at its limit of concurrent attempts for the task's command or host.
 	Throttled bool
 }

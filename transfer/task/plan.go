@@ -49,15 +49,15 @@ func backoff(failed int, asked time.Duration, random float64) time.Duration {
 	return max(wait, min(asked, maxRetryAfter))
 }
 
-// isPermanent reports whether retries are useless: the receiver wants no more deliveries, or the
-// transfer can never be created. All other failures are retried, even if they are permanent for a
-// transfer: certificates, names and receivers are repaired within hours.
+// isPermanent reports whether retrying is pointless: the receiver asked for no more deliveries, or the transfer can
+// never be created. All other failures are retried, even those that are permanent for a transfer, because certificates,
+// DNS names and receivers are usually fixed within hours.
 func isPermanent(k Kind, err *errcode.Error) bool {
 	switch {
 	case err.Code == errcode.WebhookGone:
 		return true
 	case k == Submit && err.Code.Class() == errcode.Refused:
-		// These two errors go away when other transfers end.
+		// These two errors clear when other transfers finish.
 		return err.Code != errcode.Quota && err.Code != errcode.DestBusy
 	}
 	return false

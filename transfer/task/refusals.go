@@ -8,21 +8,21 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Refusals collects the members for which an attempt of a Submit could not create a transfer.
+// Refusals collects the members for which a Submit attempt could not create a transfer.
 type Refusals struct {
 	count int
-	// member and cause belong to the refusal that decides whether the task is retried.
+	// member and cause describe the rejection that determines whether the task is retried.
 	member string
 	cause  *errcode.Error
-	// lines has a line for each refusal, as far as the output of an attempt has room.
+	// lines holds one line per rejection, up to the size limit for an attempt's output.
 	lines strings.Builder
 }
 
-// Add notes why the transfer for a member was refused.
+// Add records why a member's transfer was rejected.
 func (r *Refusals) Add(member string, err *errcode.Error) {
 	ns, id := namespace.Split(member)
 	r.count++
-	// A permanent refusal must not end the task while a later attempt could create another transfer.
+	// A permanent rejection must not fail the task if a later attempt could still create another transfer.
 	if r.cause == nil || (isPermanent(Submit, r.cause) && !isPermanent(Submit, err)) {
 		r.member = id
 		r.cause = err
@@ -32,7 +32,7 @@ func (r *Refusals) Add(member string, err *errcode.Error) {
 	}
 }
 
-// Err returns the error of the attempt, nil if no transfer was refused.
+// Err returns the attempt's error, or nil if no transfer was rejected.
 func (r *Refusals) Err() *errcode.Error {
 	if r.cause == nil {
 		return nil
@@ -46,7 +46,7 @@ func (r *Refusals) Err() *errcode.Error {
 	return &err
 }
 
-// Output returns the output of an attempt that has created some number of transfers.
+// Output returns the attempt's output, given the number of transfers that it created.
 func (r *Refusals) Output(created int) string {
 	if r.count == 0 {
 		return fmt.Sprintf("%d transfers created", created)

@@ -74,8 +74,7 @@ func normalizeHook(h Hook) (Hook, *errcode.Error) {
 	return h, nil
 }
 
-// NormalizeUpdate is Normalize for the Spec of an Update of a webhook, in which
-// URL and Secret may be missing.
+// NormalizeUpdate is like [Normalize] but for a webhook [Update], in which URL and Secret are optional.
 func NormalizeUpdate(s Spec) (Spec, *errcode.Error) {
 	full := s
 	full.URL = cmp.Or(s.URL, "https://localhost/")
@@ -90,8 +89,7 @@ func NormalizeUpdate(s Spec) (Spec, *errcode.Error) {
 	return n, err
 }
 
-// with returns a copy of s in which the fields that are set in by, the Spec of an Update, replace
-// those of s.
+// with returns a copy of s updated with the fields that are set in by, which is the Spec of an [Update].
 func (s Spec) with(by Spec) Spec {
 	s.URL = cmp.Or(by.URL, s.URL)
 	s.Secret = cmp.Or(by.Secret, s.Secret)

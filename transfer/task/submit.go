@@ -14,13 +14,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// Vars are the values of the variables in the template of a Submit task. ID and Destination are
-// those of a member, and Name is the last segment of that destination. Group and Task are the ids
-// of the completion group and the task.
+// Vars holds the variable values for a Submit task's template. ID and Destination describe a member, and Name is the
+// last segment of that destination. Group and Task are the IDs of the completion group and the task.
 type Vars struct{ ID, Name, Destination, Group, Task string }
 
-// VarsOf returns the variables for a member of a group. Member is its id, destination its
-// canonical destination. The variables have plain ids.
+// VarsOf returns the template variables for a group member, given its ID and canonical destination. The IDs in the
+// result have no namespace prefix.
 func VarsOf(member, destination, group, task string) Vars {
 	return Vars{
 		ID:          namespace.Plain(member),
@@ -50,13 +49,12 @@ func (v Vars) values() map[string]string {
 	return map[string]string{"id": v.ID, "name": v.Name, "destination": v.Destination, "group": v.Group, "task": v.Task}
 }
 
-// Expand returns the transfer for one member of a group. It replaces the variables in the
-// template's source, mirrors, destination, label values and group, derives the id from the task and
-// the member, and normalizes the result. In server URLs, values are percent-encoded, so that each
-// stays one segment or one parameter. Elsewhere they are used unchanged, and refused if the result
-// is invalid.
+// Expand returns the transfer for one member of a group. It replaces the variables in the template's source, mirrors,
+// destination, label values and group, derives the ID from the task and the member, and normalizes the result. In
+// server URLs, values are percent-encoded, so that each stays one segment or parameter. Elsewhere they are used
+// unchanged, and rejected if the result is invalid.
 //
-// It fails with template.invalid or an error of request.Normalize.
+// It fails with template.invalid or an error from request.Normalize.
 func Expand(template request.Spec, v Vars) (request.Spec, *errcode.Error) {
 	e := expander{values: v.values()}
 	out := template

@@ -7,10 +7,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// Kind is what a task does.
+// Kind is the type of a task.
 type Kind string
 
-// The kinds.
+// Kind values.
 const (
 	Webhook      Kind = "WEBHOOK"
 	Exec         Kind = "EXEC"
@@ -21,11 +21,11 @@ const (
 // Spec describes the action of a task. It may contain credentials.
 type Spec struct {
 	Kind Kind `record:"kind"`
-	// URL and Secret are those of a Webhook. URL is canonical, Secret has the form whsec_….
+	// URL and Secret apply to Webhook tasks. URL is canonical, and Secret has the form whsec_….
 	URL    string `record:"url"`
 	Secret string `record:"secret"`
 	Hook   `record:",inline"`
-	// Command is the name of an Exec's command in the node's configuration.
+	// Command is the name of an Exec task's command in the node's configuration.
 	Command string `record:"command"`
 	// Template is used by a Submit to create one transfer for each completed member. It may have
 	// variables, so it is not normalized.
@@ -36,17 +36,17 @@ type Spec struct {
 	Channel string    `record:"channel"`
 	Tag     string    `record:"tag"`
 	Expires time.Time `record:"expires"`
-	// Silence means that the event reports the silence of a sync, and not the end of a run.
+	// Silence is set if the event reports that a sync has stopped receiving files, rather than that a run finished.
 	Silence bool `record:"silence"`
 }
 
-// Hook has the options of a Webhook.
+// Hook holds a webhook's options.
 type Hook = request.Hook
 
-// Format is how the event of a Webhook is sent.
+// Format specifies how a webhook event is encoded.
 type Format = request.EventFormat
 
-// The formats.
+// Format values.
 const (
 	JSON   = request.JSON
 	Binary = request.Binary
@@ -65,7 +65,7 @@ func (s *Spec) Receiver() *request.Receiver {
 // Phase is the phase of a task.
 type Phase string
 
-// The phases. The last two are final, except for redelivery by a user.
+// Phase values. The last two are final, except for redelivery by a user.
 const (
 	PhasePending    Phase = "PENDING"
 	PhaseRunning    Phase = "RUNNING"
@@ -73,7 +73,7 @@ const (
 	PhaseDeadLetter Phase = "DEAD_LETTER"
 )
 
-// Ended reports whether the task has ended. A user can deliver it again.
+// Ended reports whether p is a final phase. A user can still redeliver the task.
 func (p Phase) Ended() bool { return p == PhaseSucceeded || p == PhaseDeadLetter }
 
 // Attempt is one delivery.
@@ -91,7 +91,7 @@ type Attempt struct {
 	Err    *errcode.Error `record:"error"`
 }
 
-// State is the recorded state of a task.
+// State is a task's persisted state.
 type State struct {
 	ID   string `record:"id"`
 	Spec Spec
@@ -99,20 +99,20 @@ type State struct {
 	CompletionGroup string `record:"completion_group"`
 	Transfer        string `record:"transfer"`
 	Phase           Phase  `record:"phase"`
-	// Attempts counts all attempts. Planned counts the attempts of the current plan; a redelivery
-	// starts a new plan.
+	// Attempts counts all attempts. Planned counts the attempts in the current retry schedule, which restarts on
+	// redelivery.
 	Attempts int `record:"attempts"`
 	Planned  int `record:"planned"`
-	// History has the last attempts, oldest first.
+	// History lists the most recent attempts, oldest first.
 	History []Attempt `record:"history"`
-	// NotBefore is when a pending task is tried again. A running task has it only during a [TryAgain].
+	// NotBefore is when a pending task is retried. For a running task it is set only during a [TryAgain].
 	NotBefore time.Time `record:"not_before"`
 	Created   time.Time `record:"created"`
 	Updated   time.Time `record:"updated"`
 	Finished  time.Time `record:"finished"`
 	// Err is the error of the last attempt, or why the task was abandoned.
 	Err *errcode.Error `record:"error"`
-	// Submitted are the transfers that the task has created.
+	// Submitted lists the IDs of the transfers that the task created.
 	Submitted []string `record:"submitted"`
 }
 

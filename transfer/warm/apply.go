@@ -8,24 +8,24 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// failureRoom is how many bytes of a record are reserved for recording that a run has failed.
+// failureRoom is the number of bytes reserved in a record for saving a run's failure.
 const failureRoom = 1024
 
-// Set is the state of a warm set at its owner. A Set that has only a Name does not exist.
+// Set is a warm set's in-memory state on the node that owns it. A Set with only a Name does not exist yet.
 type Set struct {
 	Name string
 	State
-	// committed is the state of the last Persist or of the record; nil if the set does not exist.
+	// committed is the state last persisted or loaded, or nil if the set does not exist.
 	committed *State
-	// check is the part of the run that finds downloads; nil when that is over. checks counts these
-	// parts.
+	// check is the run's check phase, which finds the items to download, or nil once that phase is over. checks counts
+	// the check phases started.
 	check  *check
 	checks int
-	// collecting means that there are results that the next checkpoint records.
+	// collecting is set if there are results for the next checkpoint to save.
 	collecting bool
-	// finishing is the run for which runFinished is on its way, or "".
+	// finishing is the run for which a runFinished event is pending, or "".
 	finishing string
-	// stopping means that the downloads are being canceled. Requests are held until that is done.
+	// stopping is set while the downloads are being canceled. Requests are stashed until that is done.
 	stopping bool
 }
 
@@ -41,7 +41,7 @@ func (s *Set) Idle() (idle bool, until time.Time) {
 // busy reports whether a run or a download is still unfinished.
 func (s *Set) busy() bool { return s.Running || len(s.pending()) > 0 }
 
-// NotFound returns the error for a name that no warm set has.
+// NotFound returns the error for an unknown warm set.
 func NotFound(name string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.WarmNotFound,
@@ -51,8 +51,8 @@ func NotFound(name string) *errcode.Error {
 	}
 }
 
-// Apply decides what a set does next. Given the set and an event, it returns the new set and the
-// effects to execute. The given set must not be used afterwards. Only requests are refused.
+// Apply is the warm set's state transition function. It returns the new set and the effects to execute. The caller must
+// not use s afterwards. Only requests can fail.
 func Apply(s Set, ev Event, c Context) (Set, []Effect, *errcode.Error) {
 	m := &machine{Set: s, Context: c}
 	var err *errcode.Error
@@ -78,7 +78,7 @@ func Apply(s Set, ev Event, c Context) (Set, []Effect, *errcode.Error) {
 	return m.Set, m.effects, err
 }
 
-// machine is the state of one call of Apply.
+// machine holds the working state for one call to Apply.
 type machine struct {
 	Set
 	Context
@@ -184,21 +184,21 @@ func (m *machine) onConfigure(ev Configure) *errcode.Error {
 		m.State = before
 		return tooLarge()
 	}
-	// The same write records the settings and the run, so that a caller can wait for its end.
+	// The settings and the run are persisted in the same write, so that a caller can wait for the run to finish.
 	m.do(Respond{})
 	m.begin()
 	return nil
 }
 
-// stopForRequest ends the run and its downloads, and then handles the request again.
+// stopForRequest stashes the request, stops the run and its downloads, and then handles the request again.
 func (m *machine) stopForRequest() {
 	m.do(Hold{})
 	m.stop(false)
 	m.Err = nil
 }
 
-// stop cancels the downloads, after those that are being created. With discard, versions that have
-// arrived are removed too.
+// stop cancels the downloads once any pending creations finish. If discard is true, versions that were already
+// downloaded are removed too.
 func (m *machine) stop(discard bool) {
 	m.endCheck()
 	if !m.stopping {
@@ -221,7 +221,7 @@ func (m *machine) onStopped(ev Stopped) {
 	if !m.persist(0) { // the results do not fit
 		m.State = *m.committed.clone()
 		m.abandonRun(cause, m.Now)
-		m.persist(0) // without any room left, the record stays as it is
+		m.persist(0) // if this does not fit either, the record is left unchanged
 	}
 	m.removeObsolete()
 	m.do(Then{stopFinished{}})

@@ -11,16 +11,16 @@ import (
 // the last result of a check.
 const maxRunDelay = 10 * time.Second
 
-// check is the first part of a run: it reads the list, checks the sources, and creates downloads.
+// check is the first phase of a run: it reads the list, checks the sources and creates downloads.
 type check struct {
-	// list waits here while the downloads that are no longer on it are canceled.
+	// list holds the new list while the downloads that were removed from it are canceled.
 	list ListRead
 	// open counts the items that are being checked. progress is the time of the last result, zero
 	// while the list is read.
 	open     int
 	progress time.Time
-	// found has the downloads that are still to be created. admitted has the sizes of the downloads
-	// that were already accepted, by item index.
+	// found holds the downloads that are still to be created. admitted maps item indexes to the sizes of the downloads
+	// already accepted.
 	found    []Download
 	admitted map[int]int64
 }
@@ -41,11 +41,11 @@ func (m *machine) endCheck() {
 	}
 }
 
-// isChecking reports whether the check with this number is still wanted.
+// isChecking reports whether the check with this number is still current.
 func (m *machine) isChecking(number int) bool { return m.check != nil && m.checks == number }
 
-// onListRead cancels the downloads that are no longer on the list. The items stay until that is
-// done, so that the record names each download until it has ended.
+// onListRead cancels the downloads that are no longer on the list. The items are kept until that is done, so that the
+// record tracks each download until it finishes.
 func (m *machine) onListRead(ev ListRead) {
 	if !m.isChecking(ev.Check) {
 		return
@@ -80,7 +80,7 @@ func (m *machine) failCheck(err *errcode.Error) {
 	m.commit()
 }
 
-// checkItems replaces the items with those of the list, and checks those that have no download.
+// checkItems replaces the items with the list's entries and checks the items that have no download yet.
 func (m *machine) checkItems(list ListRead) {
 	m.setList(list.List, m.Identify)
 	m.ListWarnings = list.Warnings
@@ -153,7 +153,7 @@ func (m *machine) startDownloads() {
 	}
 }
 
-// onCheckFinished ends the first part of a run, once all its downloads have been created.
+// onCheckFinished ends a run's check phase once all its downloads are created.
 func (m *machine) onCheckFinished(ev checkFinished) {
 	if !m.isChecking(ev.check) {
 		return

@@ -10,8 +10,8 @@ import (
 // Effect is an output of Apply: an action that the caller must execute.
 type Effect interface{ effect() }
 
-// Ordered effects. Each waits until the earlier ones are done or answered, including those of earlier
-// events. They are dropped if another owner has written the record.
+// Ordered effects. Each waits until the earlier ones are done or have a response, including those from earlier events.
+// They are dropped if another owner has written the record.
 type (
 	// Persist writes the record. The write may store the State of a later Persist instead, unless an
 	// effect that needs a response is between them: the record must not name a new run before the
@@ -23,26 +23,26 @@ type (
 	Respond struct{}
 	// Then applies an event.
 	Then struct{ Event Event }
-	// FindDownloads determines which Transfers exist, and makes sure that those of the run are in
-	// its completion group. Answered by Found.
+	// FindDownloads determines which Transfers exist and ensures that the run's downloads are in its completion group.
+	// The response is Found.
 	FindDownloads struct {
 		Run       string
 		Transfers []string
 	}
 	// ReadList starts to read the list. Later effects do not wait for its response, ListRead.
 	ReadList struct{ Check int }
-	// CreateDownloads creates the completion group of a run and downloads. It may omit downloads
-	// after an EndCheck. Answered by Created.
+	// CreateDownloads creates a run's completion group and downloads. It may skip downloads after an EndCheck. The
+	// response is Created.
 	CreateDownloads struct {
 		Run      string
 		Requests []request.Spec
 	}
-	// CloseGroup lets a completion group fire, or deletes it if it has no members. Answered by Tick.
+	// CloseGroup enables a completion group, or deletes it if it has no members. The response is Tick.
 	CloseGroup struct{ Group Group }
-	// RemoveVersions deletes files. Answered by VersionsRemoved.
+	// RemoveVersions deletes files. The response is VersionsRemoved.
 	RemoveVersions struct{ Destinations []string }
-	// Stop cancels downloads and closes their group. With Discard, it deletes the results of those
-	// that have completed. Answered by Stopped; after an error the caller must reload the record.
+	// Stop cancels downloads and closes their group. With Discard, it also deletes the results of completed downloads.
+	// The response is Stopped; after an error the caller must reload the record.
 	Stop struct {
 		Transfers []string
 		Group     Group
@@ -50,31 +50,31 @@ type (
 	}
 )
 
-// Immediate effects. They wait for nothing, and nothing waits for them.
+// Immediate effects. They are not ordered with respect to other effects.
 type (
-	// Hold keeps the request until Release.
+	// Hold stashes the request until Release.
 	Hold struct{}
-	// Release applies the requests that were held.
+	// Release applies the stashed requests.
 	Release struct{}
-	// BeginCheck begins the first part of a run, which reads the list and checks the sources.
+	// BeginCheck starts a run's check phase, which reads the list and checks the sources.
 	BeginCheck struct{}
-	// EndCheck interrupts the work of the last BeginCheck.
+	// EndCheck cancels the check started by the last BeginCheck.
 	EndCheck struct{}
-	// CancelUnlisted cancels downloads that are no longer on the list. Answered by UnlistedCanceled.
+	// CancelUnlisted cancels downloads that are no longer on the list. The response is UnlistedCanceled.
 	CancelUnlisted struct {
 		Check     int
 		Transfers []string
 	}
-	// CheckItems asks the sources whether items have changed. Answered by ItemChecked for each.
+	// CheckItems checks whether items changed at their sources. The response is one ItemChecked per item.
 	CheckItems struct {
 		Check     int
 		Downloads []Download
 	}
-	// Follow waits for the end of downloads. Answered by Ended for each.
+	// Follow waits for downloads to finish. The response is one Ended per download.
 	Follow struct{ Transfers []string }
-	// WakeAt requests a Tick at this time, and replaces an earlier request.
+	// WakeAt schedules a Tick for Time, replacing any earlier request.
 	WakeAt struct{ Time time.Time }
-	// CheckpointAt requests a CheckpointDue at this time, and replaces an earlier request.
+	// CheckpointAt schedules a CheckpointDue for Time, replacing any earlier request.
 	CheckpointAt struct{ Time time.Time }
 	// LogRun logs the end of a run: its failure, or else the number of items with each outcome.
 	LogRun struct {
@@ -88,7 +88,7 @@ type (
 	}
 )
 
-// Download is the download of an item, if the item has changed.
+// Download describes the download to create if an item has changed.
 type Download struct {
 	// Item is the index of the item.
 	Item    int

@@ -10,21 +10,20 @@ import (
 // Event is an input of Apply. Only the types in this package implement it.
 type Event interface{ event() }
 
-// Context has the inputs of Apply that come with every event. Its functions must have no effects.
+// Context holds the inputs to Apply that accompany every event. Its functions must have no side effects.
 type Context struct {
-	// Now is in the time zone that is the default for cron expressions.
+	// Now is the current time. Its location is the default time zone for cron expressions.
 	Now time.Time
 	// Identify returns the identity of a URL, ignoring any signature.
 	Identify func(url string) string
-	// Fits reports whether a record has room for a state and for this many more bytes.
+	// Fits reports whether s fits in a record with room bytes to spare.
 	Fits func(s *State, room int) bool
 }
 
 // Requests. Each may be repeated, and results in an error, a Respond or a Hold.
 type (
-	// Configure creates the set and starts its first run. With Replace, an existing set takes the
-	// new settings. Same means that it has them already. Secret signs webhook deliveries if neither
-	// Spec nor the existing set has a secret.
+	// Configure creates the set and starts its first run. With Replace, an existing set gets the new settings. Same is
+	// true if it already has them. Secret signs webhook deliveries if neither Spec nor the existing set has a secret.
 	Configure struct {
 		Spec          Spec
 		Secret        string
@@ -40,45 +39,45 @@ type (
 type (
 	// Recovered reports that the state was loaded from its record.
 	Recovered struct{ State State }
-	// Found answers FindDownloads. Missing has the downloads that do not exist.
+	// Found is the response to FindDownloads. Missing lists the downloads that do not exist.
 	Found struct{ Missing []string }
-	// Tick reports that the time of WakeAt has come, or that CloseGroup has ended.
+	// Tick reports that the WakeAt timer fired or that CloseGroup finished.
 	Tick struct{}
-	// CheckpointDue reports that the time of CheckpointAt has come.
+	// CheckpointDue reports that the CheckpointAt timer fired.
 	CheckpointDue struct{}
-	// ListRead answers ReadList. Warnings name the fields of the list that are not used.
+	// ListRead is the response to ReadList. Warnings names the list's unused fields.
 	ListRead struct {
 		Check    int
 		List     []ListEntry
 		Warnings []string
 		Err      *errcode.Error
 	}
-	// UnlistedCanceled answers CancelUnlisted.
+	// UnlistedCanceled is the response to CancelUnlisted.
 	UnlistedCanceled struct {
 		Check int
 		Err   *errcode.Error
 	}
-	// ItemChecked answers CheckItems for one item. Outcome is "" if the item must be downloaded.
+	// ItemChecked is the response to CheckItems for one item. Outcome is "" if the item must be downloaded.
 	ItemChecked struct {
 		Check    int
 		Download Download
 		Outcome  Outcome
 		Err      *errcode.Error
 	}
-	// Created answers CreateDownloads. Refused has the errors of the downloads that were refused, by
-	// id. The other Transfers may exist.
+	// Created is the response to CreateDownloads. Refused maps the IDs of rejected downloads to their errors. The other
+	// Transfers may exist.
 	Created struct {
 		Transfers []string
 		Refused   map[string]*errcode.Error
 	}
-	// Ended answers Follow for one download. End is nil if the download does not exist.
+	// Ended is the response to Follow for one download. End is nil if the download does not exist.
 	Ended struct {
 		Transfer string
 		End      *transfer.State
 	}
-	// Stopped answers Stop, with the last states of the downloads that exist.
+	// Stopped is the response to Stop and holds the last states of the downloads that exist.
 	Stopped struct{ Ends []*transfer.State }
-	// VersionsRemoved answers RemoveVersions, with the destinations that are gone.
+	// VersionsRemoved is the response to RemoveVersions and lists the destinations that are gone.
 	VersionsRemoved struct{ Destinations []string }
 )
 

@@ -64,7 +64,7 @@ func (m *machine) onRecovered(ev Recovered) {
 	m.do(find)
 }
 
-// onFound resumes the work that the record describes.
+// onFound resumes the run described by the record.
 func (m *machine) onFound(ev Found) {
 	if m.stopping {
 		return
@@ -100,7 +100,7 @@ func (m *machine) follow(transfers []string) {
 	}
 }
 
-// recordResult notes how a download has ended, and reports whether an item was waiting for it.
+// recordResult records a download's outcome and reports whether an item was waiting for it.
 func (m *machine) recordResult(id string, end *transfer.State) bool {
 	item := m.awaiting(id)
 	switch {
@@ -141,7 +141,7 @@ func (m *machine) checkpointSoon() {
 }
 
 func (m *machine) onCheckpoint() {
-	if !m.collecting { // the end of the run has recorded the results
+	if !m.collecting { // the results were saved when the run finished
 		return
 	}
 	m.collecting = false

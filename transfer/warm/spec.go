@@ -20,7 +20,7 @@ const (
 	defaultItems = 1000
 	MaxItems     = 5000
 	MaxKeep      = 100
-	maxVersions  = 10_000  // a record has room for them
+	maxVersions  = 10_000  // the most that fit in a record
 	MaxList      = 1 << 20 // bytes
 	groupPrefix  = "warm-"
 	stampLayout  = "20060102-150405"
@@ -46,10 +46,10 @@ type Spec struct {
 	Keep int `option:"keep"`
 }
 
-// IsRunID reports whether a completion group may be that of a run of a set.
+// IsRunID reports whether a completion group ID may belong to a warm set run.
 func IsRunID(group string) bool { return strings.HasPrefix(namespace.Plain(group), groupPrefix) }
 
-// GroupID returns the id that a set's completion group template has.
+// GroupID returns the ID of a set's completion group template.
 func GroupID(name string) string {
 	return namespace.Derive(name, func(name string) string { return groupPrefix + name })
 }
@@ -91,7 +91,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 	return s, normalizeDownload(&s)
 }
 
-// normalizeDownload checks the template as the download of an example item.
+// normalizeDownload validates the download template by applying it to a sample item.
 func normalizeDownload(s *Spec) *errcode.Error {
 	d := s.Download
 	if d.Direction == request.Upload || len(d.Mirrors) > 0 || d.HasChecksum() || d.Size != content.UnknownSize || !d.ContinueFrom.IsZero() || d.RemoveSource ||

@@ -24,12 +24,12 @@ const (
 // Outcome is the result of the last run for an item.
 type Outcome string
 
-// The outcomes; "" while an item is checked or downloaded.
+// Outcome values. The outcome is "" while an item is being checked or downloaded.
 const (
 	New       Outcome = "NEW"
 	Unchanged Outcome = "UNCHANGED"
 	Failed    Outcome = "FAILED"
-	// Skipped: a limit of the set was reached.
+	// Skipped indicates that one of the set's limits was reached.
 	Skipped Outcome = "SKIPPED"
 )
 
@@ -65,7 +65,7 @@ type Version struct {
 	// Validator is from the source; Size is the number of bytes stored.
 	Validator content.Validator
 	Size      int64
-	// CRC64 is the CRC-64/NVME of the content, if HasCRC64.
+	// CRC64 is the content's CRC-64/NVME, if HasCRC64 is set.
 	CRC64    uint64
 	HasCRC64 bool
 	// Warning is the warning of the download, or nil.
@@ -84,7 +84,7 @@ func (v *Version) Remembered() *current.Remembered {
 		Stored: v.Stored,
 	}
 	if r.Validator.Date.IsZero() {
-		r.Validator.Date = v.Time // records of earlier versions have only the start of the run
+		r.Validator.Date = v.Time // records from earlier versions have only the run's start time
 	}
 	if v.HasCRC64 {
 		r.Checksums = append(r.Checksums, content.CRC64Checksum(v.CRC64))
@@ -113,8 +113,7 @@ type State struct {
 	Spec Spec `record:",inline"`
 	// Run is the id of the current or last run, and of its completion group.
 	Run string `record:"run"`
-	// Running means that the run has not ended. Fetching means that all downloads of the run have
-	// been created.
+	// Running is set until the run finishes. Fetching is set once all of the run's downloads are created.
 	Running  bool `record:"running"`
 	Fetching bool `record:"fetching"`
 	// Started and Ended are the start and the end of the last run. Succeeded is the start of the
@@ -129,9 +128,9 @@ type State struct {
 	Omitted int `record:"left_out"`
 	// ListWarnings name the fields of the list that are not used.
 	ListWarnings []string `record:"list_warnings"`
-	// Err is why the last run has failed as a whole, mostly because its list could not be read.
+	// Err is the reason the last run failed as a whole, usually because its list could not be read.
 	Err *errcode.Error `record:"error"`
-	// Obsolete are the destinations of versions that are no longer kept and not yet removed.
+	// Obsolete lists the destinations of old versions that are waiting to be removed.
 	Obsolete []string `record:"obsolete"`
 }
 
@@ -141,7 +140,7 @@ func (s *State) configure(spec Spec, now time.Time) {
 		s.Created = now.UTC()
 	}
 	if s.Spec.Download.Destination.Place != spec.Download.Destination.Place {
-		// the new destination has none of the versions
+		// The new destination has none of the old versions.
 		s.Items = nil
 		s.Obsolete = nil
 	}
@@ -149,7 +148,7 @@ func (s *State) configure(spec Spec, now time.Time) {
 	s.Next = now.UTC()
 }
 
-// webhookSecret returns the secret that the set has for a webhook, or else fallback.
+// webhookSecret returns the set's existing secret for the webhook at url, or fallback if there is none.
 func (s *State) webhookSecret(url, fallback string) string {
 	if t := s.Spec.Group.Task; t != nil && t.URL == url {
 		return t.Secret
@@ -163,9 +162,8 @@ func (s *State) mayBegin(now time.Time) bool {
 	return !s.Running || (s.Fetching && now.Sub(s.Started) >= joinWindow)
 }
 
-// beginRun starts a run, even if downloads of the previous run have not ended. Each run of a set has
-// its own id. In this and the following methods, the time zone of now is the default for cron
-// expressions.
+// beginRun starts a run, even if the previous run's downloads have not finished. Each run has its own ID. In this and
+// the following methods, now's location is the default time zone for cron expressions.
 func (s *State) beginRun(now time.Time) {
 	started := now.UTC().Truncate(time.Second)
 	if !started.After(s.Started) {
@@ -190,7 +188,7 @@ func (s *State) recoverRun(missing []string, now time.Time) {
 			item.Transfer = ""
 		}
 	}
-	if s.Running { // earlier releases planned the next run only at the end
+	if s.Running { // earlier releases scheduled the next run only after finishing one
 		s.plan(s.Started.In(now.Location()))
 	}
 }
@@ -222,7 +220,6 @@ func (s *State) abandonRun(cause *errcode.Error, now time.Time) {
 	}
 }
 
-// endRun ends a run.
 func (s *State) endRun(now time.Time) {
 	s.Running = false
 	s.Fetching = false
@@ -235,7 +232,7 @@ func (s *State) endRun(now time.Time) {
 
 func (i *Item) pending() bool { return i.Outcome == "" && i.Transfer != "" }
 
-// pending returns the ids of the downloads that have not ended.
+// pending returns the IDs of the unfinished downloads.
 func (s *State) pending() (transfers []string) {
 	for i := range s.Items {
 		if item := &s.Items[i]; item.pending() {
@@ -255,7 +252,7 @@ func (s *State) awaiting(transfer string) *Item {
 	return nil
 }
 
-// refuse notes that a download could not be created.
+// refuse records that a download could not be created.
 func (s *State) refuse(transfer string, e *errcode.Error) {
 	if item := s.awaiting(transfer); item != nil {
 		item.Transfer = ""
@@ -273,7 +270,7 @@ func (s *State) inRun(i Item) bool { return strings.HasPrefix(i.Transfer, s.Run+
 func (s *State) setList(list []ListEntry, identify func(url string) string) (unwanted []string) {
 	known := map[string]*Item{}
 	before := s.pending()
-	for i := range slices.Backward(s.Items) { // of two with one name, the first counts
+	for i := range slices.Backward(s.Items) { // iterate backward so that the first duplicate wins
 		known[itemKey(&s.Items[i].ListEntry)] = &s.Items[i]
 	}
 	s.Omitted = max(0, len(list)-s.Spec.MaxItems)
@@ -359,8 +356,7 @@ func (s *State) discard(i *Item, destination string) {
 	}
 }
 
-// forgetObsolete forgets the obsolete versions at the given destinations, and reports whether there were
-// any.
+// forgetObsolete removes the given destinations from Obsolete and reports whether any were present.
 func (s *State) forgetObsolete(destinations []string) bool {
 	before := len(s.Obsolete)
 	sorted := slices.Sorted(slices.Values(destinations))

@@ -7,7 +7,8 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// kind is the kind of content that a name or a declared type indicates. Each kind is less like a page than the one before.
+// kind is the kind of content that a file name or declared type indicates. Higher values are less likely to be web
+// pages.
 type kind int
 
 const (
@@ -17,23 +18,24 @@ const (
 	kindText
 	// kindData is a format that never starts with HTML, but may be text.
 	kindData
-	// kindBinary is a format that has binary data in its first bytes, or else "%PDF".
+	// kindBinary is a format that starts with binary data or "%PDF".
 	kindBinary
 )
 
-// Extensions by kind. Any other extension is no evidence, because the last segment of a page's URL may contain a dot,
-// as in /users/j.doe and /abs/2301.07041. For that reason, do not add one that also ends names or domains, such as js or br.
+// Extensions by kind. Other extensions are ignored, because the last segment of a page's URL may contain a dot, as in
+// /users/j.doe and /abs/2301.07041. For the same reason, do not add extensions that also occur at the end of names or
+// domains, such as js or br.
 const (
 	htmlExtensions = " html htm xhtml xht shtml "
 	textExtensions = " txt text log md rst xml sh bash ps1 bat py conf cfg ini out doc xls "
-	// The lines have packages and disks, tables, models, scientific data, and documents.
+	// Grouped by line: packages and disks, tables, models, scientific data, and documents.
 	dataExtensions = " z cpio pkg vmdk bin dat data dump bak sig asc gpg pem crt der p12 torrent" +
 		" csv tsv json jsonl ndjson geojson yaml yml toml sql db mdb dbf arff sas7bdat xpt" +
 		" ckpt pt pth pb pkl pickle joblib model weights msgpack pdparams" +
 		" cdf grib grib2 grb grb2 bufr fits mat rds rdata rda dta sav segy sgy mseed mtx edf bdf" +
 		" fasta fastq fa fq fna faa vcf bed bedgraph gtf gff gff3 gbff mzml pdb cif mmcif sdf mol2" +
 		" rtf ics ipynb gltf stl "
-	// The lines have archives, packages, images of disks, tables, models, scientific data, documents and media.
+	// Grouped by line: archives, packages, disk images, tables, models, scientific data, documents and media.
 	binaryExtensions = " zip zipx gz tgz bgz bz2 tbz tbz2 xz txz zst zstd tzst lz4 lz lzma lzo 7z rar tar cab" +
 		" deb udeb rpm ipk apk xapk aab aar ipa jar war whl egg conda gem crate nupkg vsix xpi crx" +
 		" msi msix msixbundle msu appx exe dll dmg appimage flatpak snap wasm" +
@@ -68,10 +70,11 @@ func nameKind(name string) kind {
 // HasFileExtension reports whether a name ends in the extension of a known file format.
 func HasFileExtension(name string) bool { return nameKind(name) != kindUnknown }
 
-// holdsAnyOutput reports whether users give such a name to whatever a command delivers.
+// holdsAnyOutput reports whether name has a generic extension, such as .txt, that users give to arbitrary command
+// output.
 func holdsAnyOutput(name string) bool { return hasExtension(name, " txt text log out bak ") }
 
-// hasExtension reports whether a name has one of the extensions, each of which stands between spaces.
+// hasExtension reports whether name's extension is in extensions, a list in which each entry is surrounded by spaces.
 func hasExtension(name, extensions string) bool {
 	extension := strings.ToLower(strings.TrimPrefix(path.Ext(name), "."))
 	return !strings.Contains(extension, " ") && strings.Contains(extensions, " "+extension+" ")

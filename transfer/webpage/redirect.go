@@ -15,16 +15,17 @@ import (
 )
 
 var (
-	// loginPath matches the URLs of the usual login forms.
+	// loginPath matches the URLs of common login forms.
 	loginPath = lazyregexp.New(`(?i)[^/]/((wp-|service)?log-?[io]n|sign[-_]?in|authorize|openid-connect|saml2|sso)([./;]|$)`)
 	// fileExtension matches a name with any extension, but not a number such as 2301.07041v2.
 	fileExtension = lazyregexp.New(`(?i)\.[0-9]?[a-z][a-z0-9]{0,7}$`)
 	loginForm     = lazyregexp.New(`(?i)<input\s[^>]*type\s*=\s*["']?password`)
-	// nameHash matches what a command adds to a name that several URLs share.
+	// nameHash matches the hash that a command adds to disambiguate a name shared by several URLs.
 	nameHash = lazyregexp.New(`-[0-9a-f]{12}`)
 )
 
-// guess returns why the user may not want a page against which there is no evidence, or "", and what to do about it.
+// guess applies heuristics to a page that there is no firm evidence against. It returns why the page may be unwanted
+// and a hint, or empty strings.
 func guess(spec *request.Spec, response *Content) (reason, advice string) {
 	source := spec.Source.URL()
 	final := response.Redacted.ActualURL
@@ -39,19 +40,19 @@ func guess(spec *request.Spec, response *Content) (reason, advice string) {
 	return "", ""
 }
 
-// NeedsWholeHead reports whether the verdict on a response depends on more than the first tag, so that [Decided]
-// does not apply.
+// NeedsWholeHead reports whether classifying a response requires more than the first tag, so that [Decided] does not
+// apply.
 func NeedsWholeHead(source string, shown content.Response) bool {
 	return shown.Page() && (leadsToLogin(source, shown.ActualURL) || strings.HasSuffix(shown.ActualURL, "/"))
 }
 
-// leadsToLogin reports whether redirects have led from another URL to a login address.
+// leadsToLogin reports whether a request for a non-login URL was redirected to a login URL.
 func leadsToLogin(asked, final string) bool {
 	return loginPath().MatchString(final) && !loginPath().MatchString(place.RedactURL(asked))
 }
 
-// isPersonal reports whether a response is private or cannot be cached, as a login page is, and a manual's page about
-// logins is not. A stored page with no-cache can be cached, and is only validated first.
+// isPersonal reports whether a response is private or uncacheable, which distinguishes a login page from documentation
+// about logins. A static page with no-cache counts as cacheable, since it only requires revalidation.
 func isPersonal(r *content.Response) bool {
 	return slices.ContainsFunc(r.Headers, func(h place.Header) bool {
 		has := func(directive string) bool { return strings.Contains(strings.ToLower(h.Value), directive) }
@@ -59,8 +60,8 @@ func isPersonal(r *content.Response) bool {
 	})
 }
 
-// losesExtension reports whether redirects have led from a name with an extension to a URL without it. A portal
-// does that to a file, but so does the resolver of a DOI.
+// losesExtension reports whether a URL with a file extension was redirected to a URL without it. Portals do this to
+// file requests, but so do DOI resolvers.
 func losesExtension(source, final string) bool {
 	extension := strings.ToLower(fileExtension().FindString(place.FileName(source)))
 	if final == "" || extension == "" || asksForPage(source) || place.Nameless(source) {
@@ -77,8 +78,8 @@ func isFolderIndex(response *Content) bool {
 	return hasTitle && strings.HasSuffix(response.Redacted.ActualURL, "/")
 }
 
-// JudgeUpload returns a refusal if a login page or a portal has taken an upload to url, and a doubt if that may have
-// happened. An upload that writes no file at url, such as a POST, often ends in a page with its result.
+// JudgeUpload returns refusal if a login page or captive portal intercepted an upload to url, and warning if it may
+// have. An upload that does not write a file at url, such as a POST, often legitimately ends at a result page.
 func JudgeUpload(url string, writesFile, interceptable bool, response *content.Response, body []byte) (warning, refusal *errcode.Error) {
 	isPage := response.StatusCode == http.StatusOK && isHTML(body, response.Page()) // Apache adds a page to status 201
 	final := response.ActualURL

@@ -10,7 +10,7 @@ import (
 // HeadSize is the largest number of bytes at the start of the content that are examined.
 const HeadSize = 4 << 10
 
-// MaxSize is the size in bytes up to which content may be a page in place of a file.
+// MaxSize is the maximum size in bytes of content that may be a page sent instead of a file.
 const MaxSize = 1 << 20
 
 const (
@@ -47,7 +47,7 @@ func Inflate(head []byte) []byte {
 	}
 	inflated := make([]byte, HeadSize)
 	size := 0
-	for err == nil && size < len(inflated) { // the stream is cut, so it ends with an error
+	for err == nil && size < len(inflated) { // the stream is truncated, so an error is expected
 		var n int
 		n, err = r.Read(inflated[size:])
 		size += n
@@ -61,8 +61,7 @@ func Inflate(head []byte) []byte {
 // IsDocument reports whether content starts like a whole HTML document.
 func IsDocument(head []byte) bool { return isHTML(head, false) }
 
-// isHTML reports whether content starts like HTML. Labeled means that the content is declared to be
-// HTML.
+// isHTML reports whether content starts like HTML. labeled is true if the content is declared to be HTML.
 func isHTML(head []byte, labeled bool) bool {
 	labeled = labeled && !isBinary(head)
 	rest, xml := skipProlog(text(head))
@@ -87,7 +86,7 @@ func isHTML(head []byte, labeled bool) bool {
 	return strings.Contains(documentTags, " "+name+" ") || (labeled && strings.Contains(otherTags, " "+name+" "))
 }
 
-// isBinary reports whether content has control characters that text does not have.
+// isBinary reports whether head contains control characters that do not occur in text.
 func isBinary(head []byte) bool {
 	return slices.ContainsFunc(text(head), func(b byte) bool {
 		return b < ' ' && b != '\x1b' && !strings.ContainsRune(space, rune(b))
@@ -115,7 +114,7 @@ func text(head []byte) []byte {
 	return bytes.TrimPrefix(head, []byte(utf8BOM))
 }
 
-// hasPrefixFold reports whether s begins with an ASCII prefix, in any case.
+// hasPrefixFold reports whether s begins with an ASCII prefix, ignoring case.
 func hasPrefixFold(s []byte, prefix string) bool {
 	return len(s) >= len(prefix) && bytes.EqualFold(s[:len(prefix)], []byte(prefix))
 }

@@ -39,29 +39,30 @@ type Content struct {
 	Listing Listing
 	// Size is the size of the whole response in bytes, or content.UnknownSize.
 	Size int64
-	// Encoded means that the response is compressed. Head is then decompressed, and Size is not.
+	// Encoded is set if the response is compressed. Head then holds decompressed bytes, while Size is the compressed
+	// size.
 	Encoded bool
-	// Redacted has the final URL and the headers of a response, as far as they are known.
+	// Redacted holds the response's final URL and headers, if known.
 	Redacted content.Response
 }
 
-// Listing is what the listing of a folder says about the response for one of its files.
+// Listing describes how a response compares with the file's entry in a folder listing.
 type Listing int
 
-// The relations between a listing and a response.
+// Listing values.
 const (
-	// Unlisted: the user has named the URL, which may well be that of a web page.
+	// Unlisted indicates that the user specified the URL directly, so it may well be a web page.
 	Unlisted Listing = iota
-	// Listed: the listing has the file, but neither confirms nor contradicts the response.
+	// Listed indicates that the listing contains the file but neither confirms nor contradicts the response.
 	Listed
-	// ListedAlike: the response has the listed size or time, so it is the file whatever it contains.
+	// ListedAlike indicates that the response has the listed size or time, so it is the file regardless of its content.
 	ListedAlike
-	// ListedOtherwise: the response does not have the listed size.
+	// ListedOtherwise indicates that the response does not have the listed size.
 	ListedOtherwise
 )
 
-// CompareListing reports what the listed version of a file says about the version in a response.
-// Encoded means that the response is compressed, so that its size is not that of the file.
+// CompareListing compares a file's listed version with the version in a response. encoded is true if the response is
+// compressed, in which case its size is not the file's size.
 func CompareListing(listed, got *content.Version, encoded bool) Listing {
 	sized := got.Size >= 0 && !encoded
 	timed := listed.Comparable() && !listed.ModTime.IsZero() && !got.ModTime.IsZero()
@@ -82,7 +83,7 @@ func CompareListing(listed, got *content.Version, encoded bool) Listing {
 
 // Previous describes the last version of a download. The zero value means that there is none.
 type Previous struct {
-	// Exists means that there is a file that the download replaces or supersedes.
+	// Exists is set if there is a file that the download replaces or supersedes.
 	Exists bool
 	// Content is the start of that file, if it can be read. If there is no such file, only Content.Type is
 	// set, to the type of the last download.
@@ -92,21 +93,22 @@ type Previous struct {
 // Result is the result of [Judge].
 type Result int
 
-// The verdicts.
+// Result values.
 const (
-	// Accept: the response is no web page, or nothing suggests another kind of file.
+	// Accept indicates that the response is not a web page, or that nothing suggests that another file type was
+	// expected.
 	Accept Result = iota
-	// Refuse: the response is an unexpected web page or an error message.
+	// Refuse indicates that the response is an unexpected web page or an error message.
 	Refuse
-	// Warn: the response is a web page, and a guess says that the user wants something else.
+	// Warn indicates that the response is a web page and that heuristics suggest the user wanted something else.
 	Warn
-	// NeedsPrevious: the verdict depends on the previous version, which was not given.
+	// NeedsPrevious indicates that the caller must supply the previous version.
 	NeedsPrevious
 )
 
-// Applies reports whether a download's response with this content type can be an unexpected web
-// page, in which case [Judge] needs its first bytes. It is false if a checksum is declared, because
-// that is a stricter test, unless a long-retry job has to tell a portal's page from wrong content.
+// Applies reports whether a download response with this content type could be an unexpected web page, in which case
+// [Judge] needs its first bytes. It returns false if a checksum is declared, since that is a stricter test, unless a
+// long-retry job must distinguish a captive portal's page from wrong content.
 func Applies(spec *request.Spec, contentType string) bool {
 	if !spec.Source.Scheme().OverHTTP() || (spec.HasChecksum() && !spec.RetryPolicy().Outlasts(&errcode.Error{Code: errcode.WebPage})) {
 		return false
@@ -115,9 +117,9 @@ func Applies(spec *request.Spec, contentType string) bool {
 	return mayMislead && declaredKind(spec) != kindHTML && nameKind(spec.Destination.URL()) != kindHTML
 }
 
-// Judge decides what to do with the response to a download. Previous is nil if it has not been
-// looked up. With Refuse and Doubt, the error names the cause and the remedy. A declared checksum that
-// the response has overrules a refusal, but only the caller can read the whole response.
+// Judge decides what to do with the response to a download. previous is nil if it has not been looked up. For Refuse
+// and Warn, the error gives the cause and a hint. A matching declared checksum overrides Refuse, but only the caller
+// can check that, since it requires the whole response.
 func Judge(spec *request.Spec, response Content, previous *Previous) (Result, *errcode.Error) {
 	hasDeclaredSize := spec.Size > 0 && spec.Size == response.Size
 	if response.Listing == ListedAlike || hasDeclaredSize || !Applies(spec, response.Type) {
@@ -152,8 +154,9 @@ func refusal(reason string) *errcode.Error {
 		"or send the header 'Accept: text/html'", reason)
 }
 
-// JudgeName decides by the headers of a response whether a download may take the name that a redirect offers. Under
-// a name such as login.html, [Judge] would accept any page. With Doubt, the download keeps the name in its URL.
+// JudgeName decides from a response's headers whether a download may use the file name from a redirect. This check is
+// needed because [Judge] would accept any page under a name such as login.html. For Warn, the download keeps the name
+// from its own URL.
 func JudgeName(source place.End, shown content.Response) Result {
 	spec := &request.Spec{Source: source}
 	response := Content{Type: shown.ContentType(), Redacted: shown}
@@ -180,7 +183,7 @@ func JudgeSaved(spec *request.Spec, shown content.Response, head []byte) Result 
 	return result
 }
 
-// objection returns the evidence that the download is no web page, or "".
+// objection returns the reason to believe that the download should not be a web page, or "" if there is none.
 func objection(spec *request.Spec, response *Content) string {
 	if response.isStoredFile() && response.Listing != ListedOtherwise {
 		return ""
@@ -212,13 +215,13 @@ func objection(spec *request.Spec, response *Content) string {
 	return ""
 }
 
-// isShownAsPage reports whether a browser would show the response. A server that offers a page as an attachment
-// means it as a file, such as a table in HTML named report.xls.
+// isShownAsPage reports whether a browser would render the response. A page served as an attachment is meant as a file,
+// such as an HTML table named report.xls.
 func (c *Content) isShownAsPage() bool {
 	return isHTMLType(c.Type) && c.Redacted.Header("Content-Disposition") == ""
 }
 
-// isStoredFile reports whether the server has the response as a file that it does not take for a page.
+// isStoredFile reports whether the response is a static file that the server does not label as HTML.
 func (c *Content) isStoredFile() bool { return isStored(&c.Redacted) && !isHTMLType(c.Type) }
 
 // isStored reports whether a response has a date or a strong ETag, which a generated response rarely has.
@@ -226,7 +229,7 @@ func isStored(r *content.Response) bool {
 	return r.Header("Last-Modified") != "" || strings.HasPrefix(r.Header("Etag"), `"`)
 }
 
-// contradicts reports whether the previous version shows that the download is no web page.
+// contradicts reports whether the previous version indicates that the download should not be a web page.
 func contradicts(previous *Previous, spec *request.Spec, response *Content) bool {
 	switch {
 	case isHTML(previous.Head, true):
@@ -246,11 +249,11 @@ func asksForPage(url string) bool {
 	return nameKind(place.FileName(url)) == kindHTML || (strings.HasSuffix(url, "/") && !strings.Contains(url, "?"))
 }
 
-// fileParameters are parts of a query that ask for a file. Google Drive and Dropbox use the last two.
+// fileParameters lists query parameters that request a file download. Google Drive and Dropbox use the last two.
 var fileParameters = []string{"format=pdf", "format=csv", "format=zip", "export=download", "dl=1"}
 
-// asksForFile reports whether a URL is not that of a web page. Besides its extension, forms such as /pdf/2101.00001,
-// /download.php?id=7 and /export?format=csv show that.
+// asksForFile reports whether a URL refers to a file rather than a web page, based on its extension or on patterns such
+// as /pdf/2101.00001, /download.php?id=7 and /export?format=csv.
 func asksForFile(url string) bool {
 	if k := nameKind(place.FileName(url)); k != kindUnknown {
 		return k != kindHTML
