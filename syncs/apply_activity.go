@@ -7,70 +7,70 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// activityKind is a kind of work that takes time.
+// activityKind identifies a long-running operation.
 type activityKind int
 
 const (
 	noActivity activityKind = iota
 	runActivity
-	// abortActivity ends a run that was canceled or has failed.
+	// abortActivity shuts down a canceled or failed run.
 	abortActivity
-	// pauseActivity pauses the batches of a run that waits for a user.
+	// pauseActivity pauses a run's batches while the run waits for the user.
 	pauseActivity
-	// wrapUpActivity creates the tasks of an ended run, and removes the run's leftovers.
+	// wrapUpActivity creates a finished run's tasks and cleans up after the run.
 	wrapUpActivity
 	removeActivity
 	// previewActivity plans a dry run on request.
 	previewActivity
-	// sourceActivity does the next step of a change of the source.
+	// sourceActivity performs the next step of a source change.
 	sourceActivity
 )
 
-// activity is the work in progress: a sequence of calls. It is not recorded, so an activity begins with the
-// recorded state, and may end between any two calls.
+// activity is the operation in progress, executed as a sequence of calls. It is not persisted, so it always starts from
+// the stored state and may be stopped between any two calls.
 type activity struct {
 	kind activityKind
-	// calling means that a call has no result yet. An activity that has ended stays until that result
-	// arrives, so that its call cannot overtake those of the next activity.
+	// calling is true while a call is in flight. A stopped (ended) activity is kept until that call returns, so that
+	// the call cannot be reordered with the next activity's calls.
 	calling, ended bool
-	// due is when an activity without a call continues.
+	// due is the time at which to continue if no call is in flight.
 	due time.Time
 
-	// The other fields are for activities that execute a run.
+	// The remaining fields are used only by activities that execute a run.
 
-	// number is the number of the run.
+	// number is the run number.
 	number int64
-	// spec has the settings as they were when the activity began. It is replaced and never modified.
+	// spec is a copy of the settings from the start of the activity. It is replaced, never modified.
 	spec   *plan.Spec
 	pinned bool
-	// index is the index that the run is compared with.
+	// index is the baseline that the run compares files against.
 	index plan.Table
-	// began is when the step began, and saved is when its progress was last recorded. dirty means
-	// that there has been progress since then.
+	// began is the step's start time and saved is the time of the last checkpoint. dirty is true if there is unsaved
+	// progress.
 	began, saved time.Time
 	dirty        bool
 	planning     planning
 	headway      headway
-	// hadBatches means that a page has had work.
+	// hadBatches is true once the activity has assigned a batch.
 	hadBatches bool
-	// dispatcher is nil before and after the pages of the step are executed.
+	// dispatcher is non-nil only while the step's pages are being executed.
 	dispatcher *dispatcher
-	// next is the step that begins at due.
+	// next is the step to start at the due time.
 	next plan.Step
-	// awaited is zero while the activity waits for no event.
+	// awaited is zero unless the activity is waiting for an event to be delivered.
 	awaited eventWait
-	// triedEvents means that an outbox has tried its open events.
+	// triedEvents is true once an outbox has retried its undelivered events.
 	triedEvents bool
-	// eventEnd is the path after which the dispatcher stops for an early event; "" for none.
+	// eventEnd is the path after which the dispatcher stops to send an early event, or "".
 	eventEnd string
-	// status and reason are the outcome of the run while its folders are finished.
+	// status and reason hold the run's outcome while its folders are being finalized.
 	status Status
 	reason string
-	// cause is nil unless files or folders of the run have failed with an error that patience outlasts.
+	// cause is set if files or folders failed with an error that the retry period covers.
 	cause *errcode.Error
 }
 
-// wanted returns the activity that the state calls for.
+// wanted returns the activity that should be running in the current state.
 func (s *Sync) wanted() activityKind {
 	active := s.Active() != nil
 	switch {
@@ -92,7 +92,7 @@ func (s *Sync) wanted() activityKind {
 	return noActivity
 }
 
-// advanceActivity starts, continues or ends the activity, and reports whether it did.
+// advanceActivity starts, continues or stops the activity. It reports whether anything changed.
 func (m *machine) advanceActivity() bool {
 	a := m.activity
 	wanted := m.wanted()
@@ -152,7 +152,7 @@ func (m *machine) call(c Call) {
 	m.do(c)
 }
 
-// onResult continues the activity after a call.
+// onResult continues the activity with the result of a call.
 func (m *machine) onResult(result Result) {
 	a := m.activity
 	if a == nil || !a.calling {
@@ -232,7 +232,7 @@ func (m *machine) onCallEnded() {
 	case pauseActivity:
 		m.batchesPaused = true
 	case sourceActivity:
-		// The change is copied, because the settings of a run may point to the same value.
+		// Modify a copy, because a run's settings may point to the same value.
 		change := *m.SourceChange
 		change.Predecessor = ""
 		m.SourceChange = &change
@@ -246,7 +246,8 @@ func (m *machine) onCallEnded() {
 	m.endActivity()
 }
 
-// changeSource rewrites the index. When that has been recorded, the next activity removes the predecessor.
+// changeSource rewrites the index for a new source. Once that is persisted, the next activity removes the predecessor
+// sync.
 func (m *machine) changeSource() {
 	if !m.SourceChange.Pending {
 		m.call(RemovePredecessor{m.SourceChange.Predecessor})
@@ -273,14 +274,14 @@ func (m *machine) onIndexRewritten(r IndexRewritten) {
 		return
 	}
 	m.Index = r.Index
-	m.OtherIndexes = nil // they have the versions of the other source
+	m.OtherIndexes = nil // they hold file versions from the old source
 	m.Apart = false
 	m.SourceChange = m.SourceChange.Applied(&m.Spec, r.Files)
 	m.persist()
 	m.endActivity()
 }
 
-// startPreview removes the pages of earlier previews, which follow those of the last run.
+// startPreview removes the pages of earlier previews, which are numbered after the last run.
 func (m *machine) startPreview() {
 	m.activity.number = m.Preview.Run.Number
 	remove := RemovePreviews{Before: m.activity.number}

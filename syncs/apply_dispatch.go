@@ -10,70 +10,66 @@ import (
 )
 
 const (
-	// reservePerNode is how many extra batch ids per node one write of the sync's record reserves
-	// in advance.
+	// reservePerNode is the number of extra batch ids per node that are reserved with each write of the sync's record.
 	reservePerNode = 6
-	// The window has the pages from the oldest unfinished batch to the newest batch. It may have
-	// windowPerNode pages for each node, within these bounds.
+	// The window spans the pages from the oldest unfinished batch to the newest batch. Its capacity is windowPerNode
+	// pages per node, clamped to minWindow and maxWindow.
 	windowPerNode = 16
 	minWindow     = 256
 	maxWindow     = 1024
-	// pollInterval is how often batches are asked for their progress.
+	// pollInterval is the interval at which batches are polled for progress.
 	pollInterval = 250 * time.Millisecond
-	// checkpointInterval is how long progress may stay unrecorded.
+	// checkpointInterval is the maximum time that progress may go unsaved.
 	checkpointInterval = 2 * time.Second
 )
 
-// dispatcher distributes the pages of a step to batches. It passes once over the run's table, gives each
-// page that has work to a batch, and appends the resulting pages, in order, to Work.Done. In an
-// abortActivity it cancels the open batches and creates no others.
+// dispatcher distributes a step's pages to batches. It makes one pass over the run's table, assigns a batch to each
+// page with pending operations, and appends the result pages to Work.Done in order. In an abortActivity it cancels the
+// open batches and creates no new ones.
 //
-// It works in rounds: poll the batches, fill the window, retire its finished pages, and count. A
-// batch that gets its id in one round is recorded at the end of that round, and created in the next.
+// Each round polls the batches, fills the window, retires finished pages and updates the counts. A new batch id is
+// persisted at the end of its round, and the batch is created in the next round.
 type dispatcher struct {
-	// queue has the next page references from the table, and last is the last path in queue.
-	// position is how many references have been taken from queue, and taken is the sum of their
-	// counts.
+	// queue buffers the next page references from the table, and last is the last path in queue. position is the number
+	// of references consumed from queue, and taken is the sum of their counts.
 	queue    []plan.PageRef
 	last     string
 	position int64
 	taken    plan.Counts
 	// prepared is the result of PreparePage for the first page in queue, or nil.
 	prepared *plan.PageRef
-	// window has the pages that were taken and are not yet in Work.Done.
+	// window holds the pages that were dequeued but are not yet in Work.Done.
 	window []*dispatchedPage
-	// batches has those of them that have a batch, in the order in which the batches are created.
+	// batches holds the window's pages that have a batch, in batch creation order.
 	batches []*dispatchedPage
-	// endedBatches has the ended batches that are deleted after the next checkpoint.
+	// endedBatches lists the finished batches to delete after the next checkpoint.
 	endedBatches []string
-	// named means that this round has assigned a new batch id, and again that the next round begins
-	// without delay.
+	// named is true if this round assigned a new batch id. again is true if the next round should start immediately.
 	named, again bool
-	// stopped means that the remaining pages wait for an early event.
+	// stopped is true if the remaining pages must wait for an early event.
 	stopped bool
 }
 
 // dispatchedPage is a page with its batch.
 type dispatchedPage struct {
-	// ref refers to the page with the batch's plan until the batch ends, and to the page with its
-	// result afterwards.
+	// ref refers to the batch's plan page until the batch finishes, and to its result page afterwards.
 	ref plan.PageRef
-	// position is that of the page in the table.
+	// position is the page's index in the table.
 	position int64
-	// batch is the id of the batch; "" if the batch has ended or the page has no work.
+	// batch is the batch id, or "" if the batch finished or the page needs none.
 	batch string
-	// deferred means that the page belongs to the tail of the run, and has no batch yet.
+	// deferred is true if the page is in the run's tail and has no batch yet.
 	deferred bool
-	// status is nil until the batch is known to exist. err is why it has not responded.
+	// status is nil until the batch is known to exist. err is the error from the last poll.
 	status *BatchStatus
 	err    *errcode.Error
-	// nextPoll is when the batch is asked for its progress again.
+	// nextPoll is the time of the batch's next progress poll.
 	nextPoll time.Time
 }
 
 func (p *dispatchedPage) open() bool { return p.batch != "" || p.deferred }
 
-// remaining returns the number of bytes that the batch of the page has yet to copy.
+// remaining returns the number of bytes that the page's batch still has to copy.
 func (p *dispatchedPage) remaining() int64 {
 	switch {
 	case !p.open():
@@ -84,7 +80,7 @@ func (p *dispatchedPage) remaining() int64 {
 	return p.status.Counts.Pending.Bytes - p.status.InFlight
 }
 
-// finished returns the number of pages at the front of the window that have their results.
+// finished returns the number of consecutive finished pages at the front of the window.
 func (d *dispatcher) finished() int {
 	if i := slices.IndexFunc(d.window, (*dispatchedPage).open); i >= 0 {
 		return i
@@ -101,7 +97,7 @@ func (m *machine) startDispatch() {
 	m.activity.due = m.Now
 }
 
-// hurry begins the next round as soon as possible.
+// hurry starts the next round as soon as possible.
 func (m *machine) hurry() {
 	switch a := m.activity; {
 	case a == nil || a.dispatcher == nil:
@@ -112,7 +108,8 @@ func (m *machine) hurry() {
 	}
 }
 
-// onBatchCalled tells a batch whether it is still needed, or notes that it has ended.
+// onBatchCalled handles a message from a batch. It returns NotFound if the batch is obsolete, and schedules a poll if
+// the batch finished.
 func (m *machine) onBatchCalled(ev BatchCalled) *errcode.Error {
 	if !slices.Contains(m.Work.batchIDs(), ev.ID) {
 		return NotFound(m.Name)
@@ -123,7 +120,7 @@ func (m *machine) onBatchCalled(ev BatchCalled) *errcode.Error {
 	return nil
 }
 
-// pollSoon asks one batch for its status as soon as possible.
+// pollSoon schedules an immediate status poll of one batch.
 func (m *machine) pollSoon(id string) {
 	if m.activity == nil || m.activity.dispatcher == nil {
 		return
@@ -136,7 +133,7 @@ func (m *machine) pollSoon(id string) {
 	m.hurry()
 }
 
-// startRound creates, queries or cancels the open batches, except those that wait for their node.
+// startRound creates, polls or cancels the open batches. It skips batches whose node has no capacity for them yet.
 func (m *machine) startRound() {
 	d := m.activity.dispatcher
 	d.named = false
@@ -159,8 +156,8 @@ func (m *machine) startRound() {
 		case p.status == nil || p.status.Paused:
 			request.Op = CreateBatch
 		case m.Now.Before(p.nextPoll):
-			// Every batch that ends starts a round. If each round polled all batches, the number of requests
-			// would grow with the square of the number of nodes.
+			// Each finished batch triggers a round. If each round polled every batch, the number of requests would grow
+			// quadratically with the number of nodes.
 			continue
 		}
 		p.nextPoll = m.Now.Add(pollInterval)
@@ -173,7 +170,7 @@ func (m *machine) startRound() {
 	m.call(PollBatches{m.pass(), requests})
 }
 
-// onBatchesPolled collects the results of batches. The run fails if a batch has given up.
+// onBatchesPolled collects batch results. If a batch failed permanently, the run fails.
 func (m *machine) onBatchesPolled(reports []BatchReport) {
 	d := m.activity.dispatcher
 	aborting := m.activity.kind == abortActivity
@@ -210,14 +207,14 @@ func (m *machine) endBatch(p *dispatchedPage, result plan.PageRef) {
 	m.Work.EndedBatches = append(m.Work.EndedBatches, p.batch)
 	d.endedBatches = append(d.endedBatches, p.batch)
 	d.batches = slices.DeleteFunc(d.batches, func(other *dispatchedPage) bool { return other == p })
-	// A waiting batch can take the place of this one, so the next round begins without the usual delay.
+	// A slot is free for a waiting batch, so start the next round immediately.
 	d.again = true
 	m.activity.dirty = true
 	*p = dispatchedPage{ref: result}
 }
 
-// fill takes pages from the table while there is capacity for more batches. Pages to which an earlier
-// activity has assigned a batch are taken regardless of capacity.
+// fill moves pages from the table into the window while there is capacity for more batches. Pages that got a batch in
+// an earlier activity are added regardless of capacity.
 func (m *machine) fill() {
 	d := m.activity.dispatcher
 	run := m.run()
@@ -260,14 +257,14 @@ func (m *machine) onRefsRead(refs []plan.PageRef) {
 	m.fill()
 }
 
-// findOpen returns where the batch of a page is, or belongs, in Work.Open.
+// findOpen returns the index of a page's batch in Work.Open, or the index at which to insert it.
 func (m *machine) findOpen(position int64) (i int, found bool) {
 	return slices.BinarySearchFunc(m.Work.Open, position, func(b OpenBatch, page int64) int {
 		return cmp.Compare(b.Page, page)
 	})
 }
 
-// needsBatch reports whether a page has work for the activity.
+// needsBatch reports whether the activity has operations to execute for a page.
 func (m *machine) needsBatch(ref plan.PageRef) bool {
 	return m.activity.kind != abortActivity && m.run().Step.HasWork(&ref.Counts)
 }
@@ -287,20 +284,19 @@ func (m *machine) windowIsFull() bool {
 	return m.hasEnoughBatches(m.run().Table.Len() - d.position)
 }
 
-// windowRoom returns how many more pages the window may have.
+// windowRoom returns the window's free capacity, in pages.
 func (m *machine) windowRoom() int {
 	return min(max(windowPerNode*m.Nodes, minWindow), maxWindow) - len(m.activity.dispatcher.window)
 }
 
-// hasEnoughBatches reports whether the remaining pages must wait. Extra batches are assigned in advance if the
-// record must be written anyway, and if enough pages remain to balance the nodes afterwards.
+// hasEnoughBatches reports whether the remaining pages must wait for a batch. It allows extra batches to be reserved if
+// the record must be written anyway and enough pages remain to balance the nodes afterwards.
 func (m *machine) hasEnoughBatches(remaining int64) bool {
 	d := m.activity.dispatcher
 	open := len(d.batches)
 	switch {
 	case m.activity.spec.HasRunLimit():
-		// Each batch uses the whole limit on the rate or on connections, so two batches at once would exceed
-		// it.
+		// Each batch uses the full rate or connection limit, so two concurrent batches would exceed it.
 		return open > 0
 	case d.named && remaining > int64(2*reservePerNode*m.Nodes):
 		return open >= (plan.BatchesPerNode+reservePerNode)*m.Nodes
@@ -308,7 +304,7 @@ func (m *machine) hasEnoughBatches(remaining int64) bool {
 	return open >= plan.BatchesPerNode*m.Nodes
 }
 
-// load returns the number of open batches on each node and on all.
+// load returns the number of open batches per node and in total.
 func (m *machine) load() (byNode map[string]int, open int) {
 	byNode = map[string]int{}
 	for _, p := range m.activity.dispatcher.batches {
@@ -318,8 +314,8 @@ func (m *machine) load() (byNode map[string]int, open int) {
 	return byNode, open
 }
 
-// assign returns the next page with the batch that is recorded for it, or else with a new batch if it
-// has work and is not deferred. It returns nil if the page must be prepared first.
+// assign returns the next page with its stored batch. If there is none, it assigns a new batch, unless the page is
+// deferred or has nothing to execute. It returns nil if the page must be prepared first.
 func (m *machine) assign() *dispatchedPage {
 	d := m.activity.dispatcher
 	p := &dispatchedPage{ref: d.queue[0], position: d.position}
@@ -345,8 +341,8 @@ func (m *machine) assign() *dispatchedPage {
 	switch {
 	case recorded:
 	case m.isTail(), i < len(m.Work.Open):
-		// A page of the tail gets its batch from assignTail. If a later page already has a batch, an earlier
-		// activity has deferred this page in the same way.
+		// Tail pages get their batches from assignTail. If a later page already has a batch, an earlier activity
+		// deferred this page as part of the tail.
 		p.deferred = true
 	default:
 		m.nameBatch(p)
@@ -354,7 +350,7 @@ func (m *machine) assign() *dispatchedPage {
 	return p
 }
 
-// nameBatch gives a page a new batch, which the end of the round records.
+// nameBatch assigns a new batch id to a page. The id is persisted at the end of the round.
 func (m *machine) nameBatch(p *dispatchedPage) {
 	p.batch = m.newBatchID(p.position)
 	p.deferred = false
@@ -364,8 +360,8 @@ func (m *machine) nameBatch(p *dispatchedPage) {
 	m.activity.hadBatches = true
 }
 
-// newBatchID returns an id whose shard belongs to the node with the fewest open batches of the run. Nodes
-// that have enough work for the rest of the run come last.
+// newBatchID returns an id whose shard is owned by the node with the fewest open batches of this run. Saturated nodes
+// are chosen last.
 func (m *machine) newBatchID(position int64) (best string) {
 	run := m.run()
 	byNode, open := m.load()
@@ -378,7 +374,7 @@ func (m *machine) newBatchID(position int64) (best string) {
 		// The id includes the time, because run numbers repeat after the state store is rolled back.
 		id := m.deriveID("batch", m.Now.UnixNano(), run.Number, run.Step, position, salt)
 		node := m.OwnerOf(id)
-		// Of two nodes with equally many batches, the one with fewer unstarted batches is free sooner.
+		// Break ties by the number of unstarted batches: the node with fewer will be free sooner.
 		busy := byNode[node]*maxWindow + unstarted[node]
 		if best == "" || (node != "" && busy < least) {
 			best = id
@@ -388,7 +384,7 @@ func (m *machine) newBatchID(position int64) (best string) {
 	return best
 }
 
-// unstartedBatches counts the batches of each node that are not created yet.
+// unstartedBatches returns the number of batches per node that are assigned but not yet created.
 func (m *machine) unstartedBatches() map[string]int {
 	byNode := map[string]int{}
 	for _, p := range m.activity.dispatcher.window {
@@ -399,8 +395,8 @@ func (m *machine) unstartedBatches() map[string]int {
 	return byNode
 }
 
-// saturatedNodes returns the nodes at which one batch alone has more than a node's share of the remaining
-// bytes. The run ends with that batch, and further batches would take bandwidth from it.
+// saturatedNodes returns the nodes on which a single batch holds more than one node's share of the remaining bytes.
+// That batch determines when the run finishes, and additional batches would compete with it for bandwidth.
 func (m *machine) saturatedNodes() (saturated []string) {
 	d := m.activity.dispatcher
 	if !m.run().Planned {
@@ -411,8 +407,8 @@ func (m *machine) saturatedNodes() (saturated []string) {
 		remaining += p.remaining()
 	}
 	for _, p := range d.batches {
-		// Only a page of small files counts. A larger page may have large files, whose transfers run on other
-		// nodes and take no bandwidth from this one.
+		// Count only pages of small files. A larger page may contain large files, which are transferred on other nodes
+		// and use none of this node's bandwidth.
 		if p.ref.Counts.Pending.Bytes <= plan.LargeFile && p.remaining() > remaining/int64(m.Nodes) {
 			saturated = append(saturated, m.OwnerOf(p.batch))
 		}
@@ -442,9 +438,9 @@ func (m *machine) onPagesAppended(done plan.Table) {
 	m.endRound()
 }
 
-// endRound writes the record if that is due, and schedules the next round. The id of a batch is recorded
-// before the batch is created, and its result before the batch is deleted. After a crash, the next owner
-// therefore knows every batch and loses no result.
+// endRound writes a checkpoint if one is due and schedules the next round. A batch's id is persisted before the batch
+// is created, and its result before it is deleted, so after a crash the next owner knows every batch and loses no
+// result.
 func (m *machine) endRound() {
 	a := m.activity
 	d := m.activity.dispatcher
@@ -476,7 +472,8 @@ func (m *machine) endRound() {
 	}
 }
 
-// count sums up the finished pages, the window and the rest of the table, and finds why the run waits.
+// count recomputes the run's counts from the finished pages, the window and the rest of the table, and updates the
+// run's wait reason.
 func (m *machine) count() {
 	d := m.activity.dispatcher
 	run := m.run()

@@ -10,54 +10,55 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// This file orders the work of a move and its events. The recipient of an event may clear the whole
-// destination. A move therefore neither copies nor removes while one of its events is open, and removes
-// only as many sources as one event can name. A run that ends while it waits sends no event of its own, unless files
-// have arrived. A run that has not begun to copy also waits for the event of a silence.
+// This file sequences a move's file operations with its events. An event's recipient may clear the whole destination. A
+// move therefore neither copies nor removes files while one of its events is open (undelivered), and removes only as
+// many sources at a time as one event can list. A run that finishes while waiting sends no event of its own unless
+// files arrived. A run that has not started copying also waits for the event that reports an overdue sync.
 
 const (
-	// The wait between two looks at an open event grows from the first time to the second.
+	// The polling interval for an open event grows from minEventPoll to maxEventPoll.
 	minEventPoll = 50 * time.Millisecond
 	maxEventPoll = 5 * time.Second
-	// maxCommandWait is how long the node of a command waits for the next attempt of an event.
+	// maxCommandWait is the longest time that an on-demand node waits for an event's next delivery attempt.
 	maxCommandWait = time.Minute
-	// eventRetry is how long a waiting run pauses between two requests to retry a failed event.
+	// eventRetry is the interval at which a waiting run requests redelivery of a failed event.
 	eventRetry = time.Minute
-	// maxOpenEvents bounds [State.OpenEvents]. In an inbox, only runs that end while they wait make the list grow.
+	// maxOpenEvents limits the length of [State.OpenEvents]. In an inbox, the list grows only if runs finish while
+	// waiting for an event.
 	maxOpenEvents = 100
 )
 
-// EventSeries refers to the events of a run, from the one with the number Part to the last.
+// EventSeries identifies a run's events, from number Part to the last.
 type EventSeries struct {
 	// First is the id of the run's first event.
 	First string `record:"first"`
 	Part  int    `record:"part"`
-	// NamesFiles means that files have arrived in the run. A later event would let the recipient clear
-	// their copies, so these events stay open even after their last attempt has failed.
+	// NamesFiles is true if files arrived in the run. A later event would allow the recipient to clear those files, so
+	// these events stay open even after their last delivery attempt fails.
 	NamesFiles bool `record:"names_files"`
 }
 
-// EarlyEvents describes the events that a run sends before its end, because one event cannot name all
-// of its files.
+// EarlyEvents describes the events that a run sends before it finishes, because its files do not fit in one event.
 type EarlyEvents struct {
-	// Parts is the number of events that exist. They cover the paths up to After.
+	// Parts is the number of events created so far. They cover the paths up to After.
 	Parts int    `record:"early_parts"`
 	After string `record:"early_after"`
-	// Through is the last path of the next event while that event is being created, and otherwise "".
+	// Through is the last path of the event being created, or "" if there is none.
 	Through string `record:"early_through"`
 }
 
-// eventWait is the wait of a run for its open events.
+// eventWait is the state of a run that is waiting for open events to be delivered.
 type eventWait struct {
 	since time.Time
-	// tried is the event of which the run has last seen or requested an attempt, at the time triedAt.
+	// tried is the last event for which the run observed or requested a delivery attempt, at triedAt.
 	tried   string
 	triedAt time.Time
-	// tryAgain is [CheckEvents.TryAgain] for the next look.
+	// tryAgain is the value of [CheckEvents.TryAgain] for the next poll.
 	tryAgain string
 }
 
-// AssumeEventsOpen counts the events of all known runs as open. It is for a record that does not list them.
+// AssumeEventsOpen marks the events of all known runs as open. It is used for records that do not list their open
+// events.
 func (s *State) AssumeEventsOpen() {
 	for _, run := range slices.Backward(s.Runs) {
 		s.openEvents(EventSeries{First: run.TaskID, Part: 1, NamesFiles: run.Counts.Arrived > 0})
@@ -69,14 +70,14 @@ func (s *State) nextEvents(run *Run) EventSeries {
 	return EventSeries{First: s.taskID(run, "task"), Part: run.Early.Parts + 1, NamesFiles: run.Counts.Arrived > 0}
 }
 
-// followsOpenEvent reports whether the next event of a run could overtake an earlier one. It is then created
-// only if it names files, because its recipient may clear the copies that the earlier event names.
+// followsOpenEvent reports whether a run's next event could overtake an earlier one. In that case the event is created
+// only if it lists files, because its recipient may clear the files listed in the earlier event.
 func (s *State) followsOpenEvent(run *Run) bool {
 	next := s.nextEvents(run)
 	return s.Spec.AwaitsEvents() && slices.ContainsFunc(s.OpenEvents, func(open EventSeries) bool { return open != next })
 }
 
-// openEvents notes that events are open. A series without an id has none.
+// openEvents marks a series of events as open. A series without an id is empty and is ignored.
 func (s *State) openEvents(series EventSeries) {
 	if series.First == "" || !s.Spec.DeliversOnce() || s.Spec.Task == nil {
 		return
@@ -85,7 +86,7 @@ func (s *State) openEvents(series EventSeries) {
 	s.OpenEvents = append(slices.Clip(kept), series)
 }
 
-// mustCheckEvents reports whether the activity has to look at open events before it changes any file.
+// mustCheckEvents reports whether the activity must check open events before it changes any file.
 func (m *machine) mustCheckEvents() bool {
 	return len(m.OpenEvents) > 0 && m.activity.kind == runActivity && !m.run().DryRun && !m.activity.triedEvents
 }
@@ -113,8 +114,8 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 		giveUp = "rm"
 	}
 	advice := fmt.Sprintf("retry it with 'godwit task redeliver %[1]s', or discard it with 'godwit task %[2]s %[1]s'", id, giveUp)
-	// The recipient may be back hours before the next attempt of the event is due. A run therefore asks for
-	// one attempt of its own before it gives up. Otherwise runs would fail long after the outage has ended.
+	// The recipient may recover hours before the event's next delivery attempt is due. Request one attempt before
+	// giving up, or runs would keep failing long after the outage is over.
 	wait := &a.awaited
 	untried := r.Open != wait.tried
 	if !untried && (r.Failed || (m.OnDemand && r.NextAttempt.Sub(m.Now) > maxCommandWait)) {
@@ -141,7 +142,7 @@ func (m *machine) onEventsChecked(r EventsChecked) {
 	a.due = m.Now.Add(min(minEventPoll+m.Now.Sub(wait.since)/8, maxEventPoll))
 }
 
-// mayNeedSeveralEvents reports whether the step may have to stop after some pages for an early event.
+// mayNeedSeveralEvents reports whether the step may have to stop partway to send an early event.
 func (m *machine) mayNeedSeveralEvents() bool {
 	run := m.run()
 	return run.Step == plan.StepRemove && m.Spec.AwaitsEvents() && run.Counts.Arrived > 1 && run.Table.Len() > 1
@@ -152,7 +153,7 @@ func (m *machine) onEventEndFound(last string) {
 	m.startDispatch()
 }
 
-// confirmArrivals looks at the copies that the next event names. It reports whether that takes a call.
+// confirmArrivals verifies the copies that the next event will list. It reports whether it started a call to do so.
 func (m *machine) confirmArrivals() bool {
 	run := m.run()
 	unmounted := run.Err != nil && run.Err.Code == errcode.DestUnmounted
@@ -193,8 +194,8 @@ func (m *machine) onArrivalsConfirmed(done plan.Table) {
 	}
 }
 
-// announceEarly creates the event for the files whose removal has ended. It has the status that the run
-// has had so far.
+// announceEarly creates the event for the files whose source removal is finished. The event carries the run's status so
+// far.
 func (m *machine) announceEarly() {
 	run := *m.run()
 	run.Finished = m.Now.UTC()
@@ -203,8 +204,7 @@ func (m *machine) announceEarly() {
 		run.Status = StatusFailed
 	}
 	_, _, arrivals := m.tasks(&run)
-	// The webhook or command has been removed from the settings during the run, so there is no event to
-	// create.
+	// The webhook or command was removed from the settings during the run, so there is no event to create.
 	if arrivals == nil {
 		m.onAnnounced(0)
 		return

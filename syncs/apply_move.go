@@ -6,17 +6,17 @@ import (
 	"godwit/syncs/plan"
 )
 
-// This file has the parts of a run that only a move has, except for its events.
+// This file contains the run logic specific to moves. Their events are handled in apply_events.go.
 
-// mayHaveMoved reports whether a run may have taken something from the source.
+// mayHaveMoved reports whether any run may have removed files from the source.
 func (m *machine) mayHaveMoved() bool {
 	hasRun := len(m.activity.index) > 0 || m.run().Earlier.Number != 0 || !m.LastSuccess.IsZero()
 	return m.activity.spec.RemoveSource && (hasRun || slices.ContainsFunc(m.Runs, Run.mayHaveRenamedFolders))
 }
 
-// foundNothing reports whether the run of a move or a feed that has just ended has written no page and creates
-// no task. Nothing depends on the record of such an end, so the record is written only once, after the
-// wrap-up. That saves a write in each poll of an empty folder.
+// foundNothing reports whether the move or feed run that just finished wrote no pages and creates no tasks. Nothing
+// depends on such a result being persisted, so the record is written only once, after the wrap-up. This saves one write
+// per poll of an empty folder.
 func (m *machine) foundNothing(index plan.Table) bool {
 	if !m.Spec.DeliversOnce() || m.activity.hadBatches || len(m.Runs) < 2 || m.isReported(false) {
 		return false
@@ -26,9 +26,9 @@ func (m *machine) foundNothing(index plan.Table) bool {
 	return clean && len(m.Work.EndedBatches) == 0 && slices.Equal(index, m.Index) && slices.Equal(index, m.Last().Table)
 }
 
-// removesAfterFailure reports whether the active run, which is being aborted, has yet to remove sources. A move
-// removes those of its complete copies after the destination has become full: the run is aborted, executes the
-// step StepRemove with Run.Err set, and is aborted again.
+// removesAfterFailure reports whether the run being aborted still has to remove sources. When the destination fills up,
+// a move still removes the sources of its complete copies: the run is aborted, executes StepRemove with Run.Err set,
+// and is aborted again.
 func (m *machine) removesAfterFailure() bool {
 	run := m.Last()
 	if m.Work.Ending != StatusFailed || run.Err == nil || !m.Spec.RemoveSource || run.DryRun {
@@ -40,7 +40,7 @@ func (m *machine) removesAfterFailure() bool {
 	return plan.IsFull(run.Err)
 }
 
-// removeAfterFailure hands the aborted run to an activity that executes its step StepRemove.
+// removeAfterFailure passes the aborted run to a new activity that executes StepRemove.
 func (m *machine) removeAfterFailure() {
 	m.commitStep()
 	m.Last().Step = plan.StepRemove
@@ -49,7 +49,7 @@ func (m *machine) removeAfterFailure() {
 	m.endActivity()
 }
 
-// RemovesAfterFailure reports whether a run that has failed is still removing sources.
+// RemovesAfterFailure reports whether a failed run is still removing sources.
 func (r *Run) RemovesAfterFailure() bool {
 	return r.Step == plan.StepRemove && r.Err != nil && !r.Status.Ended()
 }

@@ -12,11 +12,11 @@ import (
 	"godwit/transfer/schedule"
 )
 
-// A request that starts, resumes or approves a run also queues one, and its caller gets the number of the queued run.
-// The counts and the report of that run include what the unfinished run before it has copied and deleted; see
-// [EarlierRun]. If that earlier run has waited for a user, it is outdated; see [Work.Outdated].
+// A request that starts, resumes or approves a run also queues a new run, and the caller receives the queued run's
+// number. That run's counts and report include the files copied and deleted by the preceding unfinished run; see
+// [EarlierRun]. If the earlier run waited for a user, it is outdated; see [Work.Outdated].
 
-// onRequest handles the request of a user.
+// onRequest handles a user request.
 func (m *machine) onRequest(ev Event) *errcode.Error {
 	_, creates := ev.(Create)
 	_, removes := ev.(Remove)
@@ -159,14 +159,14 @@ func (m *machine) create(ev Create) *errcode.Error {
 	return nil
 }
 
-// repeatsUntilStable reports whether the schedule starts another run before new files count as stable. The
-// first run then leaves them to later runs, as a scheduled run does.
+// repeatsUntilStable reports whether the schedule starts another run before new files count as stable. If so, the first
+// run leaves unstable files to later runs, like a scheduled run.
 func (m *machine) repeatsUntilStable() bool {
 	return m.Spec.Every > 0 && m.Spec.Every <= m.Spec.StableFor
 }
 
-// sameSettings reports whether two syncs have the same settings, whichever commands have created
-// them.
+// sameSettings reports whether two syncs have the same settings, ignoring differences that depend only on the commands
+// that created them.
 func sameSettings(a, b *plan.Spec) bool {
 	x := *a
 	x.Template.Settings = b.Template.Settings
@@ -176,8 +176,9 @@ func sameSettings(a, b *plan.Spec) bool {
 	return actsLike(&x, *b)
 }
 
-// actsLike is [plan.Spec.Equal], except that [plan.LinksSkip] equals the default where both skip the same links. Responses show
-// the default as SKIP, and older releases have stored SKIP as the default, so neither may count as a change.
+// actsLike is like [plan.Spec.Equal], but treats [plan.LinksSkip] as equal to the default when both skip the same
+// symlinks. Responses show the default as SKIP, and older releases stored SKIP as the default, so neither may count as
+// a change.
 func actsLike(s *plan.Spec, o plan.Spec) bool {
 	if !s.RemoveSourceDirs && cmp.Or(s.Links, plan.LinksSkip) == cmp.Or(o.Links, plan.LinksSkip) {
 		o.Links = s.Links
@@ -185,10 +186,10 @@ func actsLike(s *plan.Spec, o plan.Spec) bool {
 	return s.Equal(&o)
 }
 
-// sameWork reports whether a plan that was made with one spec is valid for the other.
+// sameWork reports whether a plan made with one spec is valid for the other.
 func sameWork(a, b *plan.Spec) bool {
 	if (a.Rewrites() || b.Rewrites()) && !slices.Equal(a.Template.ObjectHeaders, b.Template.ObjectHeaders) {
-		return false // the files that are already copied have the old headers
+		return false // files already copied have the old headers
 	}
 	x := *a
 	x.Template = b.Template
@@ -202,13 +203,13 @@ func sameWork(a, b *plan.Spec) bool {
 	return a.SameEnds(b) && a.Template.Site == b.Template.Site && actsLike(&x, *b)
 }
 
-// sourceChange returns the change that new settings need, nil if the index fits their source.
+// sourceChange returns the source change that the new settings require, or nil if the index matches their source.
 func (m *machine) sourceChange(ev Create) (*plan.SourceChange, *errcode.Error) {
 	switch {
 	case ev.Takeover == nil && ev.Spec.SameEnds(&m.Spec):
 		return nil, nil
 	case m.SourceChange != nil && m.SourceChange.Predecessor != "":
-		// The caller has repeated the request, and the takeover from the other sync is already recorded.
+		// This is a repeated request, and the takeover from the other sync is already recorded.
 		return nil, nil
 	case ev.Takeover == nil:
 		return m.changeTo(ev.Spec, plan.Users{}), nil
@@ -218,7 +219,7 @@ func (m *machine) sourceChange(ev Create) (*plan.SourceChange, *errcode.Error) {
 	return ev.Takeover, nil
 }
 
-// dropWork gives up everything that was planned or requested with the present settings.
+// dropWork discards everything that was planned or requested under the current settings.
 func (m *machine) dropWork() {
 	m.cancelRun()
 	m.Requeue()
@@ -229,8 +230,8 @@ func (m *machine) dropWork() {
 	}
 }
 
-// asksForPreview reports whether a request with new settings asks for one dry run, and not for a
-// sync whose runs are all dry. A sync that copies never becomes such a sync.
+// asksForPreview reports whether a request with new settings is for a single dry run rather than for a permanently
+// dry-run sync. A sync that copies files is never converted to a dry-run sync.
 func (m *machine) asksForPreview(ev Create) bool {
 	if !ev.Spec.DryRun || !ev.Replace {
 		return false
@@ -240,8 +241,8 @@ func (m *machine) asksForPreview(ev Create) bool {
 	return copies || (ev.Run && !scheduled)
 }
 
-// preview starts a dry run, or joins one that has the same settings. A sync has one activity at a time,
-// so runs that are requested meanwhile wait for its end.
+// preview starts a dry run, or joins one with the same settings. A sync has one activity at a time, so runs requested
+// in the meantime wait for the preview to finish.
 func (m *machine) preview(spec *plan.Spec, sealed []byte, change *plan.SourceChange, scope Scope) *errcode.Error {
 	switch {
 	case m.wanted() == runActivity:
@@ -257,14 +258,14 @@ func (m *machine) preview(spec *plan.Spec, sealed []byte, change *plan.SourceCha
 	return nil
 }
 
-// requestRun queues a run, and resumes the active one. The active run is not enough for the caller,
-// because it may have listed the source before the request.
+// requestRun queues a run and resumes the active one. The active run alone does not satisfy the request, because it may
+// have listed the source before the request was made.
 func (m *machine) requestRun(release func()) {
 	m.queue(m.Spec.DryRun, Scope{Requested: true})
 	m.resume(release)
 	if m.activity != nil {
-		// The active run may be waiting for an event whose delivery has failed, and the new run waits behind
-		// it. Clearing tried makes the active run retry that event at once.
+		// The active run may be waiting for an event whose delivery failed, which blocks the new run too. Clearing
+		// tried makes the active run retry the event immediately.
 		m.activity.awaited.tried = ""
 	}
 }
@@ -278,8 +279,9 @@ func (m *machine) queue(dry bool, scope Scope) {
 	m.Work.QueuedDryRun = dry
 }
 
-// allowRuns lets the unfinished and the queued run proceed, and leaves a paused sync paused for all others. Otherwise
-// trying a changed sync once would turn its schedule on again. The pause of a single command has nothing else to hold back.
+// allowRuns lets the unfinished run and the queued run proceed, but keeps a paused sync paused for later runs.
+// Otherwise, testing a changed sync once would re-enable its schedule. A one-off sync has no later runs, so it is
+// unpaused.
 func (m *machine) allowRuns() {
 	switch {
 	case !m.Paused || m.Spec.OneOff():
@@ -291,24 +293,25 @@ func (m *machine) allowRuns() {
 	}
 }
 
-// resume lets runs proceed. An unfinished run is followed by one that lists the source again. The function release is
+// resume lets runs proceed. An unfinished run gets a follow-up run that lists the source again. release is either
 // unpause or allowRuns.
 func (m *machine) resume(release func()) {
 	active := m.Active()
 	if active != nil && m.Work.Ending == "" {
-		// The active run has waited for a user, so its listing may be days old. It must not count as a
-		// success, and the queued run reports for both. A run that has never waited keeps its own result.
+		// If the active run waited for a user, its listing may be days old. It must not count as a success, and the
+		// queued run reports for both. A run that never waited keeps its own result.
 		m.follow(active, m.waits() || m.Work.Approved)
 	}
 	if active != nil && m.Queued {
 		m.Work.Followed = true
 	}
-	// The command that resumes the sync waits for the queued run, even if a schedule has queued that run. As a
-	// requested run, it reports the files that it skips because they are still changing.
+	// The command that resumes the sync waits for the queued run, even if the schedule queued it. Mark the run as
+	// requested so that it reports files skipped because they are still changing.
 	if m.OnDemand && m.Queued {
 		m.QueuedScope.Requested = true
 	}
-	// A restart must not move the deadline. If that has passed while nothing ran, the first failure would be the last.
+	// A restart must not extend the outage deadline. But if the deadline passed while nothing was running, reset it, or
+	// the first failure would be final.
 	if m.Paused || m.reached(m.outageDeadline()) {
 		m.Outage.Since = time.Time{}
 	}
@@ -320,7 +323,7 @@ func (m *machine) resume(release func()) {
 	m.startQueued()
 }
 
-// follow makes sure that a run is queued behind another. If that other is outdated, the queued run covers its paths too.
+// follow ensures that a follow-up run is queued after run. If run is outdated, the follow-up also covers its paths.
 func (m *machine) follow(run *Run, outdated bool) {
 	if !m.Queued {
 		m.queue(run.DryRun, run.Scope)
@@ -333,11 +336,11 @@ func (m *machine) follow(run *Run, outdated bool) {
 	m.Work.Followed = true
 }
 
-// dropQueued drops the queued run. If the last run was outdated, it has created no tasks, because the queued
-// run was to report for both. That run is wrapped up again, or else no webhook would ever report it.
-// TestOutdatedRunHasATaskIfItsSuccessorIsDropped shows this.
+// dropQueued drops the queued run. If the last run was outdated, it created no tasks because the queued run was going
+// to report for both. It is wrapped up again so that webhooks still report it. See
+// TestOutdatedRunHasATaskIfItsSuccessorIsDropped.
 func (m *machine) dropQueued() {
-	if run := m.Last(); run != nil && run.RepeatedBy != 0 { // this is the real end after all
+	if run := m.Last(); run != nil && run.RepeatedBy != 0 { // the run will not be repeated, so its result is final
 		run.RepeatedBy = 0
 		m.Outage = Outage{}
 	}
@@ -372,7 +375,7 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 	switch {
 	case last != nil && ev.Run != 0 && ev.Run != last.Number:
 		return m.refuse(errcode.State, "only the last run can be approved; review its deletions")
-	case last != nil && m.Work.Approved: // the request is repeated
+	case last != nil && m.Work.Approved: // repeated request
 	case last == nil || last.Status != StatusHeld || m.Work.Announce:
 		return m.refuse(errcode.State, "no deletions are awaiting approval")
 	default:
@@ -390,8 +393,8 @@ func (m *machine) approve(ev Approve) *errcode.Error {
 		m.resume(m.allowRuns)
 		return nil
 	}
-	// The user has approved only the reviewed deletions, but the queued run proceeds with them. An
-	// empty binding keeps that run from replacing, deleting or removing files that nobody has reviewed.
+	// The user approved only the reviewed deletions, but the queued run is released too. An empty binding prevents it
+	// from replacing, deleting or removing unreviewed files.
 	if m.Queued && m.waits() {
 		m.QueuedBinding = &plan.Binding{}
 	}

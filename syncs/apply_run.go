@@ -15,8 +15,8 @@ import (
 const (
 	// maxPlanDelay is the longest wait before a listing is retried.
 	maxPlanDelay = 5 * time.Second
-	// nameCacheTime is how long a FUSE or SMB mount, here or behind a server, may still report a
-	// deleted file under another spelling.
+	// nameCacheTime is how long a FUSE or SMB mount, local or behind a server, may still report a deleted file under a
+	// different spelling of its name.
 	nameCacheTime = 1200 * time.Millisecond
 )
 
@@ -40,15 +40,14 @@ func (m *machine) startQueued() bool {
 	}
 	m.SupersedePreview()
 	if last := m.Last(); last != nil {
-		// A preview is dropped only when the second run after it starts. The first run may have been queued
-		// behind the preview, and starts before the caller of the preview has read its report.
+		// Keep a preview until the second run after it starts. The first run may have been queued behind the preview,
+		// and then starts before the caller has read the preview's report.
 		if m.Preview != nil && m.Preview.Run.Number < last.Number {
 			m.Preview = nil
 		}
 		if m.Work.Followed && !last.DryRun && !run.DryRun {
 			run.Earlier = EarlierRun{Number: last.Number, Counts: last.Counts, Table: last.Table, RenamedFolders: last.RenamedFolders}
-			// The last run has created no task, so the counts of the run before it have not been reported
-			// either.
+			// The last run created no task, so its predecessor's counts were not reported either.
 			if m.Work.Outdated {
 				run.Earlier.Counts = last.Total()
 			}
@@ -75,8 +74,9 @@ func (m *machine) startQueued() bool {
 	return true
 }
 
-// mountsOf returns the disks that held the folders when the sync was requested. After a crash, the first run may start
-// without them. If it did not pass them on, a repeated command, which replaces the settings, would fill the mount point.
+// mountsOf returns the mount points that held the folders when the sync was requested. After a crash, the first run may
+// start while they are unmounted. The run must pass them on, or repeating the command, which replaces the settings,
+// would write into the bare mount point.
 func mountsOf(s *plan.Spec) (points []string) {
 	for _, point := range []string{s.Template.SourceMount, s.Template.DestinationMount} {
 		if point != "" && !slices.Contains(points, point) {
@@ -86,7 +86,7 @@ func mountsOf(s *plan.Spec) (points []string) {
 	return points
 }
 
-// takeRun gives the activity the active run.
+// takeRun initializes the activity for the active run.
 func (m *machine) takeRun() {
 	spec := m.Spec
 	spec.MaxDelete.SourceChange = m.SourceChange
@@ -113,7 +113,7 @@ func (m *machine) pass() Pass {
 	return Pass{Spec: m.activity.spec, Run: *m.run(), Began: m.activity.began}
 }
 
-// continueRun continues the active run from its recorded state.
+// continueRun continues the active run from its stored state.
 func (m *machine) continueRun() {
 	switch run := m.run(); {
 	case m.activity.kind == runActivity && run.Binding != nil && run.Binding.Of != "":
@@ -127,8 +127,8 @@ func (m *machine) continueRun() {
 	}
 }
 
-// startStep begins or resumes a step. A step waits for open events, pins the source, checks the disks,
-// executes the pages while it plans them, and checks the disks again.
+// startStep starts or resumes a step. A step waits for open events, pins the source, checks the disks, plans and
+// executes pages concurrently, and checks the disks again.
 func (m *machine) startStep(step plan.Step) {
 	if run := m.run(); step != run.Step {
 		m.commitStep()
@@ -137,15 +137,14 @@ func (m *machine) startStep(step plan.Step) {
 	m.activity.began = m.Now
 	switch {
 	case m.mustCheckEvents() && m.Spec.Outbox:
-		// The recipient may be back hours before the next attempt of a failed event is due, and would learn of
-		// newer files first. An outbox does not wait for the event, but each run tries it once.
-		// TestEachRunOfAnOutboxTriesItsOpenEvents in package syncactor shows this.
+		// The recipient may recover hours before a failed event's next attempt is due, and would then be notified of
+		// newer files first. An outbox does not wait for the event, but each run retries it once. See
+		// TestEachRunOfAnOutboxTriesItsOpenEvents in package syncactor.
 		m.call(TryEvents{m.OpenEvents})
 	case m.mustCheckEvents():
-		// An event of this move has not been delivered yet, and its recipient may clear the whole destination
-		// when it gets the event. Files that the run moved in the meantime would be cleared before any event
-		// names them, and their sources would be gone. The step waits for the event.
-		// TestInboxWaitsForItsOpenEvent in package syncactor shows this.
+		// Wait for the move's undelivered event. Its recipient may clear the whole destination on receiving it, which
+		// would lose any files moved in the meantime: no event would list them yet, and their sources would be gone.
+		// See TestInboxWaitsForItsOpenEvent in package syncactor.
 		m.call(CheckEvents{m.OpenEvents, m.activity.awaited.tryAgain})
 	case m.activity.pinned:
 		m.call(CheckMounts{m.pass(), m.activity.index})
@@ -165,7 +164,7 @@ func (m *machine) onSourcePinned(source string) {
 	m.call(CheckMounts{m.pass(), m.activity.index})
 }
 
-// pin fixes the revision of the source for the rest of the run, unless source is "".
+// pin pins the source revision for the rest of the run. It does nothing if source is "".
 func (m *machine) pin(source string) {
 	if source == "" {
 		return
@@ -189,10 +188,9 @@ func (m *machine) planAndDispatch() {
 	if run.isPlanning() {
 		m.startPlan()
 	}
-	// A move has copied more files than one event can name, and the recipient may clear the destination after
-	// the first event. If all sources had been removed by then, the files of the later events would be lost.
-	// The step removes only the sources of one event, and then waits for that event.
-	// TestRecipientClearsTheDestinationOfALargeRun in package syncactor shows this.
+	// The move may have copied more files than one event can list, and the recipient may clear the destination after
+	// the first event. If all sources were removed by then, the files in later events would be lost. Remove only one
+	// event's sources, then wait for that event. See TestRecipientClearsTheDestinationOfALargeRun in package syncactor.
 	if m.mayNeedSeveralEvents() {
 		m.call(FindEventEnd{Run: run.Number, Table: run.Table, After: run.Early.After})
 		return
@@ -200,15 +198,15 @@ func (m *machine) planAndDispatch() {
 	m.startDispatch()
 }
 
-// isPlanning reports whether the table of the run may grow.
+// isPlanning reports whether the run's table may still grow.
 func (r *Run) isPlanning() bool { return !r.Planned && r.Step != plan.StepRemove }
 
-// planning is the state of the planner, which works beside the calls of the activity.
+// planning is the state of the planner, which runs concurrently with the activity's calls.
 type planning struct {
 	// plan is the number of the plan in progress, 0 for none.
 	plan int64
-	// failures counts the attempts that have failed since the cursor last moved. The next one begins
-	// with the first round after retryAt, and reason tells the user.
+	// failures counts the failed attempts since the cursor last advanced. The next attempt starts in the first round
+	// after retryAt. reason is shown to the user.
 	failures int
 	retryAt  time.Time
 	reason   string
@@ -246,7 +244,7 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	if run.DryRun {
 		run.Counts.Add(ev.Predicted)
 	} else {
-		// The counts grow with each page, so that the totals are complete as soon as the plan is.
+		// Update the counts with each page, so that the totals are complete as soon as the plan is.
 		run.Counts.Add(ev.Table.Counts())
 		run.Counts.Subtract(run.Table.Counts())
 	}
@@ -259,8 +257,8 @@ func (m *machine) onPagePlanned(ev PagePlanned) {
 	m.hurry()
 }
 
-// onPlanDelayed shows the reason for a wait until the next page is planned. The failure counts, so that a plan
-// whose listing has used up the retries does not begin again.
+// onPlanDelayed shows the wait reason until the next page is planned. The failure is counted, so that a plan is not
+// restarted after its listing exhausts the retries.
 func (m *machine) onPlanDelayed(ev PlanDelayed) {
 	if m.isPlanning(ev.Plan) {
 		m.limitRun(m.activity.spec.AfterFailure())
@@ -270,7 +268,7 @@ func (m *machine) onPlanDelayed(ev PlanDelayed) {
 	}
 }
 
-// onPlanEnded completes the plan, or after a temporary error resumes it at the cursor.
+// onPlanEnded marks the plan as complete or, after a temporary error, schedules a retry from the cursor.
 func (m *machine) onPlanEnded(ev PlanEnded) {
 	if !m.isPlanning(ev.Plan) {
 		return
@@ -296,24 +294,23 @@ func (m *machine) onPlanEnded(ev PlanEnded) {
 	m.hurry()
 }
 
-// isMistypedHost reports whether a listing has failed because of a bucket's host name that has never worked for this sync.
-// A sync with a retry period still waits, because the name may belong to a VPN.
+// isMistypedHost reports whether a listing failed on an unknown bucket host name that has never worked for this sync.
+// It returns false if the sync has a retry period, because the name may resolve only over a VPN.
 func (m *machine) isMistypedHost(err *errcode.Error) bool {
 	listedNothing := m.Index.Len() == 0 && m.run().Cursor.After == ""
 	return err.Reason == errcode.UnknownHost && listedNothing && m.activity.spec.Template.RetryFor == 0
 }
 
-// onDispatched is called when all pages of the step have their results.
+// onDispatched is called when all of the step's pages are finished.
 func (m *machine) onDispatched() {
 	m.activity.dispatcher = nil
 	switch {
 	case m.activity.kind != abortActivity:
 		m.call(ConfirmMounts{m.activity.spec, m.Work.Done})
 	case m.removesAfterFailure() && m.run().Counts.Removable > 0:
-		// The destination of a move has become full after some files were copied. If the failed run ended
-		// here, the sources of those files would stay, although their copies are complete. The run removes
-		// them first, and then fails. TestFullDestinationFreesTheSourcesOfCompleteCopies in package syncactor
-		// shows this.
+		// The move's destination filled up after some files were copied. Remove the sources of those complete copies
+		// before failing the run, or they would be left behind. See TestFullDestinationFreesTheSourcesOfCompleteCopies
+		// in package syncactor.
 		m.removeAfterFailure()
 	case !m.confirmArrivals():
 		m.endAbortedRun()
@@ -328,14 +325,14 @@ func (m *machine) endAbortedRun() {
 		m.commitStep()
 		m.endRun(m.Work.Ending, "", run.Table)
 	default:
-		// The run has planned only the paths up to its cursor. The new index takes the other paths from the
-		// old one, or else the sync would forget which of those files are its own.
+		// The run planned only the paths up to its cursor. Copy the remaining paths from the old index, or the sync
+		// would lose track of which of those files it manages.
 		m.call(CompleteIndex{Run: run.Number, Table: m.Work.Done, Index: m.Index, After: run.Cursor.After})
 	}
 }
 
-// commitStep replaces the table of the run with the results of its step. The same event must begin
-// another step or end the run, or else the next owner would repeat the step on its own results.
+// commitStep replaces the run's table with the step's results. The caller must start another step or finish the run
+// while handling the same event, or the next owner would repeat the step on its own results.
 func (m *machine) commitStep() {
 	if run := m.run(); !run.DryRun {
 		run.Table = m.Work.Done
@@ -343,7 +340,7 @@ func (m *machine) commitStep() {
 	}
 }
 
-// endStep begins the next step, or ends the run.
+// endStep starts the next step or finishes the run.
 func (m *machine) endStep() {
 	a := m.activity
 	pass := m.pass()
@@ -377,7 +374,7 @@ func (m *machine) endStep() {
 	}
 }
 
-// onFoldersDelayed shows the reason for a wait until the run ends.
+// onFoldersDelayed shows the wait reason until the run finishes.
 func (m *machine) onFoldersDelayed(ev FoldersDelayed) {
 	if a := m.activity; a != nil && a.calling && !a.ended {
 		m.run().Reason = plan.RetryReason("folder removal", ev.Err)
@@ -400,7 +397,7 @@ func (m *machine) confirmAndEnd() {
 	}
 }
 
-// endCompleteRun ends a run that has executed all its steps.
+// endCompleteRun finishes a run that executed all its steps.
 func (m *machine) endCompleteRun() {
 	run := m.run()
 	status := m.activity.status
@@ -412,7 +409,7 @@ func (m *machine) endCompleteRun() {
 	m.endRun(status, m.activity.reason, run.Table)
 }
 
-// fail ends the activity after an error that affects its whole run.
+// fail stops the activity after an error that is fatal to the whole run.
 func (m *machine) fail(err *errcode.Error) {
 	switch m.activity.kind {
 	case previewActivity:
@@ -441,8 +438,8 @@ func (m *machine) endPreview(status Status, reason string, err *errcode.Error) {
 	m.endActivity()
 }
 
-// endRun records the end of the active run together with its index, and leaves the rest to a
-// wrapUpActivity.
+// endRun records the active run's result together with its index. A wrapUpActivity does the remaining cleanup and
+// notification.
 func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	run := m.Last()
 	run.Status = status
@@ -462,8 +459,8 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	m.renewEventSalt(run)
 	m.forgetResolvedWarnings(run)
 	outdated := m.Work.Outdated && m.Queued
-	// A run without arrivals creates no event while an earlier event is undelivered; [State.tasks] has the
-	// reason. Such a run must not get a TaskID, because users would look for a task that does not exist.
+	// A run without arrivals creates no event while an earlier event is undelivered; see [State.tasks]. Such a run must
+	// not get a TaskID, because users would look for a task that does not exist.
 	withheld := run.Counts.Arrived == 0 && m.followsOpenEvent(run)
 	if m.Spec.Task != nil && m.isReported(outdated) && !withheld {
 		run.TaskID = m.taskID(run, "task")
@@ -476,7 +473,7 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	}
 	m.trimHistory()
 	if status == StatusSucceeded && !run.DryRun && !run.Partial {
-		// This run has deleted what was left of the earlier source, so the stricter limit on deletions ends.
+		// This run deleted the files left from the previous source, so lift the stricter deletion limit.
 		if m.Spec.Delete != "" && !m.SourceChange.BlocksRuns() {
 			m.SourceChange = nil
 		}
@@ -501,7 +498,7 @@ func (m *machine) endRun(status Status, reason string, index plan.Table) {
 	m.endActivity()
 }
 
-// wrapUp returns the call that follows the end of a run.
+// wrapUp returns the call to make after a run finishes.
 func (m *machine) wrapUp() WrapUp {
 	run := m.Last()
 	call := WrapUp{
@@ -517,7 +514,7 @@ func (m *machine) wrapUp() WrapUp {
 		call.Tasks, call.Notices, call.Arrivals = m.tasks(run)
 	}
 	if run.Status == StatusHeld {
-		// The pages of this run are not cleaned up yet, because the run writes more of them if it is approved.
+		// Keep this run's pages for now, because it writes more pages if it is approved.
 		call.Through--
 	}
 	for i := range m.Past {
@@ -535,7 +532,7 @@ func (m *machine) wrapUp() WrapUp {
 	return call
 }
 
-// purge returns the call that removes the sync, which cancels an unfinished run.
+// purge returns the call that removes the sync and cancels any unfinished run.
 func (m *machine) purge() Purge {
 	call := Purge{Batches: m.Work.batchIDs()}
 	if m.Active() != nil {
@@ -559,11 +556,11 @@ func (m *machine) runEnd() RunEnd {
 	}
 }
 
-// awaitStable delays the step StepStable. Its time is recorded, so that the next owner does not wait again.
+// awaitStable delays StepStable. The start time is persisted so that the next owner does not wait again.
 func (m *machine) awaitStable() {
 	run := m.run()
-	// If the clock of the previous owner was an hour ahead of this one, the recorded time would make the run
-	// wait an hour longer. TestSlowerClockDoesNotLengthenTheWaitForStableFiles shows this.
+	// If the previous owner's clock was ahead, the stored time would lengthen the wait by the clock skew. See
+	// TestSlowerClockDoesNotLengthenTheWaitForStableFiles.
 	run.StableAt = earliest(run.StableAt, m.Now.UTC().Add(m.activity.spec.StableFor))
 	run.Reason = fmt.Sprintf("waiting until %s for %s to stop changing",
 		run.StableAt.Format(time.RFC3339), plan.CountedFiles(run.Counts.Changing()))

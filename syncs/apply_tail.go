@@ -7,8 +7,8 @@ import (
 	"godwit/syncs/plan"
 )
 
-// The tail of a run is its last pages, as many as the window holds. In a cluster they get their batches
-// largest first, because a long batch that began last would keep one node busy after all others.
+// A run's tail is its last pages, as many as fit in the window. In a cluster, tail pages are assigned largest first,
+// because a long batch started last would keep one node busy after the others are done.
 
 // isTail reports whether the next page belongs to the tail.
 func (m *machine) isTail() bool {
@@ -18,7 +18,7 @@ func (m *machine) isTail() bool {
 	return parallel && run.Step == plan.StepCopy && run.Planned && remaining <= int64(m.windowRoom())
 }
 
-// assignTail gives batches to the largest deferred pages while there is capacity.
+// assignTail assigns batches to deferred pages, largest first, while there is capacity.
 func (m *machine) assignTail() {
 	d := m.activity.dispatcher
 	var deferred []*dispatchedPage
@@ -37,7 +37,7 @@ func (m *machine) assignTail() {
 	}
 }
 
-// work returns the work of the page's plan, in bytes.
+// work returns the estimated cost of the page's plan, in bytes.
 func (p *dispatchedPage) work() int64 {
 	pending := p.ref.Counts.Pending
 	return pending.Bytes + plan.FileWork*pending.Files

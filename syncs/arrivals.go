@@ -12,19 +12,18 @@ import (
 	"godwit/transfer/task"
 )
 
-// moves reports whether the events of a run name its arrivals, as those of a move or a feed do. A run that has
-// arrivals counts even if the sync has become a mirror since the run started.
+// moves reports whether a run's events list the files that arrived, as for a move or a feed. It is true for any run
+// with arrivals, even if the sync was changed to a mirror after the run started.
 func (s *State) moves(run *Run) bool { return s.Spec.DeliversOnce() || run.Counts.Arrived > 0 }
 
-// mayHaveUnannouncedFiles reports whether files may have arrived that no event names yet. The removal of the
-// sync waits until those events exist. The sources may be gone, so no other sync would announce the files.
+// mayHaveUnannouncedFiles reports whether files may have arrived that no event lists yet. Removing the sync waits until
+// those events are created, because the sources may be gone and no other sync would announce the files.
 func (s *Sync) mayHaveUnannouncedFiles() bool {
 	return s.Spec.Task != nil && (s.Active() != nil || s.Work.Announce) && s.moves(s.Last())
 }
 
-// isReported reports whether the last run, which has ended, creates tasks. An outdated run of a mirror leaves
-// them to the queued run; see [Work.Outdated]. A move or a feed reports each run that has arrivals or new
-// failures, and no other run.
+// isReported reports whether the last run, which must be finished, creates tasks. An outdated mirror run leaves that to
+// the queued run; see [Work.Outdated]. A move or a feed reports only runs with arrivals or new failures.
 func (s *State) isReported(outdated bool) bool {
 	switch run := s.Last(); {
 	case run.DryRun:
@@ -35,17 +34,17 @@ func (s *State) isReported(outdated bool) bool {
 	return !outdated
 }
 
-// mayLeaveTasks reports whether a run creates no tasks if it is outdated, although it otherwise would.
+// mayLeaveTasks reports whether a run skips creating its tasks when it is outdated.
 func (s *State) mayLeaveTasks(run *Run) bool { return !run.DryRun && !s.moves(run) }
 
-// hasNewTrouble reports whether the last run has more failures than the run before it, or another error.
+// hasNewTrouble reports whether the last run has more failures than the previous run, or a different error.
 func (s *State) hasNewTrouble() bool {
 	code, failures := s.Last().trouble()
 	if code == "" && failures == 0 {
 		return false
 	}
 	for _, before := range s.Runs[1:] {
-		if before.RepeatedBy != 0 { // its trouble has not been reported
+		if before.RepeatedBy != 0 { // its failures were not reported
 			continue
 		}
 		knownCode, known := before.trouble()
@@ -66,14 +65,14 @@ func (r *Run) trouble() (code errcode.Code, failures int64) {
 	return code, r.Counts.Done[plan.Failed].Files + r.FolderErrorCount
 }
 
-// Announcement makes the events that name the files which have arrived in a run.
+// Announcement builds the events that list the files that arrived in a run.
 type Announcement struct {
 	run   int64
 	early EarlyEvents
 	first task.State
-	// data is what all events have in common.
+	// data holds the fields common to all events.
 	data map[string]any
-	// onlyWithFiles means that no event is made only to report the status of the run.
+	// onlyWithFiles suppresses events that would only report the run's status.
 	onlyWithFiles bool
 }
 
@@ -85,7 +84,7 @@ type arrival struct {
 	Size    int64  `json:"size"`
 	ModTime string `json:"modTime,omitempty"`
 	CRC64   string `json:"crc64nvme,omitempty"`
-	// SourceChanged means that the source no longer had the content of the copy, and was not removed.
+	// SourceChanged is true if the source no longer matched the copy and was therefore not removed.
 	SourceChanged bool `json:"sourceChanged,omitempty"`
 }
 
@@ -104,11 +103,11 @@ func arrivalOf(e *plan.Entry) arrival {
 	return a
 }
 
-// After returns the last path that earlier events of the run cover.
+// After returns the last path covered by the run's earlier events.
 func (a *Announcement) After() string { return a.early.After }
 
-// Events yields the events for the pages after [Announcement.After]: at least one, unless the run continues or
-// an earlier event is open. The same pages give the same events with the same ids. An error of the pages ends
+// Events yields the events for the pages after [Announcement.After]. It yields at least one, unless the run is still in
+// progress or an earlier event is open. The same pages always produce the same events and ids. An error from pages ends
 // the sequence.
 func (a *Announcement) Events(pages iter.Seq2[[]plan.Entry, error]) iter.Seq2[task.State, error] {
 	return func(yield func(task.State, error) bool) {
@@ -142,7 +141,7 @@ func (a *Announcement) Events(pages iter.Seq2[[]plan.Entry, error]) iter.Seq2[ta
 	}
 }
 
-// EventID returns the id of a run's event with a number from 1, given the id of the first.
+// EventID returns the id of a run's event, given the first event's id and a 1-based part number.
 func EventID(first string, part int) string {
 	if part == 1 {
 		return first

@@ -10,25 +10,26 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file decides when a person should look at a sync, and what an acknowledgment dismisses.
+// This file decides when a sync needs the user's attention, and what an acknowledgment dismisses.
 
-// Concerns are the results of runs that nobody has acknowledged. Each may be nil.
+// Concerns holds unacknowledged problems from runs. Each field may be nil.
 type Concerns struct {
-	// Failure is why a run has not completed, and Doubt is what else it may have left out.
+	// Failure is the reason a run did not complete. Warning describes anything else that it may have missed.
 	Failure *errcode.Error `record:"inherited_failure"`
 	Warning *errcode.Error `record:"inherited_doubt"`
 }
 
-// Acknowledged is what users have seen of a sync, besides [Run.Acknowledged].
+// Acknowledged records what users have acknowledged for a sync, in addition to [Run.Acknowledged].
 type Acknowledged struct {
-	// At is when a user last acknowledged the sync as a whole.
+	// At is the time a user last acknowledged the whole sync.
 	At time.Time `record:"acknowledged"`
-	// Warnings are the kinds of doubt that need no attention while they recur.
+	// Warnings lists the acknowledged warning kinds, which do not need attention as long as they keep recurring.
 	Warnings []string `record:"acknowledged_doubts"`
 }
 
-// warningKind returns what a later doubt must share with this one to count as the same. The message about missing
-// paths has their number. Without it, acknowledging one obsolete line would hide the loss of all other listed files.
+// warningKind returns the key that identifies recurrences of a warning. For missing paths, the key includes the
+// message, which contains their count. Otherwise, acknowledging one obsolete list entry would hide the loss of all
+// other listed files.
 func warningKind(warning *errcode.Error) string {
 	if warning.Code == errcode.ListedMissing {
 		return string(warning.Code) + ": " + warning.Message
@@ -36,8 +37,8 @@ func warningKind(warning *errcode.Error) string {
 	return string(warning.Code)
 }
 
-// Attention returns why a person should look at a sync, or nil. The run is the one that is shown with the sync,
-// nil before the first. The schedule is in the zone of now.
+// Attention returns the reason a sync needs attention, or nil. run is the run displayed with the sync, or nil before
+// the first run. The schedule is evaluated in now's time zone.
 func (s *State) Attention(run *Run, now time.Time) *errcode.Error {
 	stopped := run != nil && run.Status == StatusPaused
 	switch {
@@ -57,7 +58,8 @@ func (s *State) Attention(run *Run, now time.Time) *errcode.Error {
 	return cmp.Or(own.Failure, earlier.Failure, s.delay(now), own.Warning, earlier.Warning)
 }
 
-// delay returns the error for a sync that has become silent or overdue since it was last acknowledged, or nil.
+// delay returns an error if the sync missed its --expect-every deadline or became overdue since it was last
+// acknowledged.
 func (s *State) delay(now time.Time) *errcode.Error {
 	seen := s.Acknowledged.At.In(now.Location())
 	switch {
@@ -74,11 +76,11 @@ func (r *Run) replacesEarlierResults() bool {
 	return !r.Partial && !r.DryRun && r.Status != StatusCanceled
 }
 
-// isIdle reports whether a run of a move or a feed has delivered nothing, and so says nothing about the doubts of
-// the files that have arrived before.
+// isIdle reports whether a move or feed run delivered nothing. Such a run does not resolve warnings about files that
+// arrived earlier.
 func (s *State) isIdle(run *Run) bool { return s.Spec.DeliversOnce() && run.Counts.Arrived == 0 }
 
-// concernsBefore returns the concerns of earlier runs that outlast a run, which may be nil.
+// concernsBefore returns the concerns from earlier runs that still apply after run, which may be nil.
 func (s *State) concernsBefore(run *Run) (c Concerns) {
 	if run == nil {
 		return c
@@ -87,15 +89,15 @@ func (s *State) concernsBefore(run *Run) (c Concerns) {
 	if outlasts {
 		c.Failure = s.Inherited.Failure
 	}
-	// Without the second condition, the next poll of an inbox would end a doubt within seconds. Without the third,
-	// nobody would see a doubt that only the first of two runs can have, such as a destination that was empty.
+	// Without isIdle, an inbox's next poll would clear a warning within seconds. Without isRelisting, users would miss
+	// warnings that only the first of two runs can raise, such as an empty destination.
 	if warning := s.Inherited.Warning; (outlasts || s.isIdle(run) || run.isRelisting()) && warning != nil && !slices.Contains(s.Acknowledged.Warnings, warningKind(warning)) {
 		c.Warning = warning
 	}
 	return c
 }
 
-// concernsOf returns the concerns of one run, which may be nil.
+// concernsOf returns the unacknowledged problems of a single run. run may be nil.
 func (s *State) concernsOf(run *Run) (c Concerns) {
 	if run == nil || !run.Acknowledged.IsZero() {
 		return c
@@ -106,7 +108,7 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 		c.Failure = run.Err
 	case run.Status == StatusHeld:
 		c.Failure = errcode.Errorf(errcode.NeedsApproval, "deletions require approval: %s", run.Reason)
-	case run.Status == StatusCanceled && run.Retry && !run.DryRun: // it has taken the place of a failure
+	case run.Status == StatusCanceled && run.Retry && !run.DryRun: // the retry replaced a failed result
 		c.Failure = errcode.Errorf(errcode.SyncIncomplete, "retry of the failed files was canceled")
 	case run.Status == StatusIncomplete && run.Reason == NoListedPath:
 		c.Failure = errcode.Errorf(errcode.SourceMissing, "%s", run.Reason)
@@ -122,14 +124,14 @@ func (s *State) concernsOf(run *Run) (c Concerns) {
 	return c
 }
 
-// attentionWarnings returns the reasons why the destination may lack something besides the files that have failed. Those of an
-// incomplete run ask when its failed files have been repeated.
+// attentionWarnings returns the reasons why the destination may be missing more than the failed files. An incomplete
+// run's warnings need attention once its failed files have been retried.
 func (s *State) attentionWarnings(run *Run) (warnings []*errcode.Error) {
 	if (run.Status != StatusSucceeded && run.Status != StatusIncomplete) || run.DryRun {
 		return nil
 	}
-	// This doubt is first because it is not among the warnings, and a command prints only the first doubt besides
-	// them. A move within one place has a warning for its links.
+	// This comes first because it is not in warningsOf, and a command prints only one additional warning. A move within
+	// one location has its own warning for symlinks.
 	if n := run.Counts.SkippedLinks; n > 0 && s.Spec.Links == "" && !keepsLinks(&s.Spec, run) {
 		warnings = append(warnings, errcode.Errorf(errcode.LinksSkipped, "skipped %s; %s", links(n), adviceOnLinks(&s.Spec)))
 	}
@@ -144,7 +146,7 @@ func (s *State) attentionWarnings(run *Run) (warnings []*errcode.Error) {
 	return warnings
 }
 
-// inheritConcerns keeps what needs attention after the last run, for the case that the next does not replace it.
+// inheritConcerns carries over the last run's unresolved concerns, in case the next run does not supersede them.
 func (s *State) inheritConcerns(last, next *Run) {
 	s.Inherited = s.concernsBefore(last)
 	own := s.concernsOf(last)
@@ -156,7 +158,7 @@ func (s *State) inheritConcerns(last, next *Run) {
 	s.Inherited.Warning = cmp.Or(ofEarlierRun(own.Warning, last), s.Inherited.Warning)
 }
 
-// ofEarlierRun returns a concern, which may be nil, as it is shown with later runs.
+// ofEarlierRun rewords a concern, which may be nil, for display with later runs.
 func ofEarlierRun(concern *errcode.Error, run *Run) *errcode.Error {
 	if concern == nil {
 		return nil
@@ -169,7 +171,8 @@ func ofEarlierRun(concern *errcode.Error, run *Run) *errcode.Error {
 	return &earlier
 }
 
-// forgetResolvedWarnings lets a doubt need attention again if it returns after a run without it.
+// forgetResolvedWarnings drops the acknowledgment of warnings that run did not raise, so that they need attention again
+// if they return.
 func (s *State) forgetResolvedWarnings(run *Run) {
 	if run.Status != StatusSucceeded || !run.replacesEarlierResults() || s.isIdle(run) {
 		return
@@ -186,7 +189,7 @@ func (s *State) forgetResolvedWarnings(run *Run) {
 // acknowledge handles an [Acknowledge].
 func (m *machine) acknowledge(ev Acknowledge) {
 	var seen []*errcode.Error
-	// Users do not see the end of a run until it is announced.
+	// A run's result is not visible to users until it is announced.
 	if last := m.Last(); last != nil && last.Status.Ended() && !m.Work.Announce && (ev.Run == 0 || ev.Run == last.Number) {
 		seen = m.attentionWarnings(last)
 		last.Acknowledged = m.Now.UTC()

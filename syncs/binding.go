@@ -6,10 +6,10 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// This file binds a run to a preview. Such a run replaces, deletes and removes only the files that the
-// preview has shown, in the versions that it has seen. Any other such file fails, and is left as it is.
+// This file binds a run to a preview. A bound run replaces, deletes and removes only the files shown in the preview,
+// and only if their versions are unchanged. Any other such file fails and is left untouched.
 
-// PreviewID names a preview.
+// PreviewID identifies a preview.
 type PreviewID struct {
 	Sync string
 	Run  int64
@@ -29,7 +29,7 @@ func (s *State) Bind(number int64, spec *plan.Spec) (*plan.Binding, *errcode.Err
 	return &plan.Binding{Table: p.Run.Table, Of: s.Spec.Name, Created: s.Created}, nil
 }
 
-// PreviewGone returns the error for a preview of a sync that does not exist any more.
+// PreviewGone returns the error for a preview that expired or was replaced.
 func PreviewGone(name string) *errcode.Error {
 	return errcode.Errorf(errcode.State, "dry run of %s expired or was replaced; run it again", namespace.Plain(name))
 }
@@ -40,8 +40,8 @@ func (s *State) IsBound() bool {
 	return s.QueuedBinding != nil || (active != nil && active.Binding != nil)
 }
 
-// bind applies the binding of a request, nil for none, to the run that is about to be queued. A binding also
-// covers the unfinished run that the request resumes.
+// bind applies a request's binding, which may be nil, to the run about to be queued. The binding also applies to an
+// unfinished run that the request resumes.
 func (m *machine) bind(b *plan.Binding) {
 	m.QueuedBinding = b
 	if active := m.Active(); active != nil && b != nil && m.waits() {
@@ -49,7 +49,7 @@ func (m *machine) bind(b *plan.Binding) {
 	}
 }
 
-// onPreviewCopied lets the run begin with its own copy of the preview.
+// onPreviewCopied binds the run to its own copy of the preview so that it can start.
 func (m *machine) onPreviewCopied(table plan.Table) {
 	run := m.Last()
 	own := &plan.Binding{Table: table}

@@ -7,49 +7,50 @@ import (
 	"godwit/transfer/request"
 )
 
-// Several disks may take turns at one mount point, as camera cards and backup disks do. A run belongs to the disks
-// that its request has found, or else to those that it finds at its first look, and so does the run that follows it
-// unasked. Another disk counts as not mounted. A mirror has an index for each disk at its destination.
+// Several disks, such as camera cards or backup disks, may be mounted at the same mount point at different times. A run
+// is bound to the disks found when it was requested, or else to those it finds on its first check. So is its automatic
+// follow-up run. Any other disk counts as not mounted. A mirror keeps a separate index for each destination disk.
 
-// maxDiskIndexes bounds [State.OtherIndexes].
+// maxDiskIndexes limits the length of [State.OtherIndexes].
 const maxDiskIndexes = 15
 
-// DiskIndex is the index that a mirror has for a disk at its destination.
+// DiskIndex is a mirror's index for one destination disk.
 type DiskIndex struct {
-	// UUID is "" for disks without one, and for an index that a release before 0.8.0 has made.
+	// UUID is "" for disks without a UUID, and for an index created before release 0.8.0.
 	UUID  string     `record:"uuid"`
 	Index plan.Table `record:"index"`
 }
 
-// takeDisks gives the run that is about to be queued the disks that its request has found. An unfinished run for
-// another disk is canceled, or else today's backup would wait behind it for last week's disk.
+// takeDisks binds the run about to be queued to the disks found by its request. An unfinished run for another disk is
+// canceled, or today's backup would be stuck behind a run waiting for last week's disk.
 func (m *machine) takeDisks(found request.Disks) {
 	queued := m.QueuedDisks
 	if active := m.Active(); active != nil && active.Disks.Differ(found) {
 		m.cancelRun()
 		queued = queued.Or(active.Disks)
 	}
-	// A repeated command waits for the queued run. If that kept its number, the command would hear of the next card's success.
+	// A repeated command waits for the queued run. Renumber that run, or the command would report the next disk's
+	// success as its own.
 	if queued.Differ(found) {
 		m.Requeue()
 	}
 	m.QueuedDisks = found.Identified().Or(m.stillNeeded(m.QueuedDisks))
 }
 
-// yieldsToOtherDisk reports whether the active run is being canceled for a request that has found another disk.
-// A detached command does not wait for the end of that run, and the run's own reason changes until then.
+// yieldsToOtherDisk reports whether the active run is being canceled because a request found a different disk. A
+// detached command does not wait for that run to finish, and the run's Reason can change until it does.
 func (s *Sync) yieldsToOtherDisk(run *Run) bool {
 	return s.Work.Ending == StatusCanceled && s.Queued && run.Disks.Differ(s.QueuedDisks)
 }
 
-// keepDisks gives the next run the disks of the last one, unless its request has found others.
+// keepDisks binds the next run to the last run's disks, unless its request found different ones.
 func (m *machine) keepDisks() {
 	if last := m.Last(); last != nil {
 		m.QueuedDisks = m.QueuedDisks.Or(m.stillNeeded(last.Disks))
 	}
 }
 
-// passOnDisks lets the queued run continue on the disks of the run that has just ended.
+// passOnDisks binds the queued run to the disks of the run that just finished.
 func (m *machine) passOnDisks(run *Run) {
 	if !m.Queued {
 		return
@@ -60,7 +61,7 @@ func (m *machine) passOnDisks(run *Run) {
 	m.keepDisks()
 }
 
-// stillNeeded returns disks without that of a source which the sync no longer has.
+// stillNeeded returns disks without the source disk if the sync's source has changed.
 func (m *machine) stillNeeded(disks request.Disks) request.Disks {
 	if m.SourceChange.BlocksRuns() {
 		disks.Source = request.Disk{}
@@ -68,8 +69,8 @@ func (m *machine) stillNeeded(disks request.Disks) request.Disks {
 	return disks
 }
 
-// releaseDisks lets a scheduled sync begin again on any disk. Its next run would do that too, but cannot start while
-// this one waits.
+// releaseDisks lets an untouched run of a scheduled sync restart on any disk. The next run would accept any disk too,
+// but cannot start while this run is waiting.
 func (m *machine) releaseDisks() {
 	scheduled := m.Spec.Every != 0 || m.Spec.Cron != ""
 	if run := m.Last(); scheduled && run.isUntouched() {
@@ -77,14 +78,14 @@ func (m *machine) releaseDisks() {
 	}
 }
 
-// requireDisks makes the backends of the activity refuse other disks than those of its run.
+// requireDisks makes the activity's backends reject any disks other than the run's.
 func (m *machine) requireDisks() {
 	spec := *m.activity.spec
 	spec.Template.SetDisks(m.run().Disks.Or(spec.Template.Disks()))
 	m.activity.spec = &spec
 }
 
-// onDisksFound binds the run to the disks that it has not had yet, and chooses its index.
+// onDisksFound binds the run to the disks found, unless it is already bound, and selects its index.
 func (m *machine) onDisksFound(found request.Disks) {
 	run := m.run()
 	run.Disks = run.Disks.Or(found.Identified())
@@ -100,7 +101,7 @@ func (m *machine) onDisksFound(found request.Disks) {
 	}
 }
 
-// IndexFor returns the index for a disk at the destination.
+// IndexFor returns the index for a destination disk.
 func (s *State) IndexFor(uuid string) plan.Table {
 	if i := s.otherIndexFor(uuid); i >= 0 {
 		return s.OtherIndexes[i].Index
@@ -108,10 +109,10 @@ func (s *State) IndexFor(uuid string) plan.Table {
 	return s.Index
 }
 
-// otherIndexFor returns the position of a disk's index in OtherIndexes, or -1 if the disk uses Index. A new disk
-// begins with an existing index, because it may have been filled before its UUID was known, or be a copy of another.
-// That is safe: a file that differs from its entry is not the sync's own. A feed has only one index, or else it would
-// deliver each file once for each disk.
+// otherIndexFor returns the position of a disk's index in OtherIndexes, or -1 if the disk uses Index. A new disk starts
+// with an existing index, because it may have been written before its UUID was known, or be a clone of another disk.
+// This is safe because a file that differs from its entry is not treated as managed by the sync. A feed has only one
+// index, or it would deliver each file once per disk.
 func (s *State) otherIndexFor(uuid string) int {
 	if uuid == s.IndexDisk || s.Spec.DeliversOnce() {
 		return -1
@@ -122,8 +123,8 @@ func (s *State) otherIndexFor(uuid string) int {
 	return slices.IndexFunc(s.OtherIndexes, func(d DiskIndex) bool { return d.UUID == "" })
 }
 
-// switchIndex makes Index that of a disk. With one index for all disks, a file that has left the source would be
-// deleted on the first disk, and then count as somebody else's on the second.
+// switchIndex makes the given disk's index the current Index. With one index for all disks, a file removed from the
+// source would be deleted on the first disk and then treated as unmanaged on the second.
 func (s *State) switchIndex(uuid string) {
 	if uuid == s.IndexDisk || s.Spec.DeliversOnce() {
 		return

@@ -2,22 +2,22 @@ package syncs
 
 import "godwit/syncs/plan"
 
-// EarlierRun is a run that had to end before the run that a caller requested. To that caller both are
-// one piece of work, so the later run includes in its result what the earlier one has done.
+// EarlierRun is a run that had to finish before the requested run could start. The caller sees both as one operation,
+// so the later run's result includes the earlier run's.
 type EarlierRun struct {
 	Number int64       `record:"number"`
 	Counts plan.Counts `record:"counts"`
-	// RenamedFolders is that of the [Run].
+	// RenamedFolders is copied from the [Run].
 	RenamedFolders int64 `record:"renamed_folders"`
-	// Table is kept as long as the table of the later run.
+	// Table is retained as long as the later run's table.
 	Table plan.Table `record:"table"`
 }
 
-// Carried lists the outcomes of an earlier run that the later run includes. It finds those files
-// unchanged, or does not find them.
+// Carried lists the outcomes that are carried over from an earlier run. The later run sees those files as unchanged or
+// not at all.
 var Carried = []plan.Outcome{plan.New, plan.Changed, plan.Repaired, plan.Adopted, plan.Deleted}
 
-// Total returns the counts of the run. Once it has ended, they include its earlier run.
+// Total returns the run's counts. Once the run is finished, they include the counts of its earlier run.
 func (r *Run) Total() plan.Counts {
 	total := r.Counts
 	if !r.Status.Ended() {

@@ -8,49 +8,49 @@ import (
 	"godwit/transfer/task"
 )
 
-// Effect is an output of [Apply]: an action that the caller must execute, in order. Effects after a
-// Persist wait until the record is written, and are dropped if another owner has written it. An
-// effect shares no mutable data with the sync. After a crash, any effect may occur again.
+// Effect is an output of [Apply]: an action that the caller must execute, in order. Effects after a Persist wait until
+// the record is written, and are dropped if another owner wrote it. An effect shares no mutable data with the sync.
+// After a crash, any effect may be repeated.
 type Effect interface{ effect() }
 
 // Effects other than calls.
 type (
 	// Persist writes the record.
 	Persist struct{}
-	// Forget deletes the record. Answered by Forgotten.
+	// Forget deletes the record. The response is Forgotten.
 	Forget struct{}
-	// Wake requests a Tick at a time, in place of an earlier request. The zero time means never.
+	// Wake schedules a Tick for the given time, replacing any earlier request. The zero time means never.
 	Wake struct{ At time.Time }
-	// EndActivity interrupts the planner and the call in progress. The call must still be answered,
-	// with any result.
+	// EndActivity cancels the planner and the call in progress. The call must still return a result, of any type.
 	EndActivity struct{}
-	// StartPlan plans a run from its cursor. Answered by PagePlanned for each page, by
-	// PlanDelayed for each wait, and by PlanEnded.
+	// StartPlan plans a run starting at its cursor. The responses are PagePlanned for each page, PlanDelayed for each
+	// retry delay, and finally PlanEnded.
 	StartPlan struct {
 		Pass
 		Plan  int64
 		Index plan.Table
-		// Apart is [State.Apart]. Emptied means that earlier runs may have moved all files of the source.
+		// Apart is [State.Apart]. Emptied is true if earlier runs may have moved all source files.
 		Apart, Emptied bool
-		// First means that no run has succeeded yet, not counting dry runs.
+		// First is true if no run has succeeded yet, not counting dry runs.
 		First bool
 	}
-	// DeleteBatches deletes batches in the background. Answered by BatchesDeleted.
+	// DeleteBatches deletes batches in the background. The response is BatchesDeleted.
 	DeleteBatches struct{ IDs []string }
-	// ReportHealth reports the health of the sync, nil if there is nothing to monitor.
+	// ReportHealth reports the sync's health. Health is nil if there is nothing to monitor.
 	ReportHealth struct{ Health *Health }
-	// ReportEnd reports that a run has ended and its tasks exist.
+	// ReportEnd reports that a run finished and its tasks were created.
 	ReportEnd struct {
 		DryRun bool
-		// Relisted means that a second run lists the source again, and reports the result for both.
+		// Relisted is true if a second run will list the source again and report the result for both.
 		Relisted bool
 		Status   Status
-		// Removed is the number of sources that the run has removed or archived.
+		// Removed is the number of source files that the run removed or archived.
 		Removed int64
 	}
-	// ReportSilence creates the tasks that report a silence, beside any call. Answered by SilenceReported.
+	// ReportSilence creates the tasks that report a missed --expect-every deadline. It may run concurrently with a
+	// call. The response is SilenceReported.
 	ReportSilence struct {
-		// From is when the sync has become silent.
+		// From is the time at which the deadline passed.
 		From          time.Time
 		Notifications []task.State
 		// Event may be nil. It is omitted if one of the events in Unless is still open.
@@ -64,12 +64,12 @@ type (
 	}
 )
 
-// Pass describes the step of a run that an effect belongs to.
+// Pass describes the run and step that an effect belongs to.
 type Pass struct {
-	// Spec has the source at its pinned revision.
+	// Spec holds the settings, with the source at its pinned revision.
 	Spec *plan.Spec
 	Run  Run
-	// Began is when this owner began the step.
+	// Began is the time at which the current owner started the step.
 	Began time.Time
 }
 
@@ -85,135 +85,135 @@ func (p *Pass) Rules() *plan.Rules {
 	return rules
 }
 
-// Call is an effect that is answered by exactly one [Result], which is CallFailed if it cannot be
-// executed. A sync has one call at a time.
+// Call is an effect that produces exactly one [Result], which is CallFailed if the call cannot be executed. A sync has
+// at most one call in flight.
 type Call interface {
 	Effect
 	call()
 }
 
-// The calls of a run.
+// Calls made during a run.
 type (
-	// PinSource finds the present revision of the source. Answered by SourcePinned.
+	// PinSource looks up the source's current revision. The result is SourcePinned.
 	PinSource struct{ Pass }
-	// CheckMounts checks that the disks of earlier runs are mounted, and reads the remotes. Answered by
+	// CheckMounts checks that the disks used by earlier runs are mounted, and reads the remotes. The result is
 	// MountsChecked.
 	CheckMounts struct {
 		Pass
 		Index plan.Table
 	}
-	// ConfirmMounts fails if a disk was unmounted since CheckMounts, or if the destination folder was
-	// replaced by one without the copies in Done. It reads the remotes again. Answered by MountsConfirmed.
+	// ConfirmMounts fails if a disk was unmounted since CheckMounts, or if the destination folder was replaced by one
+	// that does not contain the copies in Done. It also rereads the remotes. The result is MountsConfirmed.
 	ConfirmMounts struct {
 		Spec *plan.Spec
 		Done plan.Table
 	}
-	// PollBatches sends one request to each batch. Answered by BatchesPolled.
+	// PollBatches sends one request to each batch. The result is BatchesPolled.
 	PollBatches struct {
 		Pass
 		Requests []BatchRequest
 	}
-	// ReadRefs reads up to Limit references of a table after a path. Answered by RefsRead.
+	// ReadRefs reads up to Limit page references from a table, starting after a path. The result is RefsRead.
 	ReadRefs struct {
 		Table plan.Table
 		After string
 		Limit int
 	}
-	// PreparePage applies [plan.Rules.PrepareStep] or a [plan.Release] to a page. Answered by PagePrepared.
+	// PreparePage applies [plan.Rules.PrepareStep] or a [plan.Release] to a page. The result is PagePrepared.
 	PreparePage struct {
 		Pass
 		Ref   plan.PageRef
 		Index plan.Table
 	}
-	// AppendPages extends a table of a run. Answered by PagesAppended.
+	// AppendPages appends pages to a run's table. The result is PagesAppended.
 	AppendPages struct {
 		Run   int64
 		Table plan.Table
 		Refs  []plan.PageRef
 	}
-	// RenameFolders renames the folders in Run.Renaming, and finds the next ones. Answered by FoldersRenamed.
+	// RenameFolders renames the folders in Run.Renaming and finds the next folders to rename. The result is
+	// FoldersRenamed.
 	RenameFolders struct{ Pass }
-	// FinishFolders creates the empty folders of the destination, and sets the modes of its folders.
-	// Prune allows it to remove the empty folders that the source lacks. Answered by FoldersFinished.
+	// FinishFolders creates empty folders at the destination and sets folder modes. If Prune is set, it also removes
+	// empty folders that are not in the source. The result is FoldersFinished.
 	FinishFolders struct {
 		Pass
 		Prune bool
-		// Done has the results of the run, which show the folders that a move has emptied.
+		// Done holds the run's results, which identify the folders that a move emptied.
 		Done plan.Table
 	}
-	// CheckEvents finds an event that is still open. It first asks for an extra attempt at the event TryAgain, unless
-	// that is "". Answered by EventsChecked.
+	// CheckEvents finds an event that is still open. If TryAgain is not "", it first requests an extra delivery attempt
+	// for that event. The result is EventsChecked.
 	CheckEvents struct {
 		Events   []EventSeries
 		TryAgain string
 	}
-	// TryEvents asks for an extra attempt at each event whose delivery has failed. Answered by EventsTried.
+	// TryEvents requests an extra delivery attempt for each event whose delivery failed. The result is EventsTried.
 	TryEvents struct{ Events []EventSeries }
-	// FindFailures summarizes what has failed in a run. Answered by FailuresFound.
+	// FindFailures summarizes a run's failures. The result is FailuresFound.
 	FindFailures struct {
 		Run          int64
 		Table        plan.Table
 		FolderErrors []plan.FolderError
 	}
-	// FindEventEnd applies [plan.EventEnd] to the pages of a run after a path. Answered by EventEndFound.
+	// FindEventEnd applies [plan.EventEnd] to a run's pages, starting after a path. The result is EventEndFound.
 	FindEventEnd struct {
 		Run   int64
 		Table plan.Table
 		After string
 	}
-	// ConfirmArrivals looks at the copies of the arrivals in a table, and applies [plan.Confirmation.Decide].
-	// Unmounted means that the run has lost the disk of the destination. Answered by ArrivalsConfirmed.
+	// ConfirmArrivals checks the copies of the arrivals in a table and applies [plan.Confirmation.Decide]. Unmounted is
+	// true if the destination disk was unmounted during the run. The result is ArrivalsConfirmed.
 	ConfirmArrivals struct {
 		Pass
 		Table        plan.Table
 		Confirmation plan.Confirmation
 		Unmounted    bool
 	}
-	// Announce creates events before the end of a run. Answered by Announced.
+	// Announce creates events before a run finishes. The result is Announced.
 	Announce struct {
 		Arrivals *Announcement
 		Table    plan.Table
 	}
-	// CopyPreview stores the entries of a preview that show a loss as pages of a run. Answered by PreviewCopied.
+	// CopyPreview copies a preview's destructive entries into a run's pages. The result is PreviewCopied.
 	CopyPreview struct {
 		Run  int64
 		From plan.Binding
 	}
-	// CompactReport stores the changes of a past run as pages of a run, as far as they can be read. Answered by
-	// ReportCompacted, and never by CallFailed.
+	// CompactReport copies the readable changes of a past run into a run's pages. The result is always ReportCompacted,
+	// never CallFailed.
 	CompactReport struct {
 		Run  int64
 		Past Run
 	}
-	// CompleteIndex extends a table of a run by the entries of an index after a path. Answered by
-	// IndexCompleted.
+	// CompleteIndex appends the index entries that follow a path to a run's table. The result is IndexCompleted.
 	CompleteIndex struct {
 		Run          int64
 		Table, Index plan.Table
 		After        string
 	}
-	// RewriteIndex applies [plan.Trust.Apply] to the index of the sync with the name Of and the given
-	// time of creation, and stores the result as pages of a run. Answered by IndexRewritten.
+	// RewriteIndex applies [plan.Trust.Apply] to the index of the sync identified by Of and Created, and stores the
+	// output as a run's pages. The result is IndexRewritten.
 	RewriteIndex struct {
 		Run     int64
 		Index   plan.Table
 		Of      string
 		Created time.Time
 		Trust   plan.Trust
-		// RemoveTransfers first removes the transfers of the sync.
+		// RemoveTransfers causes the sync's transfers to be removed first.
 		RemoveTransfers bool
 	}
 )
 
-// Calls that do what they can, and are answered by CallEnded.
+// Best-effort calls. Their result is always CallEnded.
 type (
 	// PauseBatches pauses batches.
 	PauseBatches struct{ IDs []string }
-	// RemovePreviews removes the pages of the runs between two numbers.
+	// RemovePreviews removes the pages of the runs numbered between After and Before.
 	RemovePreviews struct{ After, Before int64 }
 	// RemovePredecessor deletes the sync whose index was taken over.
 	RemovePredecessor struct{ Name string }
-	// WrapUp logs an ended run, creates its tasks, and removes what the run no longer needs.
+	// WrapUp logs a finished run, creates its tasks and removes the data that it no longer needs.
 	WrapUp struct {
 		Spec            *plan.Spec
 		Ended           RunEnd
@@ -222,27 +222,27 @@ type (
 		Tasks           []task.State
 		// Notices is nil if the run is not reported.
 		Notices *Notices
-		// Arrivals makes the events of a move; nil for none.
+		// Arrivals builds a move's events. It is nil if there are none.
 		Arrivals *Announcement
-		// Idle means that the run has left nothing to remove.
+		// Idle is true if the run left nothing to clean up.
 		Idle bool
 		// The pages of the runs up to Through are removed, except for those in Keep.
 		Through int64
 		Keep    []plan.Table
 	}
-	// Purge removes the batches, the transfers and the pages of the sync.
+	// Purge removes the sync's batches, transfers and pages.
 	Purge struct {
 		Batches []string
-		// Ended is the run that ends with the sync, or nil.
+		// Ended is the run that is canceled by removing the sync, or nil.
 		Ended *RunEnd
 	}
 )
 
-// RunEnd describes an ended run for logs and traces. It has no secrets.
+// RunEnd describes a finished run for logs and traces. It contains no secrets.
 type RunEnd struct {
 	// Sync is the qualified name of the sync.
 	Sync string
-	// Archive is "" without an archive folder.
+	// Archive is "" if there is no archive folder.
 	Source, Destination, Archive string
 	Run                          Run
 }
@@ -258,7 +258,7 @@ type BatchRequest struct {
 // BatchOp is the operation of a BatchRequest.
 type BatchOp uint8
 
-// The operations. Each returns the status of the batch.
+// Batch operations. Each returns the batch's status.
 const (
 	GetBatch BatchOp = iota
 	// CreateBatch creates the batch, or resumes it.

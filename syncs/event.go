@@ -8,10 +8,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// Event is an input of [Apply]. Only the types in this package implement it.
+// Event is an input to [Apply]. Only types in this package implement it.
 type Event interface{ event() }
 
-// Requests. Each may be repeated, and may be refused.
+// Requests. Each may be repeated and may be rejected.
 type (
 	// Create creates the sync. If it exists, it must have the same settings, unless Replace is set.
 	// With Replace and Spec.DryRun, it may start a [Preview] instead.
@@ -20,79 +20,79 @@ type (
 		// Sealed is Spec in encrypted form.
 		Sealed  []byte
 		Replace bool
-		// BasedOn is empty, or the [Sealed.Version] of the settings from which Spec was made.
+		// BasedOn is the [Sealed.Version] of the settings that Spec was derived from, or empty.
 		BasedOn []byte
 		// Run also requests a run.
 		Run bool
-		// Binding binds that run to a preview; nil for none.
+		// Binding binds the requested run to a preview. It may be nil.
 		Binding *plan.Binding
-		// Disks are those that the request has found, if it asks for a run.
+		// Disks are the disks found at request time, if Run is set.
 		Disks request.Disks
 		// Takeover is set if the sync takes over the index of another sync.
 		Takeover *plan.SourceChange
-		// By and ByUser are the name and the user name of the caller, or "".
+		// By and ByUser are the caller's name and user name, or "".
 		By, ByUser string
 	}
 	// RequestRun queues a run and resumes the active one, or with DryRun starts a [Preview].
 	RequestRun struct {
 		DryRun bool
-		// Files are the only paths that the run has to cover; empty for all.
+		// Files restricts the run to these paths. If it is empty, the run covers all paths.
 		Files []string
-		// Disks are those that the request has found.
+		// Disks are the disks found at request time.
 		Disks request.Disks
-		// Retry is that of the [Scope].
+		// Retry sets the Retry flag of the run's [Scope].
 		Retry bool
-		// Binding binds the run to a preview; nil for none.
+		// Binding binds the run to a preview. It may be nil.
 		Binding *plan.Binding
-		// KeepSubmission means that no person has asked for the run, which repeats the last [plan.Submission] for all paths.
+		// KeepSubmission marks an automatic run, which repeats the last [plan.Submission] for all paths.
 		KeepSubmission bool
 	}
 	// Pause stops the active run and the schedule.
 	Pause struct{}
-	// Interrupt reports that the command of the sync has ended, while its node continues to run.
+	// Interrupt reports that the sync's command exited while its node is still running.
 	Interrupt struct{}
-	// Resume ends a pause. An unfinished run is followed by a new one.
+	// Resume unpauses the sync. An unfinished run gets a follow-up run.
 	Resume struct {
-		// Followed means that the caller has watched the run until its node moved to another process, so it has not waited.
+		// Followed is true if the caller watched the run until its node moved to another process, so the run does not
+		// count as delayed.
 		Followed bool
 	}
-	// Cancel ends the active run and drops the queued run. During a preview of a sync whose runs
-	// wait for a user, it ends only the preview.
+	// Cancel cancels the active run and drops the queued run. If a preview is in progress while the sync's runs are
+	// waiting for a user, it cancels only the preview.
 	Cancel struct{}
-	// Approve lets the last run execute the deletions that it has held back. Unless Run is 0, it
-	// must be the number of that run. By is the name of the caller, or "". A new run follows, unless
-	// OnlyDeletions is set.
+	// Approve lets the last run execute its held deletions. Run must be that run's number, or 0. By is the caller's
+	// name, or "". A new run follows unless OnlyDeletions is set.
 	Approve struct {
 		Run           int64
 		By, ByUser    string
 		OnlyDeletions bool
 	}
-	// Acknowledge records that a user has seen what needs attention; see [State.Attention]. Unless Run is 0, it
-	// covers only the result of that run, and has no effect once another run has started.
+	// Acknowledge records that a user saw the problems that need attention; see [State.Attention]. If Run is not 0, it
+	// covers only that run's result, and has no effect once another run has started.
 	Acknowledge struct{ Run int64 }
-	// Remove deletes the sync. It is complete when [Forget] has been executed.
+	// Remove deletes the sync. It is complete once [Forget] is executed.
 	Remove struct{}
-	// BatchCalled is a request of a batch, which is refused if the sync no longer needs that batch.
+	// BatchCalled is a request from a batch. It is rejected if the sync no longer needs that batch.
 	BatchCalled struct {
 		ID    string
 		Ended bool
 	}
 )
 
-// Reports.
+// Notifications and responses to effects.
 type (
-	// Recovered reports that the sync was loaded from its record. OtherProcess means that another
-	// process has written the record, and ByCommand that this was a command without a server.
+	// Recovered reports that the sync was loaded from its record. OtherProcess is true if another process wrote the
+	// record, and ByCommand is true if that process was a command running without a server.
 	Recovered struct{ OtherProcess, ByCommand bool }
-	// Tick reports that the time of a [Wake] has come.
+	// Tick is the timer event requested by [Wake].
 	Tick struct{}
-	// Forgotten reports that the record is deleted.
+	// Forgotten reports that the record was deleted.
 	Forgotten struct{}
-	// PagePlanned reports that the planner has stored a page.
+	// PagePlanned reports that the planner stored a page.
 	PagePlanned struct {
-		// Plan is the number in StartPlan.
+		// Plan is the plan number from StartPlan.
 		Plan int64
-		// Table has all pages of the run so far, and Cursor is the position after them.
+		// Table holds all of the run's pages so far, and Cursor is the position after them.
 		Table  plan.Table
 		Cursor plan.Cursor
 		// FolderErrors and Predicted cover this page only. Predicted is set in a dry run.
@@ -102,64 +102,65 @@ type (
 		// Apart is the new value of [State.Apart].
 		Apart bool
 	}
-	// PlanDelayed reports that a listing of the planner waits to repeat a request.
+	// PlanDelayed reports that the planner is waiting to retry a listing request.
 	PlanDelayed struct {
 		Plan int64
 		Err  *errcode.Error
 	}
-	// FoldersDelayed reports that the call [FinishFolders] waits to repeat a request.
+	// FoldersDelayed reports that [FinishFolders] is waiting to retry a request.
 	FoldersDelayed struct{ Err *errcode.Error }
-	// PlanEnded reports the end of the planner. Err is nil if the plan is complete.
+	// PlanEnded reports that the planner stopped. Err is nil if the plan is complete.
 	PlanEnded struct {
 		Plan int64
 		Err  *errcode.Error
 	}
-	// BatchesDeleted reports the end of [DeleteBatches].
+	// BatchesDeleted reports that [DeleteBatches] finished.
 	BatchesDeleted struct{ IDs []string }
-	// SilenceReported answers ReportSilence. Event is the id of its event, "" if none was created.
+	// SilenceReported is the response to ReportSilence. Event is the id of the created event, or "".
 	SilenceReported struct {
 		From  time.Time
 		Event string
 	}
 )
 
-// Result is the event that ends a [Call].
+// Result is the event that completes a [Call].
 type Result interface {
 	Event
 	result()
 }
 
-// The results.
+// Call results.
 type (
 	// CallEnded is the result of a call that returns nothing.
 	CallEnded struct{}
-	// CallFailed is the result of a call that has failed permanently.
+	// CallFailed is the result of a call that failed permanently.
 	CallFailed struct{ Err *errcode.Error }
-	// SourcePinned has the source at its present revision; "" if it has no revisions.
+	// SourcePinned holds the source at its current revision, or "" if the source has no revisions.
 	SourcePinned struct{ Source string }
-	// MountsChecked has the new value of Run.Mounts, the present disks, a folder error for each missing disk, and the remotes.
+	// MountsChecked holds the new value of Run.Mounts, the currently mounted disks, a folder error for each missing
+	// disk, and the remotes.
 	MountsChecked struct {
 		Mounts       []string
 		Disks        request.Disks
 		FolderErrors []plan.FolderError
 		Remotes      plan.Remotes
 	}
-	// MountsConfirmed reports that no disk was unmounted during the step, and has the remotes.
+	// MountsConfirmed reports that no disk was unmounted during the step. It includes the current remotes.
 	MountsConfirmed struct{ Remotes plan.Remotes }
-	// BatchesPolled has the response of each batch.
+	// BatchesPolled holds each batch's response.
 	BatchesPolled struct{ Reports []BatchReport }
-	// RefsRead has the next references of a table.
+	// RefsRead holds the next page references from a table.
 	RefsRead struct{ Refs []plan.PageRef }
-	// PagePrepared has the page whose entries have their actions for the step.
+	// PagePrepared holds the page with its entries' actions set for the step.
 	PagePrepared struct{ Ref plan.PageRef }
-	// PagesAppended has the extended table.
+	// PagesAppended holds the extended table.
 	PagesAppended struct{ Table plan.Table }
-	// FoldersRenamed has the number of folders that were renamed, and the new value of Run.Renaming.
+	// FoldersRenamed holds the number of renamed folders and the new value of Run.Renaming.
 	FoldersRenamed struct {
 		Count int64
 		Next  []string
 	}
-	// FoldersFinished has an error for each folder whose mode could not be set.
+	// FoldersFinished holds an error for each folder whose mode could not be set.
 	FoldersFinished struct {
 		FolderErrors []plan.FolderError
 		// Dropped is [plan.Findings.DroppedFolders].
@@ -167,30 +168,30 @@ type (
 		// SourceMayHide is [plan.Findings.SourceMayHide].
 		SourceMayHide bool
 	}
-	// EventsChecked has the id of an open event, "" if there is none. NextAttempt is zero unless its delivery
-	// is to be repeated, and Failed means that its last attempt has failed.
+	// EventsChecked holds the id of an open event, or "" if there is none. NextAttempt is zero unless a delivery retry
+	// is scheduled. Failed is true if the final delivery attempt failed.
 	EventsChecked struct {
 		Open        string
 		NextAttempt time.Time
 		Failed      bool
 	}
-	// EventsTried has the series that have no open event.
+	// EventsTried lists the series that have no open events left.
 	EventsTried struct{ Ended []EventSeries }
-	// FailuresFound has the most frequent failure first.
+	// FailuresFound lists a run's failures, most frequent first.
 	FailuresFound struct{ Failures []plan.Failure }
-	// EventEndFound has the result of [plan.EventEnd].
+	// EventEndFound holds the result of [plan.EventEnd].
 	EventEndFound struct{ Last string }
-	// ArrivalsConfirmed has the table whose arrivals are decided.
+	// ArrivalsConfirmed holds the table after its arrivals were checked.
 	ArrivalsConfirmed struct{ Table plan.Table }
-	// ReportCompacted has the new pages of a past run.
+	// ReportCompacted holds the compacted pages of a past run.
 	ReportCompacted struct{ Table plan.Table }
-	// Announced has the number of events that were created.
+	// Announced holds the number of events created.
 	Announced struct{ Events int }
-	// PreviewCopied has the table of the copy.
+	// PreviewCopied holds the table of the copied preview.
 	PreviewCopied struct{ Table plan.Table }
-	// IndexCompleted has the index that an unfinished run leaves.
+	// IndexCompleted holds the index left by an unfinished run.
 	IndexCompleted struct{ Index plan.Table }
-	// IndexRewritten has an index without the versions of its source, and the number of its files.
+	// IndexRewritten holds the index with its source versions removed, and its number of files.
 	IndexRewritten struct {
 		Index plan.Table
 		Files int64
@@ -201,26 +202,25 @@ type (
 type BatchReport struct {
 	ID     string
 	Status *BatchStatus
-	// Err is why the batch has not responded.
+	// Err is set if the batch did not respond.
 	Err *errcode.Error
 }
 
 // BatchStatus is the progress of a batch.
 type BatchStatus struct {
-	// Counts covers the whole page. InFlight is the number of bytes of pending entries that have
-	// been copied.
+	// Counts covers the whole page. InFlight is the number of bytes copied so far for pending entries.
 	Counts   plan.Counts
 	InFlight int64
 	// Current is the path of a file that is being copied, or "".
 	Current string
-	// Reason is why the batch waits; "" while it works.
+	// Reason is the reason the batch is waiting, or "" while it is running.
 	Reason string
 	Paused bool
-	// Failing means that an attempt to copy a file has failed, and that the file waits for another.
+	// Failing is true if a copy attempt failed and the file is waiting for a retry.
 	Failing bool
-	// Delayed means that the batch was held up, or has been told that the run was.
+	// Delayed is true if the batch was delayed or was notified that the run was.
 	Delayed bool
-	// Result is nil until the batch has ended. Err is then the error with which it has given up.
+	// Result is nil until the batch finishes. Err is then the error that made it give up, if any.
 	Result *plan.PageRef
 	Err    *errcode.Error
 }

@@ -8,35 +8,36 @@ import (
 	"godwit/transfer/schedule"
 )
 
-// A run is late when it takes more than twice as long as the longest of the kept runs that have
-// succeeded, but it always gets minTimeout. Without such a run it gets firstTimeout. Neither of
-// these two extends beyond the next scheduled run.
+// A run is late if it takes more than twice as long as the longest retained successful run. The timeout is at least
+// minTimeout, or firstTimeout if there is no such run. Both minimums are capped at the time until the next scheduled
+// run.
 const (
 	minTimeout   = time.Hour
 	firstTimeout = 24 * time.Hour
 )
 
-// Health is what monitoring knows about a sync. It follows from the record alone, so every owner
-// reports the same. Dry runs do not count.
+// Health is the monitoring data for a sync. It is derived from the record alone, so every owner reports the same
+// values. Dry runs are ignored.
 type Health struct {
-	// Lasting means that the sync copies files, and has a name chosen by a user, a schedule or --expect-every.
-	// Only such a sync is monitored by name. The number of other syncs has no bound, because each pair of
-	// folders gets one.
+	// Lasting is true if the sync copies files and has a user-chosen name, a schedule or --expect-every. Only such
+	// syncs are monitored by name. The number of other syncs is unbounded, because each pair of folders gets its own.
 	Lasting bool
 	Paused  bool
-	// LastSuccess is zero if no run has succeeded, and LastStatus is "" if none has ended.
+	// LastSuccess is zero if no run has succeeded, and LastStatus is "" if none has finished.
 	LastSuccess time.Time
 	LastStatus  Status
-	// Deadline is when the run in progress, or else the next scheduled run, should have ended.
-	// Overdue is the time of the second scheduled run after the last success. Zero means never.
+	// Deadline is the time by which the active run, or else the next scheduled run, should finish. Overdue is the time
+	// of the second scheduled run after the last success. Zero means never.
 	Deadline, Overdue time.Time
-	// LastArrival is that of the [State], and SilentFrom is [State.SilentFrom].
+	// LastArrival is copied from the [State], and SilentFrom is [State.SilentFrom].
 	LastArrival, SilentFrom time.Time
-	// TroubledFrom is when the sync needs attention although no user holds it back. Zero means never.
+	// TroubledFrom is the time from which the sync needs attention for a reason other than being stopped by a user.
+	// Zero means never.
 	TroubledFrom time.Time
 }
 
-// health returns nil for a sync that does not exist for its users. Schedules are in the given zone.
+// health returns the sync's health, or nil if the sync is not visible to users. Schedules are evaluated in the given
+// time zone.
 func (s *Sync) health(zone *time.Location) *Health {
 	if !s.Exists() || s.Draft || s.Work.Removing {
 		return nil
@@ -64,7 +65,8 @@ func (s *Sync) health(zone *time.Location) *Health {
 	return h
 }
 
-// troubledFrom returns the earliest of some times at which the sync needs attention, if its record stays as it is.
+// troubledFrom returns the earliest of the given times at which the sync would need attention, assuming that its record
+// does not change.
 func (s *Sync) troubledFrom(zone *time.Location, times ...time.Time) time.Time {
 	shown := s.Shown()
 	slices.SortFunc(times, time.Time.Compare)
@@ -76,8 +78,8 @@ func (s *Sync) troubledFrom(zone *time.Location, times ...time.Time) time.Time {
 	return time.Time{}
 }
 
-// Overdue reports whether two scheduled runs were due since the last success. The schedule is in the
-// zone of now. A paused sync is never overdue.
+// Overdue reports whether two scheduled runs have been due since the last success. The schedule is evaluated in now's
+// time zone. A paused sync is never overdue.
 func (s *State) Overdue(now time.Time) bool {
 	return !s.Paused && !s.NextRun.IsZero() && now.After(s.overdueTime(now.Location()))
 }
@@ -86,12 +88,12 @@ func (s *State) overdueTime(zone *time.Location) time.Time {
 	return s.runAfter(s.runAfter(cmp.Or(s.LastSuccess, s.Created), zone), zone)
 }
 
-// runAfter returns the first scheduled time after a run that starts at a time; zero without a schedule.
+// runAfter returns the first scheduled time after a run that starts at the given time, or zero if there is no schedule.
 func (s *State) runAfter(started time.Time, zone *time.Location) time.Time {
 	return schedule.Next(s.Spec.Every, s.Spec.Cron, started, started.In(zone))
 }
 
-// due returns when the first run without a result has started or is to start; zero if none is expected.
+// due returns the actual or planned start time of the first run that has no result yet, or zero if no run is expected.
 func (s *Sync) due(zone *time.Location) time.Time {
 	last := s.Last()
 	switch {
@@ -108,7 +110,7 @@ func (s *Sync) due(zone *time.Location) time.Time {
 	return s.scheduled()
 }
 
-// runTimeout returns how long a run that is due at a time may take.
+// runTimeout returns the timeout for a run that is due at the given time.
 func (s *Sync) runTimeout(due time.Time, zone *time.Location) time.Duration {
 	least := firstTimeout
 	var longest time.Duration

@@ -7,31 +7,33 @@ import (
 	"godwit/syncs/plan"
 )
 
-// This file keeps the history of a sync: its earlier runs, each with a report of the files that it has changed.
+// This file maintains a sync's history: its past runs, each with a report of the files that it changed.
 //
-// A run enters the history when the next run starts. Its report then refers to those of its pages that have a
-// change, which costs no request. Such a page may have one changed file among a thousand unchanged ones. If that
-// wastes much space, the changes are copied into new pages when the next run ends, and the old pages are removed.
+// A run enters the history when the next run starts. At first its report just references the run's pages that contain a
+// change, which needs no requests. Such a page may have one changed file among a thousand unchanged ones. If that
+// wastes too much space, the changes are compacted into new pages when the next run finishes, and the old pages are
+// removed.
 
-// Limits of the history.
+// History limits.
 const (
-	// DefaultKeepRuns applies to [plan.Options.KeepRuns].
+	// DefaultKeepRuns is the default for [plan.Options.KeepRuns].
 	DefaultKeepRuns = 30
-	// MaxRunChanges is the number of entries in the report of a past run, and MaxPastEntries that in all of them.
+	// MaxRunChanges limits the number of entries in one past run's report, and MaxPastEntries limits the total for all
+	// past runs.
 	MaxRunChanges  = 250_000
 	MaxPastEntries = 2_000_000
-	// maxPastBytes limits the part of the record that the history takes. A run and a reference each need
-	// about pastItemBytes besides their texts.
+	// maxPastBytes limits the size of the history within the record. Each run and each page reference takes about
+	// pastItemBytes, plus its strings.
 	maxPastBytes  = 512 << 10
 	pastItemBytes = 200
 )
 
-// PastRun is a run in the history. Its table has at least the entries for which [plan.Entry.ChangedIn] is true.
+// PastRun is a run in the history. Its table contains at least the entries for which [plan.Entry.ChangedIn] is true.
 type PastRun struct {
 	Run `record:"run"`
-	// Compact means that the table needs no rewriting.
+	// Compact is true if the table does not need compaction.
 	Compact bool `record:"compact"`
-	// Omitted is the number of changes that the table lacks.
+	// Omitted is the number of changes missing from the table.
 	Omitted int64 `record:"omitted"`
 }
 
@@ -45,7 +47,7 @@ func (r *Run) belongsInHistory() bool {
 
 func (s *State) historyLength() int { return cmp.Or(s.Spec.KeepRuns, DefaultKeepRuns) }
 
-// remember adds an ended run to the history.
+// remember adds a finished run to the history.
 func (s *State) remember(run *Run) {
 	if !run.belongsInHistory() {
 		return
@@ -68,7 +70,7 @@ func (s *State) remember(run *Run) {
 	s.Past = slices.Concat([]PastRun{past}, s.Past)
 }
 
-// isCompact reports whether rewriting the changes in a table would save little.
+// isCompact reports whether compacting a table would save little space.
 func isCompact(table plan.Table) bool {
 	const fewPages = 8
 	counts := table.Counts()
@@ -79,8 +81,8 @@ func isCompact(table plan.Table) bool {
 	return changes <= MaxRunChanges && table.Len() <= 1+2*changes/plan.PageEntries
 }
 
-// trimHistory drops the oldest runs that exceed a limit. Runs that have failed without changing a file are
-// counted apart and dropped first, so that an outage does not displace the others.
+// trimHistory drops the oldest runs that exceed a limit. Runs that failed without changing any file are counted
+// separately and dropped first, so that an outage does not evict the other runs.
 func (s *State) trimHistory() {
 	var kept []PastRun
 	var entries int64
@@ -108,8 +110,8 @@ func (s *State) trimHistory() {
 	s.Past = kept
 }
 
-// size returns the number of entries in the pages of the run, and its approximate size in the record. A run
-// counts only once it is compact.
+// size returns the number of entries in the run's pages and the run's approximate size in the record. Both are 0 until
+// the run is compacted.
 func (p *PastRun) size() (entries int64, bytes int) {
 	if !p.Compact {
 		return 0, 0
@@ -122,14 +124,14 @@ func (p *PastRun) size() (entries int64, bytes int) {
 		bytes += pastItemBytes + len(ref.Last)
 	}
 	for _, g := range p.FolderErrors {
-		bytes += pastItemBytes + 2*len(g.Folder) // the message may repeat it
+		bytes += pastItemBytes + 2*len(g.Folder) // the error message may repeat the folder
 	}
 	return p.Table.Counts().Entries(), bytes
 }
 
 func newestFirst(a, b Run) int { return cmp.Compare(b.Number, a.Number) }
 
-// KeptRuns returns the runs that users see, newest first: the history, the latest runs, and the preview.
+// KeptRuns returns the runs visible to users, newest first: the history, the latest runs and the preview.
 func (s *State) KeptRuns() []Run {
 	all := slices.Clone(s.Runs[:min(len(s.Runs), s.historyLength())])
 	if s.Preview != nil {
@@ -142,7 +144,7 @@ func (s *State) KeptRuns() []Run {
 	return slices.CompactFunc(all, func(a, b Run) bool { return a.Number == b.Number })
 }
 
-// PastReport returns a run before the last with its changes, nil if they are not kept.
+// PastReport returns a past run with its changes, or nil if they were not retained. It does not return the last run.
 func (s *State) PastReport(number int64) *PastRun {
 	for i := range s.Past {
 		if past := &s.Past[i]; past.Number == number && (past.Omitted == 0 || len(past.Table) > 0) {

@@ -13,15 +13,14 @@ import (
 	"godwit/transfer/place"
 )
 
-// Each setting of a sync is either part of its identity or an option. The identity says which files go where.
-// Options say how they get there, so a command may resume its work with other options.
-// TestEveryFieldIsIdentityOrOption has the class of each field.
+// Each sync setting is either part of the sync's identity or an option. The identity determines which files go where.
+// Options determine how they get there, so a command may resume its sync with different options.
+// TestEveryFieldIsIdentityOrOption classifies each field.
 
-// DetachedLabel marks a single run that continues after its command has exited, on a node that runs only for
-// commands.
+// DetachedLabel marks a one-off sync that continues on an on-demand node after its command exits.
 const DetachedLabel = "detached"
 
-// identityOf returns a text that is equal for normalized specs which stand for the same work.
+// identityOf returns a string that is equal for normalized specs that describe the same job.
 func identityOf(s *plan.Spec) string {
 	f := &s.Filter
 	return fmt.Sprintf("%q", []string{
@@ -35,14 +34,14 @@ func identityOf(s *plan.Spec) string {
 	})
 }
 
-// familyOf returns the part of the identity that a user does not change in order to correct a command: the
-// folders, what the command names in them, and whether it moves the files.
+// familyOf returns the part of the identity that stays the same when a user corrects a command: the folders, the files
+// selected in them by name, and whether the files are moved.
 func familyOf(s *plan.Spec) string {
 	folders := []string{plan.FolderOf(s.Template.Source), plan.FolderOf(s.Template.Destination)}
 	return fmt.Sprintf("%q %q %q %t", folders, s.Filter.Include, s.Filter.Files, s.RemoveSource)
 }
 
-// serverOf identifies the server and the user of an end, as far as its URL does not name them.
+// serverOf identifies the server and user of a source or destination, where its URL does not.
 func serverOf(e place.End, site string) string {
 	server := ""
 	if e.Scheme().HasBuckets() && !e.Account.HasOwnServer() {
@@ -51,7 +50,7 @@ func serverOf(e place.End, site string) string {
 	return fmt.Sprintf("%q", []string{server, e.Account.Identity(), e.UserKey()})
 }
 
-// CheckCommand returns an error unless a command copies folders with a single run.
+// CheckCommand returns an error unless command is one that copies folders with a one-off sync.
 func CheckCommand(command string) *errcode.Error {
 	if !slices.Contains([]string{"cp", "get", "mv"}, command) {
 		return errcode.Invalid(errcode.Enum, "command", "command must be cp, get or mv")
@@ -59,7 +58,7 @@ func CheckCommand(command string) *errcode.Error {
 	return nil
 }
 
-// FamilyPrefix returns the beginning of the names that [NameFor] derives for a family.
+// FamilyPrefix returns the common prefix of the names that [NameFor] generates for a family.
 func FamilyPrefix(s *plan.Spec, command string) string { return command + "-" + shortHash(familyOf(s)) }
 
 func shortHash(text string) string {
@@ -67,12 +66,12 @@ func shortHash(text string) string {
 	return fmt.Sprintf("%x", sum[:4])
 }
 
-// NameFor returns the plain name of the sync with which a command does the work of a normalized spec. The
-// argument known has the syncs whose names have the [FamilyPrefix], and the one with the name that
-// release 0.5.0 has given to the work. See [Sync] for onDemand.
+// NameFor returns the unqualified name of the sync that a command uses for a normalized spec. known holds the syncs
+// whose names have the [FamilyPrefix], plus the sync with the name that release 0.5.0 generated for this spec. See
+// [Sync] for onDemand.
 func NameFor(s *plan.Spec, command string, known []*State, onDemand bool) string {
-	// An old name may lead to the sync that "godwit sync" has created for these folders. A copy command must
-	// not reuse that sync, because it would replace the settings.
+	// A legacy name may refer to the sync that "godwit sync" created for these folders. A copy command must not reuse
+	// that sync, because it would replace the settings.
 	known = slices.DeleteFunc(slices.Clone(known), func(other *State) bool { return other.Spec.Unnamed() })
 	identity := identityOf(s)
 	for _, other := range known {
@@ -80,15 +79,15 @@ func NameFor(s *plan.Spec, command string, known []*State, onDemand bool) string
 			return namespace.Plain(other.Spec.Name)
 		}
 	}
-	// A user who has interrupted cp -r may repeat it with another --exclude. As a separate sync, that command
-	// would fail on the large files that the interrupted one still holds. See TestNameFor.
+	// A user who interrupted cp -r may repeat it with a different --exclude. As a separate sync, that command would
+	// fail on the large files that the interrupted sync still holds. See TestNameFor.
 	for _, other := range known {
 		if onDemand && other.isAbandoned() && familyOf(&other.Spec) == familyOf(s) && s.SameEnds(&other.Spec) {
 			return namespace.Plain(other.Spec.Name)
 		}
 	}
-	// A sync that was resumed with another selection, as above, keeps the name of its first identity. If that
-	// name is taken, another one is derived, so that the command does not replace that sync's settings.
+	// A sync that was resumed with a different selection, as above, keeps its original name. If the name is taken,
+	// derive another one so that the command does not replace that sync's settings.
 	for {
 		name := FamilyPrefix(s, command) + shortHash(identity)
 		if !slices.ContainsFunc(known, func(other *State) bool { return strings.HasSuffix(other.Spec.Name, name) }) {
@@ -98,8 +97,8 @@ func NameFor(s *plan.Spec, command string, known []*State, onDemand bool) string
 	}
 }
 
-// isAbandoned reports whether the command of a single run has told its user that the work is not done. That is
-// true only on a node that runs for commands.
+// isAbandoned reports whether a one-off sync's command has told the user that the sync did not complete. The result is
+// meaningful only on an on-demand node.
 func (s *State) isAbandoned() bool {
 	last := s.Last()
 	if last == nil || !s.Spec.OneOff() || s.Spec.Template.Labels[DetachedLabel] != "" {
@@ -111,9 +110,9 @@ func (s *State) isAbandoned() bool {
 	return last.Status != StatusSucceeded
 }
 
-// checkNotCanceling refuses the settings of a command if they would end the run of another command. That
-// command may be detached, and nobody would learn that its files have not arrived. Syncs that have a name or
-// a schedule are meant to be changed. See TestCommandDoesNotCancelAnother.
+// checkNotCanceling rejects a command's settings if they would cancel another command's run. That command may be
+// detached, so its user would never find out that the files did not arrive. Named or scheduled syncs are exempt,
+// because they are meant to be changed. See TestCommandDoesNotCancelAnother.
 func (m *machine) checkNotCanceling(spec *plan.Spec) *errcode.Error {
 	proceeds := !m.waits() && (m.Queued || (m.Active() != nil && m.Work.Ending == ""))
 	if !proceeds || !m.Spec.OneOff() || (sameWork(spec, &m.Spec) && identityOf(spec) == identityOf(&m.Spec)) {

@@ -6,7 +6,7 @@ import (
 	"godwit/syncs/plan"
 )
 
-// LongLists returns the lists that the record only names. Those that have not been read are empty.
+// LongLists returns the lists that the record references by name. Lists that are not loaded yet are empty.
 func (s *State) LongLists() map[string]plan.List {
 	lists := map[string]plan.List{}
 	specs, scopes := s.listHolders()
@@ -19,7 +19,7 @@ func (s *State) LongLists() map[string]plan.List {
 	return lists
 }
 
-// SetLongLists completes a state that was decoded from a record. The keys are those of [State.LongLists].
+// SetLongLists fills in the lists of a state decoded from a record. The keys are the same as in [State.LongLists].
 func (s *State) SetLongLists(lists map[string]plan.List) {
 	specs, scopes := s.listHolders()
 	for _, spec := range specs {
@@ -32,14 +32,14 @@ func (s *State) SetLongLists(lists map[string]plan.List) {
 	}
 }
 
-// listHolders returns the settings and scopes that have a long list and need it.
+// listHolders returns the specs and scopes that reference a long list and still need it.
 func (s *State) listHolders() ([]*plan.Spec, []*Scope) {
 	specs := []*plan.Spec{&s.Spec}
 	scopes := []*Scope{&s.QueuedScope}
 	if run := s.Last(); run != nil {
 		scopes = append(scopes, &run.Scope)
 	}
-	if s.Previewing() { // the report of a preview needs no list
+	if s.Previewing() { // a finished preview's report needs no list
 		specs = append(specs, &s.Preview.Spec)
 		scopes = append(scopes, &s.Preview.Run.Scope)
 	}
@@ -48,7 +48,7 @@ func (s *State) listHolders() ([]*plan.Spec, []*Scope) {
 	return specs, scopes
 }
 
-// AwaitsRequest reports whether no run has work left, and only a request can start another.
+// AwaitsRequest reports whether the sync is idle and only a request can start another run.
 func (s *Sync) AwaitsRequest() bool {
 	scheduled := s.Spec.Every != 0 || s.Spec.Cron != ""
 	return !scheduled && s.Active() == nil && !s.Queued && !s.Previewing() && !s.Work.Announce

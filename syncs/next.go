@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Next decides what follows the current step of a run, once that step has ended. It returns either
-// another step, or "" with the status and the reason with which the run ends.
+// Next decides what follows a run's current step, once that step is finished. It returns either the next step, or ""
+// with the run's final status and reason.
 func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason string) {
 	counts := run.Counts
 	if run.DryRun {
@@ -19,10 +19,9 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	if spec.IgnoreErrors {
 		obstacles.Done[plan.Failed] = plan.Amount{}
 	}
-	// With --ignore-errors, a run deletes although a folder could not be listed, because the plan has no
-	// deletion in such a folder. A disk that is not mounted is different: its mount point is listed as empty,
-	// so the run would delete the copies of all its files. TestIgnoreErrorsDeletesOnlyOutsideFolderErrors
-	// shows this in the case "missing disk".
+	// With --ignore-errors, a run deletes files even if a folder could not be listed, because the plan has no deletions
+	// in such a folder. An unmounted disk is different: its mount point is listed as empty, so the run would delete the
+	// copies of all its files. See TestIgnoreErrorsDeletesOnlyOutsideFolderErrors, case "missing disk".
 	complete := run.FolderErrorCount == 0 || (spec.IgnoreErrors && run.avoidsFolderErrors())
 	decision, reason := plan.Deletions(spec.MaxDelete, obstacles, run.Cursor.Listed, complete)
 	advice := "raise --max-delete"
@@ -57,7 +56,8 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	case !deleted && run.needsRelisting(spec) && (deletes || !troubled): // a second run could hide a lost file
 		return "", statusOf(run), reasonRelist
 	case spec.IgnoreErrors && !deleted && counts.Blocked > 0 && counts.Deletable.Files == 0:
-		// No deletion will make room. In this step, a full destination stops the run, which may then wait for space.
+		// There are no deletions to free space. In this step, a full destination stops the run, which may then wait for
+		// space.
 		return plan.StepUnblock, "", ""
 	case deleted, counts.Deletable.Files == 0:
 		return "", statusOf(run), unstableReason(spec, run)
@@ -73,7 +73,7 @@ func Next(spec *plan.Spec, run *Run) (step plan.Step, status Status, reason stri
 	return "", StatusIncomplete, "nothing was deleted: " + reason
 }
 
-// nextFinalStep returns the next of the final steps that has work, or "".
+// nextFinalStep returns the next final step that has anything to do, or "".
 func nextFinalStep(spec *plan.Spec, run *Run) plan.Step {
 	steps := spec.FinalSteps()
 	for _, step := range steps[slices.Index(steps, run.Step)+1:] {
@@ -84,8 +84,8 @@ func nextFinalStep(spec *plan.Spec, run *Run) plan.Step {
 	return ""
 }
 
-// avoidsFolderErrors reports whether the plan is known to have no deletion in a folder with an error. That does not hold for a
-// listing that has failed as a whole, nor for a missing disk, whose mount point is listed as empty.
+// avoidsFolderErrors reports whether the plan is known to have no deletions in a folder with an error. It is false if a
+// whole listing failed, or if a disk is missing, because its mount point is listed as empty.
 func (r *Run) avoidsFolderErrors() bool {
 	return r.FolderErrorCount == int64(len(r.FolderErrors)) && !slices.ContainsFunc(r.FolderErrors, func(g plan.FolderError) bool {
 		isMountPoint := func(point string) bool { return strings.HasSuffix(point+"/", "/"+g.Folder) }
@@ -93,7 +93,7 @@ func (r *Run) avoidsFolderErrors() bool {
 	})
 }
 
-// AddFolderErrors counts the folder errors that the run does not have yet, and keeps the first [MaxFolderErrors] of them.
+// AddFolderErrors counts the folder errors that are new to the run, and keeps the first [MaxFolderErrors] of them.
 func (r *Run) AddFolderErrors(folderErrs []plan.FolderError) {
 	for _, g := range folderErrs {
 		if slices.ContainsFunc(r.FolderErrors, func(o plan.FolderError) bool { return o.Folder == g.Folder && o.AtDestination == g.AtDestination }) {
@@ -106,7 +106,7 @@ func (r *Run) AddFolderErrors(folderErrs []plan.FolderError) {
 	}
 }
 
-// statusOf returns the status of a run that has no further step.
+// statusOf returns the status of a run that has no steps left.
 func statusOf(run *Run) Status {
 	left := run.Counts
 	if left.Pending.Files+left.Deletable.Files+left.Done[plan.Failed].Files+run.FolderErrorCount > 0 || run.leavesUnstable() {
@@ -115,8 +115,8 @@ func statusOf(run *Run) Status {
 	return StatusSucceeded
 }
 
-// leavesUnstable reports whether a run for which a caller waits has skipped files that are still changing.
-// That caller must learn of them. A scheduled run leaves such files to the next run.
+// leavesUnstable reports whether a requested run skipped files that are still changing, which must be reported to the
+// waiting caller. A scheduled run leaves such files to the next run.
 func (r *Run) leavesUnstable() bool {
 	return r.Requested && !r.DryRun && r.Counts.Done[plan.Unstable].Files > 0
 }

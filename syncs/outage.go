@@ -10,22 +10,23 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file lets the work of a long-retry sync outlast a place that is away. A run makes its usual quick attempts. If it
-// has planned nothing by then, it stops and begins again later. Otherwise it ends as it would without patience, and
-// another run takes its place. Continuing with the old plan would be wrong: a disk that was unmounted has been listed
-// as empty, and its mount point has received files.
+// This file lets a long-retry sync survive an unreachable source or destination. A run first makes its usual quick
+// retries. If it has planned nothing by then, it stops and restarts later. Otherwise it finishes as it would without
+// --retry-for, and a new run replaces it. Continuing with the old plan would be wrong: an unmounted disk may have been
+// listed as empty, and files may have been written to its mount point.
 
-// Outage is the time since a long-retry sync first gave up, if it has made no progress since.
+// Outage is the period without progress since a long-retry sync first exhausted its quick retries.
 type Outage struct {
 	// Since is zero if there is no outage.
 	Since time.Time `record:"outage_since"`
-	// Err is the cause. It is nil during an attempt that a user has requested, whose result that user awaits.
+	// Err is the cause. It is nil during an attempt that a user requested and is waiting for.
 	Err *errcode.Error `record:"outage_error"`
-	// InFlight is [Run.InFlight] at the last progress. A large file reports these bytes again in each attempt.
+	// InFlight is the value of [Run.InFlight] when progress was last made. A large file reports these bytes again in
+	// each attempt.
 	InFlight int64 `record:"outage_in_flight"`
 }
 
-// retryPolicy returns the retry rule for the active run, whose quick attempts are over.
+// retryPolicy returns the retry policy for the active run after its quick retries are exhausted.
 func (m *machine) retryPolicy() errcode.RetryPolicy {
 	rule := m.Spec.Template.RetryPolicy()
 	rule.Retries = 0
@@ -36,12 +37,12 @@ func (m *machine) retryPolicy() errcode.RetryPolicy {
 	return rule
 }
 
-// outlasts reports whether the active run waits for the end of an error, which may be nil, if it has time left.
+// outlasts reports whether the active run would keep retrying after err, given enough time. err may be nil.
 func (m *machine) outlasts(err *errcode.Error) bool {
 	return err != nil && m.retryPolicy().Outlasts(err)
 }
 
-// awaitReturn schedules another attempt after an error, which may be nil, and reports whether it has.
+// awaitReturn schedules a retry after err, which may be nil, and reports whether it did.
 func (m *machine) awaitReturn(err *errcode.Error) bool {
 	if err == nil {
 		return false
@@ -59,13 +60,13 @@ func (m *machine) awaitReturn(err *errcode.Error) bool {
 	return true
 }
 
-// isUntouched reports whether a run has no findings that the absence of a place may have falsified.
+// isUntouched reports whether a run has no results yet that an unreachable location could have distorted.
 func (r *Run) isUntouched() bool { return !r.Planned && len(r.Table) == 0 && r.FolderErrorCount == 0 }
 
-// onFailuresFound notes whether the files and folders of an incomplete run have failed because a place is away.
+// onFailuresFound records whether an incomplete run's files or folders failed because a location is unreachable.
 func (m *machine) onFailuresFound(failures []plan.Failure) {
 	for _, f := range failures {
-		// A page in place of one subfolder's index is usually an index.html, and not a portal's.
+		// A web page in place of one subfolder's index is usually an index.html rather than a captive portal.
 		isIndexPage := f.Err.Code == errcode.ListFailed && f.Path != ""
 		if !isIndexPage && m.outlasts(f.Err) && !m.isBrokenFile(f.Err) {
 			m.activity.cause = cmp.Or(m.activity.cause, f.Err)
@@ -74,16 +75,16 @@ func (m *machine) onFailuresFound(failures []plan.Failure) {
 	m.confirmAndEnd()
 }
 
-// isBrokenFile reports whether a response has recurred in a repeated run, although its server works for other files.
-// Progress ends the outage, so a portal that interrupts the repeated run is waited for again.
+// isBrokenFile reports whether an error response recurred in a repeated run even though the server works for other
+// files. Progress ends the outage, so a captive portal that interrupts the repeated run starts a new wait.
 func (m *machine) isBrokenFile(err *errcode.Error) bool {
 	recurs := m.Outage.Err != nil && m.Outage.Err.MayConcernOneFile() && err.MayConcernOneFile()
-	// The files that a move has delivered are no longer among those of its next run.
+	// Files that a move already delivered do not appear in its next run.
 	hasMoved := m.Spec.RemoveSource && !m.run().Partial && m.LastArrival.After(m.Submission.Time)
 	return recurs && (m.run().Counts.Done[plan.Unchanged].Files > 0 || hasMoved)
 }
 
-// repeatAfterOutage queues the run that takes the place of the one that is ending, or else ends the outage.
+// repeatAfterOutage queues a replacement for the finishing run, or else clears the outage.
 func (m *machine) repeatAfterOutage(run *Run, cause *errcode.Error) {
 	if run.Status == StatusCanceled || !m.awaitReturn(cause) {
 		m.Outage = Outage{}
@@ -94,15 +95,16 @@ func (m *machine) repeatAfterOutage(run *Run, cause *errcode.Error) {
 	run.RepeatedBy = m.QueuedRun
 }
 
-// noteProgress ends the outage if the run has changed a file, or has copied more of one than ever before.
+// noteProgress clears the outage if the run changed a file or got further in a file than before.
 func (m *machine) noteProgress(run *Run) {
 	if run.changedFiles() || run.InFlight > m.Outage.InFlight {
 		m.Outage = Outage{InFlight: run.InFlight}
 	}
 }
 
-// keepRetryFor gives the patience of an unfinished run to a request that has none. A command that is repeated without
-// --detach would otherwise make the background work fail. The request also gets the run's disks, which may be missing now.
+// keepRetryFor copies an unfinished run's retry period to a request that has none. Otherwise, repeating a command
+// without --detach would make the background sync fail. The request also inherits the run's disks, which may currently
+// be unmounted.
 func (m *machine) keepRetryFor(ev *Create) (err *errcode.Error) {
 	unfinished := m.Active() != nil || m.Queued
 	if unfinished && len(ev.BasedOn) == 0 && m.Spec.Template.RetryFor > 0 {
@@ -119,7 +121,7 @@ func (m *machine) keepRetryFor(ev *Create) (err *errcode.Error) {
 
 func (s *State) outageDeadline() time.Time { return s.Outage.Since.Add(s.Spec.Template.RetryFor) }
 
-// GivesUpAt returns when a run fails that would have ended without patience, and otherwise zero.
+// GivesUpAt returns the time at which a run that is retrying during an outage will fail, or zero for any other run.
 func (s *State) GivesUpAt(run *Run) time.Time {
 	if s.Outage.Err == nil || run.Status != StatusRunning {
 		return time.Time{}
@@ -127,7 +129,7 @@ func (s *State) GivesUpAt(run *Run) time.Time {
 	return s.outageDeadline()
 }
 
-// outageReason returns the reason of a run that waits for the end of an outage.
+// outageReason returns the Reason for a run that is waiting for an outage to end.
 func (s *State) outageReason() string {
 	return fmt.Sprintf("retrying until %s: %s", s.outageDeadline().Format(time.RFC3339), s.Outage.Err.Text())
 }

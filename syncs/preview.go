@@ -8,22 +8,22 @@ import (
 	"godwit/syncs/plan"
 )
 
-// DraftLifetime is how long the report of a dry run is kept if its sync does not exist. The record that
-// holds it is a draft, which is in no list and cannot run.
+// DraftLifetime is how long a dry run's report is kept if its sync does not exist. The report is stored in a draft
+// record, which is not listed and cannot run.
 const DraftLifetime = time.Hour
 
-// Preview is a dry run on request. It is kept beside the runs of its sync, with settings of its own,
-// so that it changes nothing about the sync. It shares only the numbers of runs and reads the index.
+// Preview is a dry run made on request. It is stored alongside the sync's runs with its own settings, so it does not
+// change the sync. It only shares the run numbering and reads the index.
 type Preview struct {
 	Spec plan.Spec
 	Run  Run `record:"run"`
-	// SourceChange is set if Spec has another source than the index. It stays pending.
+	// SourceChange is set if Spec's source differs from the one the index was built for. The change stays pending.
 	SourceChange *plan.SourceChange `record:"source_change"`
-	// Superseded means that another run, or a change of the sync, has come after it.
+	// Superseded is true if another run or a change to the sync came after the preview.
 	Superseded bool `record:"superseded"`
 }
 
-// StartPreview replaces the preview with one that has the given settings. The change may be nil.
+// StartPreview replaces the preview with a new one that has the given settings. change may be nil.
 func (s *State) StartPreview(spec *plan.Spec, change *plan.SourceChange, now time.Time) {
 	run := Run{Number: s.newest() + 1, DryRun: true, Status: StatusRunning, Step: plan.StepCopy, Started: now}
 	if s.Queued {
@@ -37,10 +37,10 @@ func (s *State) StartPreview(spec *plan.Spec, change *plan.SourceChange, now tim
 	s.Preview = &Preview{Spec: *spec, Run: run, SourceChange: change}
 }
 
-// Previewing reports whether a preview has not ended.
+// Previewing reports whether a preview is in progress.
 func (s *State) Previewing() bool { return s.Preview != nil && !s.Preview.Run.Status.Ended() }
 
-// CancelPreview ends an unfinished preview.
+// CancelPreview cancels the preview if it is in progress.
 func (s *State) CancelPreview(now time.Time) {
 	if s.Previewing() {
 		s.Preview.Run.Status = StatusCanceled
@@ -48,14 +48,14 @@ func (s *State) CancelPreview(now time.Time) {
 	}
 }
 
-// SupersedePreview notes that something has come after the preview.
+// SupersedePreview marks the preview, if any, as superseded.
 func (s *State) SupersedePreview() {
 	if s.Preview != nil {
 		s.Preview.Superseded = true
 	}
 }
 
-// Previewed returns the run of the preview, nil if there is none or it is superseded.
+// Previewed returns the preview's run, or nil if there is no preview or it is superseded.
 func (s *State) Previewed() *Run {
 	if s.Preview == nil || s.Preview.Superseded {
 		return nil
@@ -63,7 +63,7 @@ func (s *State) Previewed() *Run {
 	return &s.Preview.Run
 }
 
-// History returns a copy of the runs that have started, with the preview, newest first.
+// History returns a copy of the started runs, including the preview, newest first.
 func (s *State) History() []Run {
 	all := slices.Clone(s.Runs)
 	if s.Preview != nil {
@@ -81,9 +81,9 @@ func (s *State) SpecOf(run *Run) *plan.Spec {
 	return &s.Spec
 }
 
-// Reported returns the run with a number if it is the last run or the preview, and otherwise nil. For
-// 0 it returns the later of the two. Deletions that wait for approval take precedence, because a user
-// reviews them in that report.
+// Reported returns the run with the given number if it is the last run or the preview, and nil otherwise. For 0 it
+// returns the later of the two, except that a run whose deletions await approval takes precedence, because the user
+// reviews them in its report.
 func (s *State) Reported(number int64) *Run {
 	last := s.Last()
 	switch {
@@ -99,7 +99,8 @@ func (s *State) Reported(number int64) *Run {
 	return cmp.Or(s.Previewed(), last)
 }
 
-// Expires returns when a draft is removed; zero for other syncs, and during the preview.
+// Expires returns the time at which a draft is removed. It is zero for other syncs and while the preview is in
+// progress.
 func (s *State) Expires() time.Time {
 	if !s.Draft || s.Previewing() {
 		return time.Time{}

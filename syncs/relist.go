@@ -6,35 +6,37 @@ import (
 	"godwit/syncs/plan"
 )
 
-// A repository publishes a release during a run. The run has copied an index that names the previous package, finds
-// that package gone, and is about to delete the one before it, which leaves no version at all. So a run with evidence
-// of an outdated listing ends before its deletions, and a second run takes its place. There is no third run, because
-// the files of a log folder come and go during each.
+// This file handles a source that changes during a run. Suppose a package repository publishes a release: the run has
+// copied an index that names the previous package, finds that package gone, and is about to delete the one before it,
+// which would leave no version at all. A run that detects a stale listing therefore stops before its deletions, and a
+// second run replaces it. There is no third run, because some sources, such as log folders, change during every run.
 
-// reasonRelist is the reason of a run that leaves its result to a second one.
+// reasonRelist is the Reason of a run that is replaced by a second run.
 const reasonRelist = "the source changed during the run, so it is listed again"
 
-// needsRelisting reports whether a run has evidence of an outdated listing, and may act on it.
+// needsRelisting reports whether a run detected a stale listing and may be repeated.
 func (r *Run) needsRelisting(spec *plan.Spec) bool {
 	return r.Counts.Outdated > 0 && !r.isRelisting() && !r.Partial && spec.MayListAgain()
 }
 
-// isRelisting reports whether the run follows one that had evidence of an outdated listing.
+// isRelisting reports whether the run follows a run that detected a stale listing.
 func (r *Run) isRelisting() bool { return r.Earlier.Counts.Outdated > 0 }
 
 // relist queues the second run.
 func (m *machine) relist(run *Run) {
 	m.follow(run, true)
 	run.RepeatedBy = m.QueuedRun
-	if m.Paused && !m.isPaused(run.Number) { // a user asked for this run during the pause
+	if m.Paused && !m.isPaused(run.Number) { // the user requested this run during the pause
 		m.AllowedRun = m.QueuedRun
 	}
 }
 
-// isRelisted reports whether the run left its result to a second one. Monitoring ignores such a run.
+// isRelisted reports whether the run was replaced by a second run because of a stale listing. Monitoring ignores such a
+// run.
 func (r *Run) isRelisted() bool { return r.RepeatedBy != 0 && r.Reason == reasonRelist }
 
-// shareSuccess marks the previous run as succeeded if it left its result to the last run, which succeeded.
+// shareSuccess is called when the last run succeeds. If that run replaced the previous one because of a stale listing,
+// it marks the previous run as succeeded too.
 func (m *machine) shareSuccess() {
 	if len(m.Runs) < 2 || !m.Runs[1].isRelisted() {
 		return

@@ -6,9 +6,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// followRemotes compares the remotes with the settings and the index, at the start and at the end of
-// each step, and reports whether the activity continues. Otherwise the activity begins again with new settings,
-// or its run fails because it has already listed files on another server or as another user.
+// followRemotes compares the current remotes with the settings and the index, at the start and end of each step. It
+// reports whether the activity continues. If not, the activity restarts with new settings, or the run fails because it
+// already listed files on a different server or as a different user.
 func (m *machine) followRemotes(r plan.Remotes) bool {
 	spec := &m.Spec
 	sealed := &m.Sealed.Sync
@@ -28,8 +28,8 @@ func (m *machine) followRemotes(r plan.Remotes) bool {
 	change := m.changeTo(next, users)
 	moved := change.SourceMoved || change.DestinationMoved
 	stale := m.run().Planned || len(m.run().Table) > 0
-	// The preview has already rewritten the index for its settings. The change that it has handled must not
-	// count again, or else the preview would fail as if a server had changed during its run.
+	// The preview already rewrote the index for its settings. Do not count that change again, or the preview would fail
+	// as if a server had changed during its run.
 	if previews && *pending != nil {
 		moved = !next.SameEnds(spec)
 		stale = true
@@ -50,10 +50,9 @@ func (m *machine) followRemotes(r plan.Remotes) bool {
 		return true
 	}
 	*pending = change
-	// The run has planned its work, perhaps with deletions that wait for approval, and the remote has then
-	// been given another server or user. The plan describes the files of the old server, so the run would
-	// replace or delete files on the new one that it has never listed.
-	// TestDeletionsOfAnotherServerCannotBeApproved shows this.
+	// The remote's server or user changed after the run was planned, possibly with deletions awaiting approval. The
+	// plan describes the old server's files, so the run would replace or delete files on the new server that it never
+	// listed. See TestDeletionsOfAnotherServerCannotBeApproved.
 	if stale {
 		m.fail(errcode.Errorf(errcode.RemoteOutside, "remote's server or user changed during the run; run the sync again"))
 		return false

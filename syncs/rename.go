@@ -8,26 +8,26 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file has the rules of a move within one place, which renames its files in place of copying them.
+// This file handles moves within one disk or server, which rename files instead of copying them.
 //
-// The record or the page has the source before it is renamed, so that the next owner recognizes it at the destination.
-// Whole folders are renamed before the plan, and are counted in place of their files. If a folder is moved file by
-// file, its new folder gets the owner and mode of the source, on a disk and on SFTP. What cannot be renamed is copied,
-// with a warning. An outbox renames too, so its event may have the earlier size and checksum of a file that was
-// rewritten just before.
+// A source is saved in the record or the page before it is renamed, so that the next owner recognizes it at the
+// destination. Whole folders are renamed before planning, and are counted instead of their files. If a folder is moved
+// file by file on a local disk or SFTP, the new folder gets the source folder's owner and mode. Anything that cannot be
+// renamed is copied, with a warning. An outbox also renames, so its event may report the old size and checksum of a
+// file that was rewritten just before.
 
-// HasTakenSources reports whether the run has removed, archived or renamed anything of its source.
+// HasTakenSources reports whether the run removed, archived or renamed any source file or folder.
 func (r *Run) HasTakenSources() bool { return r.Counts.Removed > 0 || r.RenamedFolders > 0 }
 
-// mayHaveRenamedFolders reports whether the source folder may be gone because of the run.
+// mayHaveRenamedFolders reports whether the run may have renamed folders, so that the source folder may be gone.
 func (r Run) mayHaveRenamedFolders() bool { return r.RenamedFolders > 0 || len(r.Renaming) > 0 }
 
-// beginPlan renames whole folders, if the run does that, and then plans and executes the rest.
+// beginPlan renames whole folders where possible, and then plans and executes the rest.
 func (m *machine) beginPlan() {
 	run := m.run()
 	begins := run.isPlanning() && run.Cursor.Paths == 0 && !run.DryRun && !run.Partial
-	// A run that is bound to a preview moves file by file, because a folder may have gained files that the
-	// preview has not shown. So does a run that has waited.
+	// A run that is bound to a preview moves file by file, because a folder may have gained files that the preview did
+	// not show. So does a delayed run.
 	if spec := m.activity.spec; begins && spec.RenamesFolders() && run.Binding == nil && !spec.Submission.Delayed {
 		m.call(RenameFolders{m.pass()})
 		return
@@ -35,8 +35,8 @@ func (m *machine) beginPlan() {
 	m.planAndDispatch()
 }
 
-// onFoldersRenamed records the next folders before they are renamed, so that the next owner does not take them
-// for missing.
+// onFoldersRenamed persists the next folders before they are renamed, so that the next owner does not treat them as
+// missing.
 func (m *machine) onFoldersRenamed(r FoldersRenamed) {
 	run := m.run()
 	run.RenamedFolders += r.Count
@@ -49,7 +49,7 @@ func (m *machine) onFoldersRenamed(r FoldersRenamed) {
 	m.call(RenameFolders{m.pass()})
 }
 
-// renameWarnings says what a move within one place has not kept.
+// renameWarnings returns warnings about what a move within one disk or server did not preserve.
 func renameWarnings(spec *plan.Spec, run *Run) (warnings []warning) {
 	if !spec.MayRename() {
 		return nil
@@ -68,13 +68,14 @@ func renameWarnings(spec *plan.Spec, run *Run) (warnings []warning) {
 	return warnings
 }
 
-// keptLinks begins the warning of a move that has left links behind.
+// keptLinks is the prefix of the warning for a move that left symlinks behind.
 const keptLinks = "the source keeps its symbolic links"
 
-// IsLinkWarning reports whether a warning of a run is about the links that it has skipped.
+// IsLinkWarning reports whether a run's warning is about skipped symlinks.
 func IsLinkWarning(text string) bool { return strings.HasPrefix(text, keptLinks) }
 
-// keepsLinks reports whether a move within one place has taken files or folders, and has left links behind unasked.
+// keepsLinks reports whether a move within one disk or server moved files or folders but left symlinks behind, without
+// --links being set.
 func keepsLinks(spec *plan.Spec, run *Run) bool {
 	return spec.MayRename() && run.Counts.SkippedLinks > 0 && spec.Links == "" && (run.Total().Removed > 0 || spec.RemoveSourceDirs)
 }

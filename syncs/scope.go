@@ -8,26 +8,26 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A partial run covers only named paths. It asks both ends for those paths instead of listing them, and keeps the other
-// pages of the index by reference. It deletes nothing, and does not count as the last success.
+// A partial run covers only the given paths. It looks them up at the source and destination instead of listing, and
+// keeps the other index pages by reference. It deletes nothing and does not count as the last success.
 
-// maxScope limits the paths of a [Scope] that a record holds, in bytes.
+// maxScope limits the total size in bytes of the [Scope] paths stored in a record.
 const maxScope = 512 << 10
 
-// Scope says what a run covers, and for whom. The zero value is a scheduled run.
+// Scope describes which paths a run covers and whether it was requested. The zero value is a scheduled run.
 type Scope struct {
-	// Requested means that a caller waits for the result.
+	// Requested is true if a caller is waiting for the result.
 	Requested bool `record:"requested"`
-	// Partial means that the run covers only Files, which are sorted. An ended run does not keep them.
+	// Partial is true if the run covers only Files, which is sorted. Files is cleared when the run finishes.
 	Partial bool     `record:"partial"`
 	Files   []string `record:"files"`
-	// LongList is the name of Files if they are stored outside the record, and otherwise "".
+	// LongList is the name of the stored list if Files is stored outside the record, or "".
 	LongList string `record:"long_list"`
-	// Retry means that Files are those that have failed in the run before.
+	// Retry is true if Files lists the files that failed in the previous run.
 	Retry bool `record:"retry"`
 }
 
-// requestedScope returns the scope of a request for some paths, or for all if there are none.
+// requestedScope returns the scope for a request for the given paths. An empty list selects all paths.
 func requestedScope(paths []string) (Scope, *errcode.Error) {
 	const field = "files"
 	for _, path := range paths {
@@ -43,7 +43,7 @@ func requestedScope(paths []string) (Scope, *errcode.Error) {
 	return scope, plan.List{Files: scope.Files}.CheckSize(field)
 }
 
-// setFiles sorts paths, and makes them the files of a scope that has none.
+// setFiles sorts paths and assigns them to a scope that has no files yet.
 func (s *Scope) setFiles(paths []string) {
 	slices.Sort(paths)
 	s.Files = slices.Compact(paths)
@@ -52,17 +52,18 @@ func (s *Scope) setFiles(paths []string) {
 	}
 }
 
-// IsLongScope reports whether the paths of a run are stored outside the record.
+// IsLongScope reports whether a run's paths are too long to store in the record.
 func IsLongScope(paths []string) bool { return plan.List{Files: paths}.Size()+len(paths) > maxScope }
 
-// dropFiles forgets the paths of a run that has ended.
+// dropFiles clears the paths of a finished run.
 func (s *Scope) dropFiles() {
 	s.Files = nil
 	s.LongList = ""
 }
 
-// canJoin reports whether a request may share a queued run. A program that requests one path after another during
-// a pause would have a long list stored again for each of them, so short lists do not add up to a long one.
+// canJoin reports whether a request may share a queued run. Short lists may not add up to a long list. Otherwise, a
+// program that requests one path after another during a pause would cause the long list to be stored again for each
+// request.
 func (s Scope) canJoin(queued Scope) bool {
 	both := s.with(queued)
 	if s.LongList == "" {
@@ -71,7 +72,7 @@ func (s Scope) canJoin(queued Scope) bool {
 	return plan.List{Files: both.Files}.CheckSize("") == nil
 }
 
-// with returns the scope of one run that serves for two.
+// with returns the merged scope for one run that serves both requests.
 func (s Scope) with(o Scope) Scope {
 	both := Scope{Requested: s.Requested || o.Requested, Partial: s.Partial && o.Partial, Retry: s.Retry && o.Retry}
 	if both.Partial {
@@ -80,7 +81,7 @@ func (s Scope) with(o Scope) Scope {
 	return both
 }
 
-// restrict turns off the settings that need complete listings, if the run is partial.
+// restrict disables the settings that need complete listings, if the run is partial.
 func (s Scope) restrict(spec *plan.Spec) {
 	if s.Partial {
 		spec.Delete = ""
@@ -88,14 +89,14 @@ func (s Scope) restrict(spec *plan.Spec) {
 	}
 }
 
-// HasPartialRun reports whether a run that has not ended covers only some paths.
+// HasPartialRun reports whether any unfinished run is partial.
 func (s *State) HasPartialRun() bool {
 	active := s.Active()
 	return (s.Queued && s.QueuedScope.Partial) || (active != nil && active.Partial) || (s.Previewing() && s.Preview.Run.Partial)
 }
 
-// onRunRequest handles a [RequestRun], which ends no pause. A request for some paths comes from a program, so its run
-// waits during a pause.
+// onRunRequest handles a [RequestRun], which does not unpause the sync. A request for specific paths comes from a
+// program, so its run waits while the sync is paused.
 func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	scope, err := requestedScope(ev.Files)
 	scope.Retry = ev.Retry
@@ -121,7 +122,7 @@ func (m *machine) onRunRequest(ev RequestRun) *errcode.Error {
 	if ev.Binding != nil {
 		m.bind(ev.Binding)
 	}
-	if m.hasWholeRunLeft() { // a request for some paths says nothing about the others
+	if m.hasWholeRunLeft() { // a partial request does not renew the submission for other paths
 		m.noteInterruption()
 	} else {
 		m.renewSubmission()

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// FailedPaths returns the paths for a run that repeats what has failed in the last run. The function failed
-// yields the failed entries of a run. FailedPaths fails if such a run would succeed without repeating all of it.
+// FailedPaths returns the paths for a run that retries the last run's failures. failed yields a run's failed entries.
+// FailedPaths returns an error if such a run could succeed without retrying every failure.
 func (s *State) FailedPaths(failed func(*Run) iter.Seq2[[]plan.Entry, error]) ([]string, error) {
 	if err := s.checkRetry(); err != nil {
 		return nil, err

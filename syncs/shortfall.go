@@ -7,27 +7,28 @@ import (
 	"godwit/syncs/plan"
 )
 
-// This file decides whether a run lacks what was asked for, although none of its files has failed.
+// This file decides whether a run fell short of the request even though none of its files failed.
 
-// NoListedPath is the reason of a run that is incomplete because it has found nothing of its list.
+// NoListedPath is the Reason of a run that is incomplete because none of its listed paths exist.
 const NoListedPath = "the source has none of the listed paths"
 
-// SomeListedMissing says that the source lacks n listed paths.
+// SomeListedMissing returns the message for n listed paths that are missing from the source.
 func SomeListedMissing(n int64) string {
 	return fmt.Sprintf("the source is missing %d of the paths in --files-from (a folder must end in a slash)", n)
 }
 
-// shortfall returns why a run without failures is incomplete, or "". TestShortfall has its false alarms.
+// shortfall returns the reason a run without failures is incomplete, or "". See TestShortfall for the false positives
+// that it avoids.
 func (s *State) shortfall(spec *plan.Spec, run *Run) string {
 	counts := &run.Counts
 	vanished := counts.Done[plan.Vanished].Files
 	missing := s.missingPaths(spec, run)
 	uncopyable := counts.SkippedLinks + counts.SkippedSpecial
-	// The cursor also counts the files that are beyond a limit of size or age.
+	// The cursor also counts files outside the size and age limits.
 	hasFiles := run.Cursor.Listed.Source > 0 || counts.Entries() > counts.Done[plan.Ignored].Files+vanished+uncopyable
 	mayHaveFolders := !run.Partial && spec.Filter.ListsFolders() && vanished < spec.ListedPaths()
-	// The source of a move or a feed has no files between deliveries, and patterns may select none today. Such a
-	// source may well keep a link, which is only a doubt.
+	// The source of a move or feed is empty between deliveries, and patterns may currently match nothing. Such a source
+	// may well contain a symlink, which causes only a warning.
 	mayBeIdle := spec.DeliversOnce() || len(spec.Filter.Include)+len(spec.Filter.Exclude) > 0
 	switch {
 	case missing > 0 && spec.RequireListed:
@@ -48,18 +49,18 @@ func (s *State) shortfall(spec *plan.Spec, run *Run) string {
 	return ""
 }
 
-// missingPaths returns the number of listed paths that a run should have found, and has not.
+// missingPaths returns the number of listed paths that a run should have found but did not.
 func (s *State) missingPaths(spec *plan.Spec, run *Run) int64 {
 	vanished := run.Counts.Done[plan.Vanished].Files
 	switch {
 	case vanished == 0, run.Retry, !run.Partial && spec.ListedPaths() == 0:
 		return 0
-	case spec.DeliversOnce() && run.isScheduled(): // the files are yet to come
+	case spec.DeliversOnce() && run.isScheduled(): // the files may arrive later
 		return 0
 	case !spec.RemoveSource:
 		return vanished
 	}
-	// A move that is resumed or repeated does not find the files that it has taken.
+	// A resumed or repeated move does not find the files that it already moved.
 	for _, earlier := range s.KeptRuns() {
 		if !earlier.DryRun && earlier.Number < run.Number && (run.Partial || earlier.Number >= s.ListedFrom) {
 			vanished -= earlier.Counts.Removed
@@ -68,7 +69,8 @@ func (s *State) missingPaths(spec *plan.Spec, run *Run) int64 {
 	return max(vanished, 0)
 }
 
-// noteList keeps the files that a move has taken under another list from excusing the missing paths of new settings.
+// noteList records when the file list gains new paths, so that files moved under an earlier list do not offset paths
+// missing from the new list.
 func (s *State) noteList(next *plan.Spec) {
 	isNew := func(path string) bool { return !s.Spec.Filter.Lists(path) }
 	if slices.ContainsFunc(next.Filter.Files, isNew) {
@@ -76,10 +78,10 @@ func (s *State) noteList(next *plan.Spec) {
 	}
 }
 
-// isScheduled reports whether no caller waits for the run.
+// isScheduled reports whether the run has no caller waiting for it.
 func (r *Run) isScheduled() bool { return !r.Requested && !r.DryRun }
 
-// adviceOnLinks says what to do about links that a sync skips.
+// adviceOnLinks returns a hint about symlinks that a sync skips.
 func adviceOnLinks(spec *plan.Spec) string {
 	source := spec.Template.Source.Scheme()
 	keeps := source.IsLocal() && spec.Template.Destination.Scheme().IsLocal()
@@ -94,7 +96,7 @@ func adviceOnLinks(spec *plan.Spec) string {
 	return "copy the link targets directly, or exclude the links"
 }
 
-// links returns a number of links in words.
+// links formats n as "1 symbolic link" or "n symbolic links".
 func links(n int64) string {
 	if n == 1 {
 		return "1 symbolic link"

@@ -12,27 +12,27 @@ import (
 	"godwit/transfer/task"
 )
 
-// This file implements --expect-every. A sync is silent when no file has arrived for that time, and each
-// silence is reported once.
+// This file implements --expect-every. A sync is silent (overdue) if no file has arrived for that long. Each such
+// period, called a silence, is reported once.
 
-// statusSilent is the status in the reports of a silence. No run has it.
+// statusSilent is the status in reports of a missed --expect-every deadline. Runs never have this status.
 const statusSilent = "SILENT"
 
-// Expectation is the wait for the next file. It is the zero value without [plan.Spec.ExpectEvery].
+// Expectation tracks the wait for the next file. It is zero unless [plan.Spec.ExpectEvery] is set.
 type Expectation struct {
-	// Since is the last arrival, or else when the sync began to expect files or was resumed.
+	// Since is the time of the last arrival, or else the time when the sync started expecting files or was resumed.
 	Since time.Time `record:"awaited_since"`
-	// Reported means that the tasks which report the silence exist.
+	// Reported is true once the tasks that report the missed deadline are created.
 	Reported bool `record:"silence_reported"`
 }
 
-// tally is the highest number of arrivals that the counts of a run have shown. After a takeover, the counts
-// drop until the new owner has heard from the batches. Without the highest number, their return would look
-// like new arrivals, and would end a silence.
+// tally is the high-water mark of a run's arrival count. After a takeover, the counts drop until the new owner has
+// polled the batches. Without the high-water mark, their recovery would look like new arrivals and reset the
+// --expect-every deadline.
 type tally struct{ run, arrivals int64 }
 
-// SilentFrom returns when the sync is silent unless a file arrives. It returns zero if no file is expected,
-// as during a pause.
+// SilentFrom returns the deadline for the next file to arrive. It returns zero if no file is expected, for example
+// during a pause.
 func (s *State) SilentFrom() time.Time {
 	if s.Spec.ExpectEvery == 0 || s.Spec.DryRun || s.Paused {
 		return time.Time{}
@@ -46,13 +46,13 @@ func (s *State) Silent(now time.Time) bool {
 	return !from.IsZero() && !now.Before(from)
 }
 
-// SilenceReason describes the silence of a silent sync.
+// SilenceReason returns the message for a sync that missed its --expect-every deadline.
 func (s *State) SilenceReason() string {
 	return "no file has arrived since " + s.Expectation.Since.UTC().Format(time.RFC3339)
 }
 
-// tally counts the arrivals of the last run. Repaired files are left out: a mirror whose copies are taken
-// away repairs them in every run, which would hide that the source has nothing new.
+// tally counts the last run's arrivals. Repaired files are excluded: if a mirror's copies keep being removed, every run
+// repairs them, which would hide that the source has nothing new.
 func (s *State) tally() tally {
 	run := s.Last()
 	if run == nil || run.DryRun {
@@ -62,7 +62,7 @@ func (s *State) tally() tally {
 	return tally{run.Number, max(copied, run.Counts.Arrived) + run.RenamedFolders}
 }
 
-// noteArrivals notices that the counts of the last run have grown.
+// noteArrivals updates LastArrival if the last run's arrival count increased.
 func (m *machine) noteArrivals() {
 	counted := m.tally()
 	if counted.arrivals == 0 || (counted.run == m.counted.run && counted.arrivals <= m.counted.arrivals) {
@@ -78,14 +78,13 @@ func (m *machine) noteArrivals() {
 	if wasSilent {
 		m.persist()
 	} else if m.activity != nil {
-		// The next checkpoint must record the arrival. Otherwise a new owner would see only the old time
-		// during a long batch, and would report a silence.
+		// The next checkpoint must record the arrival. Otherwise, during a long batch, a new owner would see only the
+		// old time and report a missed deadline.
 		m.activity.dirty = true
 	}
 }
 
-// expect adapts the expectation to new settings. If the sync is still silent under them, the silence is not
-// reported a second time.
+// expect updates the expectation for new settings. If the sync is still past its deadline, that is not reported again.
 func (m *machine) expect() {
 	switch e := &m.Expectation; {
 	case m.Spec.ExpectEvery == 0:
@@ -97,8 +96,8 @@ func (m *machine) expect() {
 	}
 }
 
-// unpause ends a pause. No file could arrive during the pause, so the wait for the next file begins again,
-// unless a silence has already been reported.
+// unpause unpauses the sync. No file could arrive during the pause, so the wait for the next file restarts, unless a
+// missed deadline was already reported.
 func (m *machine) unpause() {
 	if m.Paused && m.Spec.ExpectEvery != 0 && !m.Expectation.Reported {
 		m.Expectation.Since = m.Now.UTC()
@@ -107,8 +106,8 @@ func (m *machine) unpause() {
 	m.AllowedRun = 0
 }
 
-// silenceDue returns when this node has to report a silence, zero for never. The node of a command does so
-// only during a run, so that a command which only reads calls no webhook.
+// silenceDue returns the time at which this node must report a missed deadline, or zero for never. An on-demand node
+// reports it only during a run, so that a read-only command does not call a webhook.
 func (s *Sync) silenceDue() time.Time {
 	bystander := s.OnDemand && s.wanted() != runActivity
 	deferred := s.deferredSilence.Equal(s.SilentFrom()) && s.defersSilenceEvent()
@@ -118,18 +117,18 @@ func (s *Sync) silenceDue() time.Time {
 	return s.SilentFrom()
 }
 
-// defersSilenceEvent reports whether an inbox may have copies that its counts do not show yet. The recipient of
-// an event could clear them.
+// defersSilenceEvent reports whether an inbox may have copies that are not counted yet, which an event's recipient
+// could clear.
 func (s *Sync) defersSilenceEvent() bool { return s.Spec.AwaitsEvents() && len(s.Work.Open) > 0 }
 
-// checkSilence reports a silence that is due. It needs no activity, because a run may be stuck.
+// checkSilence reports a missed deadline when it is due. It does not use an activity, because a run may be stuck.
 func (m *machine) checkSilence() {
 	if !m.reached(m.silenceDue()) {
 		return
 	}
 	m.reportingSilence = true
-	// The ids of the tasks are derived from the record. It is written first, so that the next owner derives
-	// the same ids and creates no duplicates.
+	// Task ids are derived from the record. Write it first, so that the next owner derives the same ids and creates no
+	// duplicates.
 	m.persist()
 	report := ReportSilence{From: m.SilentFrom()}
 	if !m.deferredSilence.Equal(report.From) {
@@ -137,8 +136,8 @@ func (m *machine) checkSilence() {
 		report.Notifications = m.notifications(notice, m.Now.UTC(), m.silenceID)
 	}
 	m.deferredSilence = time.Time{}
-	// The recipient of an inbox may clear the destination after any event, even one about a silence. That
-	// event is therefore omitted or delayed while the destination may have files that no event has named.
+	// An inbox's recipient may clear the destination after any event, even one about a missed deadline. Omit or delay
+	// that event while the destination may contain files that no event has listed.
 	awaited := m.Spec.AwaitsEvents()
 	unannounced := awaited && m.mayHaveUnannouncedFiles() && m.Last().Counts.Arrived > 0
 	switch {
@@ -169,7 +168,7 @@ func (s *State) silenceEvent() task.State {
 		"status":      statusSilent,
 		"reason":      s.SilenceReason(),
 		"destination": s.Spec.Template.Destination.Redacted(),
-		"files":       []arrival{}, // for the script of an inbox, which may not check the type
+		"files":       []arrival{}, // for inbox scripts that do not check the event type
 		"attention":   map[string]any{"code": errcode.SyncSilent, "message": s.SilenceReason()},
 	}
 	if !s.LastArrival.IsZero() {
@@ -185,8 +184,8 @@ func (m *machine) onSilenceReported(ev SilenceReported) {
 		return
 	}
 	m.openEvents(EventSeries{First: ev.Event, Part: 1})
-	// A file may have arrived while the report was being made. A new wait has then begun, and its silence must
-	// be reported separately.
+	// A file may have arrived while the report was being created. That starts a new deadline, which must be reported
+	// separately if it is missed.
 	sameWait := m.Expectation.Since.Add(m.Spec.ExpectEvery).Equal(ev.From)
 	m.Expectation.Reported = sameWait && m.deferredSilence.IsZero()
 	m.persist()

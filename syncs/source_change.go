@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// changeTo returns the change with which the index gets the ends of a spec, and their users.
+// changeTo returns the source change that adapts the index to spec's source and destination and the given users.
 func (s *State) changeTo(spec *plan.Spec, users plan.Users) *plan.SourceChange {
 	var next plan.SourceChange
 	if s.SourceChange != nil {
@@ -33,13 +33,15 @@ func (s *State) changeTo(spec *plan.Spec, users plan.Users) *plan.SourceChange {
 	return &next
 }
 
-// Handover returns the change with which the sync of a spec takes over from this one. The spec has the present disks.
+// Handover returns the source change for a sync with the given spec to take over from s. spec must contain the current
+// disks.
 func (s *State) Handover(spec *plan.Spec) *plan.SourceChange {
 	next := s.changeTo(spec, plan.Users{})
 	next.Predecessor = s.Spec.Name
 	next.Created = s.Created
 	next.Index = s.Index
-	// Only one index is handed over. With that of another backup disk, old files would be kept without a warning.
+	// Only one index is handed over. If it belongs to a different backup disk, old files would be kept without a
+	// warning.
 	found := spec.Template.Disks().Destination
 	if spec.Delete == plan.DeleteOwn && found.Differs(request.Disk{MountPoint: found.MountPoint, UUID: s.IndexDisk}) {
 		next.DestinationMoved = true

@@ -6,33 +6,36 @@ import (
 	"godwit/syncs/plan"
 )
 
-// A sync is stalled if its unfinished work has made no progress since a failure or an interruption; see [DecideTakeover].
+// A sync is stalled if it is unfinished and has made no progress since a failure or an interruption; see
+// [DecideTakeover].
 
-// steadyTime is how long a run must advance to be no longer stalled, and how long it must stand still after a failure to
-// be stalled. A single step proves nothing: an attempt reads small files before it finds its destination away, and a
-// resumed run learns what its batches had copied before the crash.
+// steadyTime is how long a run must make progress to stop being stalled, and how long it must make none after a failure
+// to become stalled. A single advance is not enough: an attempt reads small files before it finds the destination
+// unreachable, and a resumed run is notified of what its batches copied before the crash.
 const steadyTime = 2 * time.Second
 
-// headway follows how far an activity has come.
+// headway tracks an activity's progress for stall detection.
 type headway struct {
-	// furthest is the largest sum of finished files and copied bytes.
+	// furthest is the highest sum of finished files and copied bytes so far.
 	furthest int64
-	// first and last are when that sum has grown; zero if it has not since the last stall.
+	// first and last are the first and last times that furthest increased. They are zero if it has not increased since
+	// the last stall.
 	first, last time.Time
 }
 
-// noteHeadway updates [State.Stalled] with the counts of the active run.
+// noteHeadway updates [State.Stalled] from the active run's counts.
 func (m *machine) noteHeadway(run *Run) {
 	h := &m.activity.headway
 	done := &run.Counts.Done
 	files := run.Counts.Changes() - done[plan.Failed].Files
 	position := files + done[plan.New].Bytes + done[plan.Changed].Bytes + done[plan.Repaired].Bytes + run.InFlight
-	// Comparing a large tree is healthy work, except in an outage, in which each attempt compares the same files again.
+	// Comparing a large tree counts as progress, except during an outage, when each attempt compares the same files
+	// again.
 	if m.Outage.Since.IsZero() {
 		position += done[plan.Unchanged].Files + done[plan.Adopted].Files
 	}
 	switch {
-	case m.Work.Ending != "": // the caller who has canceled a stalled run is waiting for its end
+	case m.Work.Ending != "": // whoever canceled a stalled run is waiting for it to stop
 	case position > h.furthest:
 		h.furthest = position
 		h.first = earliest(h.first, m.Now)
@@ -44,7 +47,7 @@ func (m *machine) noteHeadway(run *Run) {
 	}
 }
 
-// isFailing reports whether the listing or a file waits for another attempt.
+// isFailing reports whether the listing or a file is waiting for a retry.
 func (a *activity) isFailing() bool {
 	failing := a.planning.reason != ""
 	for _, p := range a.dispatcher.window {
@@ -53,9 +56,11 @@ func (a *activity) isFailing() bool {
 	return failing
 }
 
-// checkStall updates [State.Stalled] after any event. Resuming a sync clears both of the causes here, but is no progress.
+// checkStall updates [State.Stalled] after any event. Resuming a sync clears both causes checked here, but does not
+// count as progress.
 func (m *machine) checkStall() {
-	// A run is shown as running until its end is announced. The caller who has canceled it would be refused meanwhile.
+	// A run is shown as running until its result is announced. Stay stalled until then, or the caller who canceled it
+	// would be rejected.
 	unfinished := m.Active() != nil || m.Queued || m.Work.Announce
 	m.Stalled = unfinished && (m.Stalled || m.Interrupted || m.Outage.Err != nil)
 }

@@ -11,59 +11,57 @@ import (
 // Status is the status of a run.
 type Status string
 
-// The statuses. A run has ended unless it is running or paused. Events, logs and metrics show the
-// values, which equal the names in the API.
+// Run statuses. A run is finished unless it is running or paused. The values match the names in the API, and appear in
+// events, logs and metrics.
 const (
 	StatusRunning Status = "RUNNING"
-	// StatusPaused: the run waits for a user to resume it.
+	// StatusPaused indicates that the run is waiting for a user to resume it.
 	StatusPaused Status = "PAUSED"
-	// StatusSucceeded means that the destination has everything that was selected. For a dry run,
-	// it means that the plan is complete and has no failed entry.
+	// StatusSucceeded indicates that the destination has all selected files. For a dry run, it indicates that the plan
+	// is complete and has no failed entries.
 	StatusSucceeded Status = "COMPLETED"
-	// StatusHeld: everything was copied, and the deletions wait for approval.
+	// StatusHeld indicates that all files were copied and the deletions are awaiting approval.
 	StatusHeld Status = "NEEDS_APPROVAL"
-	// StatusIncomplete: some files have failed, some folders could not be listed, or the run lacks what
-	// was asked for, as Run.Reason says.
+	// StatusIncomplete indicates that some files failed, some folders could not be listed, or the run fell short of the
+	// request as described by Run.Reason.
 	StatusIncomplete Status = "INCOMPLETE"
-	// StatusFailed: the run has stopped as a whole, with Run.Err.
+	// StatusFailed indicates that the whole run stopped with the error in Run.Err.
 	StatusFailed   Status = "FAILED"
 	StatusCanceled Status = "CANCELED"
 )
 
-// Ended reports whether the run has ended.
+// Ended reports whether the status is final.
 func (s Status) Ended() bool { return s != StatusRunning && s != StatusPaused }
 
-// Limits of a State.
+// State limits.
 const (
-	// MaxFolderErrors is how many folder errors a run keeps.
+	// MaxFolderErrors is the maximum number of folder errors stored per run.
 	MaxFolderErrors = 20
-	// MaxRuns is the number of runs in [State.Runs].
+	// MaxRuns is the maximum length of [State.Runs].
 	MaxRuns = 10
 )
 
 // Run is the state of one run.
 type Run struct {
-	// Number counts the runs of a sync, from 1.
+	// Number is the run's sequence number within its sync, starting at 1.
 	Number int64 `record:"number"`
-	// DryRun: the run only plans. Its counts and its report show what a run would do.
+	// DryRun is true if the run only plans. Its counts and report show what a real run would do.
 	DryRun bool      `record:"dry_run"`
 	Status Status    `record:"status"`
 	Step   plan.Step `record:"step"`
 	Scope  `record:"scope"`
 	// Binding is nil unless the run is unfinished and bound to a preview.
 	Binding *plan.Binding `record:"binding"`
-	// StableAt is when the step StepStable begins; zero until the run waits for it.
+	// StableAt is the start time of StepStable, or zero until the run waits for that step.
 	StableAt time.Time `record:"stable_at"`
-	// Finished is zero until the run has ended.
+	// Finished is zero until the run finishes.
 	Started  time.Time `record:"started"`
 	Finished time.Time `record:"finished"`
 
-	// Cursor is how far planning has progressed. Planned means that planning has ended, so the
-	// totals are known.
+	// Cursor is the planner's position. Planned is true once planning is complete and the totals are known.
 	Cursor  plan.Cursor `record:"cursor"`
 	Planned bool        `record:"planned"`
-	// Counts covers all planned entries. InFlight is the number of bytes of pending entries that
-	// have been copied.
+	// Counts covers all planned entries. InFlight is the number of bytes copied so far for pending entries.
 	Counts   plan.Counts `record:"counts"`
 	InFlight int64       `record:"in_flight"`
 	// Current is the path of a file that is being copied, or "".
@@ -71,125 +69,124 @@ type Run struct {
 	// FolderErrors are the first folders that could not be listed; FolderErrorCount counts all of them.
 	FolderErrors     []plan.FolderError `record:"gaps"`
 	FolderErrorCount int64              `record:"gap_count"`
-	// IndexLost: the plan has skipped pages of the index that were missing or damaged.
+	// IndexLost is true if planning skipped missing or corrupt index pages.
 	IndexLost bool `record:"index_lost"`
-	// DestinationMoved: the index was made with another server, user or disk at the destination.
+	// DestinationMoved is true if the index was built for a different destination server, user or disk.
 	DestinationMoved bool `record:"destination_moved"`
-	// RenamedFolders counts the whole folders that the run has renamed. Their files have no entries. Renaming
-	// has the paths of those that it is about to rename, with "" for the source itself.
+	// RenamedFolders counts the folders that the run renamed as a whole. Their files have no entries. Renaming lists
+	// the folders about to be renamed, with "" for the source itself.
 	RenamedFolders int64    `record:"renamed_folders"`
 	Renaming       []string `record:"renaming"`
 	// Commit is the revision that the run reads, if the source is a repository.
 	Commit string `record:"commit"`
-	// Mounts are the mount points that held the local folders of the sync, or were inside them, when
-	// this run or an earlier one last checked.
+	// Mounts are the mount points that contained the sync's local folders, or were inside them, when this run or an
+	// earlier run last checked.
 	Mounts []string `record:"mounts"`
-	// Disks are those to which the run belongs, as far as they have a UUID.
+	// Disks are the disks that the run is bound to. Only disks with a UUID are recorded.
 	Disks request.Disks `record:"disks,omitempty"`
 
-	// Reason says why the run waits or is paused, why its deletions were held or refused, or what it lacks.
+	// Reason explains why the run is waiting or paused, why its deletions were held or rejected, or why it is
+	// incomplete.
 	Reason string `record:"reason,text"`
-	// Err is the cause of the status StatusFailed, or of a pause that no user has requested.
+	// Err is the cause of StatusFailed, or of a pause that no user requested.
 	Err *errcode.Error `record:"error"`
-	// Table refers to the pages of the run. While the run is in progress, they hold the entries as
-	// they were when the current step began. Once it has ended, they hold its report, until the
-	// next run starts.
+	// Table refers to the run's pages. While the run is in progress, they hold the entries as of the start of the
+	// current step. After it finishes, they hold its report until the next run starts.
 	Table plan.Table `record:"table"`
-	// TaskID is the task that reports the end of the run; "" for none.
+	// TaskID is the id of the task that reports the run's result, or "".
 	TaskID string `record:"task"`
-	// Early is the zero value unless the run of a move needs several events.
+	// Early is zero unless a move's run needs several events.
 	Early EarlyEvents `record:",inline"`
 	// Earlier is the zero value unless the run was requested while another was unfinished.
 	Earlier EarlierRun `record:"earlier,omitempty"`
-	// RepeatedBy is the number of the run that has taken the place of this one after an [Outage] or an outdated
-	// listing, or 0.
+	// RepeatedBy is the number of the run that replaced this run after an [Outage] or a stale listing, or 0.
 	RepeatedBy int64 `record:"repeated_by"`
 
 	// ConfiguredBy is [State.ConfiguredBy] at the start of the run.
 	ConfiguredBy     string `record:"configured_by"`
 	ConfiguredByUser string `record:"configured_by_user"`
-	// Approved is when the caller ApprovedBy approved the deletions; zero if nobody has.
+	// Approved is the time at which ApprovedBy approved the deletions, or zero.
 	Approved       time.Time `record:"approved"`
 	ApprovedBy     string    `record:"approved_by"`
 	ApprovedByUser string    `record:"approved_by_user"`
-	// Acknowledged is when a user acknowledged the end of the run; zero if nobody has.
+	// Acknowledged is the time at which a user acknowledged the run's result, or zero.
 	Acknowledged time.Time `record:"acknowledged"`
 }
 
 // State is the state of a sync.
 type State struct {
-	// Spec has secrets.
+	// Spec holds the settings, including secrets.
 	Spec    plan.Spec
 	Created time.Time `record:"created"`
 	Updated time.Time `record:"updated"`
-	// ConfiguredBy is the caller who last changed the settings, "" if that is not known.
+	// ConfiguredBy is the caller who last changed the settings, or "" if unknown.
 	ConfiguredBy     string `record:"configured_by"`
 	ConfiguredByUser string `record:"configured_by_user"`
-	// Paused: no run starts or proceeds until the sync is resumed, except those up to the number AllowedRun, which a
-	// user has asked for during the pause.
+	// Paused prevents runs from starting or proceeding until the sync is resumed. Runs up to number AllowedRun are
+	// exempt, because a user requested them during the pause.
 	Paused     bool  `record:"paused"`
 	AllowedRun int64 `record:"allowed_run"`
-	// Runs are the last runs, newest first. Only the first may not have ended.
+	// Runs holds the most recent runs, newest first. Only the first can be unfinished.
 	Runs []Run `record:"runs"`
-	// Past is the history before the last run, newest first. It is replaced and never modified.
+	// Past is the history before the last run, newest first. The slice is replaced, never modified.
 	Past []PastRun `record:"past"`
-	// Index has the files that previous runs have left in sync.
+	// Index records the files that previous runs left in sync.
 	Index plan.Table `record:"index"`
-	// IndexDisk is the UUID of the disk that Index describes, or "". OtherIndexes are for the disks that have been at
-	// the destination before, the last one first. The slice is replaced and never modified.
+	// IndexDisk is the UUID of the disk that Index describes, or "". OtherIndexes holds the indexes of earlier
+	// destination disks, most recent first. The slice is replaced, never modified.
 	IndexDisk    string      `record:"index_disk"`
 	OtherIndexes []DiskIndex `record:"other_indexes"`
-	// LastSuccess is the end of the last successful run, not counting dry runs.
+	// LastSuccess is the finish time of the last successful run, not counting dry runs.
 	LastSuccess time.Time `record:"last_success"`
-	// LastArrival is when a run last delivered a new or changed file; zero if that is not known.
+	// LastArrival is the time at which a run last delivered a new or changed file, or zero if unknown.
 	LastArrival time.Time       `record:"last_arrival"`
 	Expectation Expectation     `record:",inline"`
 	Outage      Outage          `record:",inline"`
 	Submission  plan.Submission `record:"order,omitempty"`
-	// Inherited has the concerns of the runs before the last. They count until a whole run has replaced them.
+	// Inherited holds the concerns of the runs before the last. They apply until a full run supersedes them.
 	Inherited    Concerns     `record:",inline"`
 	Acknowledged Acknowledged `record:",inline"`
-	// ListedFrom is the number of the first run whose list of paths had all of the present list; 0 if that is not known.
+	// ListedFrom is the number of the first run whose path list included all paths in the current list, or 0 if
+	// unknown.
 	ListedFrom int64 `record:"listed_from"`
-	// NextRun is when the schedule starts the next run; zero without a schedule.
+	// NextRun is the time of the next scheduled run, or zero if there is no schedule.
 	NextRun time.Time `record:"next_run"`
-	// Queued means that a run starts as soon as it can. Dropped counts the scheduled runs that were
-	// omitted because a run was already queued.
+	// Queued is true if a run will start as soon as possible. Dropped counts the scheduled runs that were skipped
+	// because a run was already queued.
 	Queued  bool  `record:"queued"`
 	Dropped int64 `record:"dropped"`
 	// QueuedRun is the number of the queued run.
 	QueuedRun int64 `record:"queued_run"`
 	// QueuedScope covers all requests that share the queued run.
 	QueuedScope Scope `record:"queued_scope"`
-	// QueuedDisks are the Disks of the queued run.
+	// QueuedDisks is the queued run's Disks.
 	QueuedDisks request.Disks `record:"queued_disks,omitempty"`
-	// QueuedBinding is the Binding of the queued run.
+	// QueuedBinding is the queued run's Binding.
 	QueuedBinding *plan.Binding `record:"queued_binding"`
-	// Apart means that a run has checked that the source and the destination of a move are not two names for
-	// one folder.
+	// Apart is true once a run has verified that a move's source and destination are not aliases of the same folder.
 	Apart bool `record:"apart"`
-	// OpenEvents are the events of a move or a feed that are not known to have ended, oldest first.
+	// OpenEvents lists the events of a move or feed whose delivery is not known to be finished, oldest first.
 	OpenEvents []EventSeries
-	// Interrupted: the process of a command has ended, and its runs wait until a user resumes them.
+	// Interrupted is true if the command's process exited. Runs then wait until a user resumes them.
 	Interrupted bool `record:"interrupted"`
-	// Stalled: the unfinished work has made no progress since a failure or an interruption.
+	// Stalled is true if the sync is unfinished and has made no progress since a failure or an interruption.
 	Stalled bool `record:"stalled"`
-	// SourceChange is nil unless the index was made with another source.
+	// SourceChange is nil unless the index was built for a different source.
 	SourceChange *plan.SourceChange `record:"source_change"`
-	// Users are those with which the index was made.
+	// Users identifies the users that the index was built with.
 	Users plan.Users `record:",inline"`
-	// EventSalt is part of the ids of tasks. It changes before the first event of each run, and with each
-	// import: after a restore or a failover the numbers of runs repeat, and a run may end again with other files.
+	// EventSalt is mixed into task ids. It changes before each run's first event and on each import, because run
+	// numbers repeat after a restore or failover, and a run may finish a second time with different files.
 	EventSalt string `record:"restore_id"`
-	// Preview is the last dry run that was requested; nil for none.
+	// Preview is the most recently requested dry run, or nil.
 	Preview *Preview
-	// Draft means that the sync was never created: the state only holds a preview, for a while.
+	// Draft is true if the sync was never created and the state only holds a preview temporarily.
 	Draft bool
-	// Node is the node that has the sync.
+	// Node is the node that owns the sync.
 	Node string
 }
 
-// Last returns the newest run, nil if there is none.
+// Last returns the newest run, or nil if there is none.
 func (s *State) Last() *Run {
 	if len(s.Runs) == 0 {
 		return nil
@@ -197,7 +194,7 @@ func (s *State) Last() *Run {
 	return &s.Runs[0]
 }
 
-// Active returns the run that has not ended, nil if there is none.
+// Active returns the unfinished run, or nil if there is none.
 func (s *State) Active() *Run {
 	if r := s.Last(); r != nil && !r.Status.Ended() {
 		return r
@@ -205,7 +202,7 @@ func (s *State) Active() *Run {
 	return nil
 }
 
-// newest returns the highest number of a run that has started, 0 if there is none.
+// newest returns the highest number of any started run, or 0 if there is none.
 func (s *State) newest() int64 {
 	if all := s.History(); len(all) > 0 {
 		return all[0].Number
@@ -221,16 +218,16 @@ func (s *State) Queue() {
 	}
 }
 
-// Requeue replaces the queued run with one of another number, so that those who wait for the queued
-// run do not get the result of settings that they have not asked for.
+// Requeue gives the queued run a new number, so that callers waiting for it do not get a result for settings that they
+// did not request.
 func (s *State) Requeue() {
 	if s.Queued {
 		s.QueuedRun = max(s.QueuedRun, s.newest()) + 1
 	}
 }
 
-// Current returns the run that gives the sync its status: the active run, or else the queued run, or
-// else the last one. It returns nil if there is none.
+// Current returns the run that determines the sync's status: the active run, or else the queued run, or else the last
+// run. It returns nil if there is none.
 func (s *State) Current() *Run {
 	switch {
 	case s.Draft:
@@ -241,7 +238,7 @@ func (s *State) Current() *Run {
 	return s.Last()
 }
 
-// Requested returns the run that was requested last, nil if there is none.
+// Requested returns the most recently requested run, or nil if there is none.
 func (s *State) Requested() *Run {
 	if run := s.Previewed(); run != nil {
 		return run
@@ -252,9 +249,9 @@ func (s *State) Requested() *Run {
 	return s.Last()
 }
 
-// Numbered returns the run with a number. A run that was dropped before its start is canceled. For 0,
-// Numbered returns [State.Requested], and for a run that is too old to be kept, [State.Current]. For a run that was
-// repeated, it returns the successor, so that whoever follows the run sees only the real end.
+// Numbered returns the run with the given number. A run that was dropped before it started is reported as canceled.
+// Numbered returns [State.Requested] for 0, and [State.Current] for a run that is too old to be retained. For a run
+// that was repeated, it returns the successor, so that watchers see only the final result.
 func (s *State) Numbered(number int64) *Run {
 	for _, run := range s.History() {
 		if run.Number == number && run.RepeatedBy != 0 {
@@ -268,9 +265,9 @@ func (s *State) Numbered(number int64) *Run {
 	switch {
 	case number == 0:
 		return s.Requested()
-	case tooOld && s.Runs[MaxRuns-1].RepeatedBy != 0: // the repetitions may have ended before the current run
+	case tooOld && s.Runs[MaxRuns-1].RepeatedBy != 0: // the repeats may have finished before the current run
 		return s.Numbered(s.Runs[MaxRuns-1].RepeatedBy)
-	case tooOld: // the follower of a run that was often repeated must not take a preview for its end
+	case tooOld: // a watcher of an often repeated run must not get a preview as its result
 		return s.Current()
 	case s.Queued && number == s.QueuedRun:
 		return s.queued()
@@ -278,7 +275,7 @@ func (s *State) Numbered(number int64) *Run {
 	return &Run{Number: number, Status: StatusCanceled, Reason: ReasonDropped}
 }
 
-// ReasonDropped is the reason of a run that was dropped before its start.
+// ReasonDropped is the Reason of a run that was dropped before it started.
 const ReasonDropped = "the run was canceled or replaced"
 
 // queued describes the queued run.
@@ -291,12 +288,13 @@ func (s *State) queued() *Run {
 	return run
 }
 
-// isPaused reports whether a pause holds back the run with a number.
+// isPaused reports whether the run with the given number is blocked by a pause.
 func (s *State) isPaused(run int64) bool {
 	return s.Paused && (s.AllowedRun == 0 || run > s.AllowedRun)
 }
 
-// ShowPause gives an unfinished run the status StatusPaused if it waits for a user, and a reason in an outage.
+// ShowPause updates an unfinished run for display. It sets StatusPaused if the run is waiting for a user, and sets the
+// Reason during an outage.
 func (s *State) ShowPause(run *Run) {
 	switch {
 	case s.isPaused(run.Number):

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// runSubmission returns the order that limits the active run. Each run of a schedule is a new order, and an approval
-// covers exactly the deletions of its report.
+// runSubmission returns the submission that restricts the active run. Scheduled runs are unrestricted because each
+// counts as a new submission, and so are approved runs, because an approval covers exactly the deletions in the report.
 func (m *machine) runSubmission() plan.Submission {
 	scheduled := !m.OnDemand && (m.Spec.Every != 0 || m.Spec.Cron != "")
 	if scheduled || m.Work.Approved || m.Last().DryRun {
@@ -17,7 +17,7 @@ func (m *machine) runSubmission() plan.Submission {
 	return m.Submission
 }
 
-// setSubmission changes the order, also for the work that the active run has yet to begin.
+// setSubmission replaces the submission, including for the operations that the active run has not started yet.
 func (m *machine) setSubmission(order plan.Submission) {
 	m.Submission = order
 	if a := m.activity; a != nil && a.kind == runActivity {
@@ -27,21 +27,21 @@ func (m *machine) setSubmission(order plan.Submission) {
 	}
 }
 
-// renewSubmission is called when a user has requested a run, before that run starts.
+// renewSubmission starts a new submission. It is called when a user requests a run, before the run starts.
 func (m *machine) renewSubmission() {
 	order := plan.Submission{FirstRun: m.newest() + 1}
 	order.Time = m.Now.UTC()
 	m.setSubmission(order)
 }
 
-// limitRun records the wait that the settings of the active run may have gained.
+// limitRun stores spec's submission if spec was newly marked as delayed during the active run.
 func (m *machine) limitRun(spec *plan.Spec) {
 	if m.activity.kind == runActivity && spec != m.activity.spec {
 		m.setSubmission(spec.Submission)
 	}
 }
 
-// noteStop records that the work continues later, under the same order.
+// noteStop marks the submission as delayed and resumed, because the sync will continue later.
 func (m *machine) noteStop() {
 	order := m.Submission
 	order.Delayed = true
@@ -53,7 +53,7 @@ func (m *machine) noteStop() {
 	m.setSubmission(order)
 }
 
-// unrecordedSubmitTime estimates the time of an order that an earlier version has not recorded.
+// unrecordedSubmitTime estimates the submission time for a record from an earlier version, which did not store it.
 func (m *machine) unrecordedSubmitTime() time.Time {
 	at := earliest(m.Updated, m.Outage.Since)
 	for _, run := range m.History() {
@@ -65,7 +65,7 @@ func (m *machine) unrecordedSubmitTime() time.Time {
 	return at
 }
 
-// noteInterruption is called before a request that may resume work without repeating its command.
+// noteInterruption is called before a request that may resume a sync without repeating its command.
 func (m *machine) noteInterruption() {
 	if m.waits() && (m.Active() != nil || m.Queued) {
 		m.noteStop()
@@ -78,14 +78,16 @@ func (s *State) hasWholeRunLeft() bool {
 	return (s.Queued && !s.QueuedScope.Partial) || (active != nil && !active.Partial)
 }
 
-// updateSubmission records what a run has seen to be in sync. The cause of its end may be nil.
+// updateSubmission records which files a finished run found to be in sync. cause is the error that ended the run, or
+// nil.
 func (m *machine) updateSubmission(run *Run, cause *errcode.Error) {
 	switch o := &m.Submission; {
 	case run.Number < o.FirstRun || o.Time.IsZero():
 	case cause != nil && cause.Code == errcode.DestUnmounted:
-		// Copies that were written just before the disk left may be lost. Nobody has taken those away.
+		// Copies written just before the disk was unmounted may be lost. Do not treat them as removed by another
+		// program.
 		o.FirstRun = run.Number + 1
 	case run.Planned && !run.Partial && !run.DryRun:
-		o.FirstRun = 1 // the entry of an unchanged file keeps the number of an old run
+		o.FirstRun = 1 // an unchanged file's entry keeps an old run number
 	}
 }

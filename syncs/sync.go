@@ -12,81 +12,83 @@ import (
 	"godwit/transfer/request"
 )
 
-// Sync is a sync as its owner sees it. [Apply] changes it. State, Work and Sealed are recorded, and
-// may be written after any event. The state of a sync that does not exist is the zero value.
+// Sync is the owner's in-memory state of a sync, updated by [Apply]. State, Work and Sealed are persisted, and may be
+// written after any event. A sync that does not exist has a zero State.
 type Sync struct {
 	State
 	Work   Work
 	Sealed Sealed
 
-	// Name is the name of the sync, even if it does not exist.
+	// Name is the sync's name. It is set even if the sync does not exist.
 	Name string
-	// OnDemand means that the node runs for one command. It starts no scheduled runs, and the runs
-	// of an earlier process wait until a user resumes them.
+	// OnDemand is true if the node runs for a single command. Such a node starts no scheduled runs, and runs from an
+	// earlier process wait until a user resumes them.
 	OnDemand bool
 
-	// activity is the work in progress, or nil.
+	// activity is the operation in progress, or nil.
 	activity *activity
-	// batchesPaused means that the run waits for a user, and its batches have been paused.
+	// batchesPaused is true if the run is waiting for a user and its batches are paused.
 	batchesPaused bool
-	// nextAttempt is when the active run continues in an [Outage], or zero. The next owner tries at once.
+	// nextAttempt is the time of the active run's next retry during an [Outage], or zero. A new owner retries
+	// immediately.
 	nextAttempt time.Time
-	// idleRun is the number of a run that has found nothing to do; see [machine.foundNothing].
+	// idleRun is the number of a run that found nothing to do; see [machine.foundNothing].
 	idleRun int64
 	// plans counts the StartPlan effects.
 	plans int64
 	// alarm is the time of the last Wake effect, until its Tick arrives.
 	alarm time.Time
-	// counted has the arrivals that LastArrival covers.
+	// counted holds the arrivals already reflected in LastArrival.
 	counted tally
-	// reportingSilence means that a ReportSilence has no answer yet.
+	// reportingSilence is true while a ReportSilence is in flight.
 	reportingSilence bool
-	// silenceHoldsRun means that the pending ReportSilence may create an event of an inbox. The run stops
-	// until the report is answered, and then waits for that event like for any other.
+	// silenceHoldsRun is true if the pending ReportSilence may create an inbox event. The run stops until the report
+	// completes, and then waits for that event like any other.
 	silenceHoldsRun bool
-	// deferredSilence is the start of a silence whose notifications exist, and whose event waits for the batches.
+	// deferredSilence is a missed deadline whose notifications were created but whose event is waiting for the batches
+	// to finish.
 	deferredSilence time.Time
 }
 
-// Work is what the next owner of a sync needs to continue. Users do not see it.
+// Work is the internal state that a sync's next owner needs to continue. It is not visible to users.
 type Work struct {
-	// Open has the batches whose results are not in Done yet, in the order of their pages. A batch
-	// is recorded here before it is created.
+	// Open lists the batches whose results are not in Done yet, in page order. A batch is recorded here before it is
+	// created.
 	Open []OpenBatch `record:"open"`
-	// EndedBatches has the ids of batches that have ended and must be deleted.
+	// EndedBatches lists the ids of finished batches that must be deleted.
 	EndedBatches []string `record:"spent"`
-	// Done has the leading pages of the run that the current step has finished.
+	// Done holds the run's leading pages that the current step has finished.
 	Done plan.Table `record:"done"`
-	// Source is the source at the revision that the run has pinned; "" if it has no revisions.
+	// Source is the source at the run's pinned revision, or "" if it has no revisions.
 	Source string `record:"source"`
-	// Ending is the status with which the run ends when its batches have stopped; "" if it proceeds.
+	// Ending is the status that the run gets once its batches stop, or "" if the run is not being aborted.
 	Ending Status `record:"ending"`
-	// Announce means that the tasks that report the last run may still have to be created.
+	// Announce is true if the tasks that report the last run may still have to be created.
 	Announce bool `record:"announce"`
-	// Approved means that a user has approved the deletions of the active run.
+	// Approved is true if a user approved the active run's deletions.
 	Approved bool `record:"approved"`
-	// QueuedDryRun means that the queued run is a dry run.
+	// QueuedDryRun is true if the queued run is a dry run.
 	QueuedDryRun bool `record:"queued_dry_run"`
-	// Followed means that the queued run was requested while the last run was unfinished. The report of the
-	// queued run then includes what the last run has done.
+	// Followed is true if the queued run was requested while the last run was unfinished. The queued run's report then
+	// includes the last run's results.
 	Followed bool `record:"followed"`
-	// Outdated means that the last run has waited for a user, so its listing may be old. That run does not
-	// count as a success, and in a mirror the queued run creates the tasks for both.
+	// Outdated is true if the last run waited for a user, so its listing may be stale. That run does not count as a
+	// success, and in a mirror the queued run creates the tasks for both.
 	Outdated bool `record:"outdated"`
-	// Removing means that the sync is being deleted.
+	// Removing is true while the sync is being deleted.
 	Removing bool `record:"removing"`
 }
 
 // OpenBatch is a batch of the current step.
 type OpenBatch struct {
 	ID string `record:"id"`
-	// Page is the position of the batch's page in the table of the run.
+	// Page is the index of the batch's page in the run's table.
 	Page int64 `record:"page"`
-	// Result is nil until the batch has ended.
+	// Result is nil until the batch finishes.
 	Result *plan.PageRef `record:"result"`
 }
 
-// batchIDs returns the batches that may exist.
+// batchIDs returns the ids of all batches that may exist.
 func (w *Work) batchIDs() []string {
 	ids := slices.Clone(w.EndedBatches)
 	for _, b := range w.Open {
@@ -97,10 +99,10 @@ func (w *Work) batchIDs() []string {
 	return ids
 }
 
-// Sealed has the encrypted settings of a sync and of its preview. This package only keeps them.
+// Sealed holds the encrypted settings of a sync and its preview. They are opaque to this package.
 type Sealed struct{ Sync, Preview []byte }
 
-// Version identifies the settings of the sync.
+// Version returns a hash that identifies the sync's settings.
 func (s Sealed) Version() []byte {
 	sum := sha256.Sum256(s.Sync)
 	return sum[:]
@@ -119,7 +121,7 @@ func NotFound(name string) *errcode.Error {
 	}
 }
 
-// Shown returns the state that users see. A run is shown as ended only when its tasks exist.
+// Shown returns the state as displayed to users. A run is shown as finished only after its tasks are created.
 func (s *Sync) Shown() *State {
 	shown := s.State
 	shown.Runs = slices.Clone(s.Runs)
@@ -143,8 +145,8 @@ func (s *Sync) Shown() *State {
 
 const reasonRemoving = "the sync is being removed"
 
-// BeingRemoved reports whether a state from [Sync.Shown] belongs to a sync that has run, and whose
-// removal is recorded.
+// BeingRemoved reports whether a state returned by [Sync.Shown] belongs to a sync that has run at least once and is
+// marked for removal.
 func (s *State) BeingRemoved() bool { return s.Last() != nil && s.Last().Reason == reasonRemoving }
 
 // Idle reports whether the sync has nothing to do before the next request, or before until if that
@@ -154,7 +156,7 @@ func (s *Sync) Idle() (idle bool, until time.Time) {
 	return idle, cmp.Or(s.Expires(), earliest(s.scheduled(), s.silenceDue()))
 }
 
-// waits reports whether the active run, or else the next one, waits for a user.
+// waits reports whether the active run, or else the next run, is waiting for a user.
 func (s *Sync) waits() bool {
 	next := s.AllowedRun + 1
 	if active := s.Active(); active != nil {
@@ -165,7 +167,7 @@ func (s *Sync) waits() bool {
 	return s.isPaused(next) || s.Interrupted
 }
 
-// scheduled returns when the schedule starts the next run, zero for never.
+// scheduled returns the time of the next scheduled run, or zero for never.
 func (s *Sync) scheduled() time.Time {
 	if s.OnDemand || s.Paused || s.Work.Removing {
 		return time.Time{}

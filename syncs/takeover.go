@@ -8,13 +8,13 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Takeover says how a new sync comes to be the only one that deletes at its destination. The zero
-// value means that it can be created as it is.
+// Takeover describes what must happen for a new sync to be the only one that deletes files at its destination. The zero
+// value means that the sync can be created as is.
 type Takeover struct {
-	// Change is set if the sync takes over the index of another one.
+	// Change is set if the sync takes over another sync's index.
 	Change *plan.SourceChange
-	// Busy is the name of a sync that must become idle before the decision is made again, or "".
-	// Cancel means that its run must be canceled for that.
+	// Busy is the name of a sync that must become idle before the decision is retried, or "". Cancel is true if that
+	// sync's run must be canceled first.
 	Busy   string
 	Cancel bool
 }
@@ -22,9 +22,9 @@ type Takeover struct {
 // MayHaveRivals reports whether [DecideTakeover] depends on the other syncs.
 func MayHaveRivals(s *plan.Spec, replace bool) bool { return s.Delete != "" && (replace || !s.DryRun) }
 
-// DecideTakeover decides about a request to create a sync, given all syncs of its namespace. It
-// refuses a sync that would delete in the same place as another one, unless it can take over from that
-// one. A dry run is never refused, and leaves the other sync as it is. See [Sync] for onDemand.
+// DecideTakeover decides whether a sync can be created, given all syncs in its namespace. It rejects a sync that would
+// delete files in the same location as another sync, unless it can take over from that sync. A dry run is never
+// rejected and does not affect the other sync. See [Sync] for onDemand.
 func DecideTakeover(spec *plan.Spec, replace bool, all []*State, onDemand bool) (Takeover, *errcode.Error) {
 	own, rivals := rivalsOf(spec, all)
 	if !MayHaveRivals(spec, replace) || len(rivals) == 0 {
@@ -34,11 +34,11 @@ func DecideTakeover(spec *plan.Spec, replace bool, all []*State, onDemand bool) 
 	fresh := own == nil || (len(own.Index) == 0 && own.Active() == nil)
 	succeeds := replace && fresh && len(rivals) == 1 && spec.IsSuccessorOf(&other.Spec)
 	busy := other.Active() != nil || other.Queued
-	// On a node that runs for commands, the other sync is paused because its command was interrupted. The user
-	// has since typed the command with a new source, so the interrupted run may be canceled.
+	// On an on-demand node, the other sync is paused because its command was interrupted. The user has since run the
+	// command with a new source, so the interrupted run may be canceled.
 	abandoned := onDemand && (other.Interrupted || other.Paused)
-	// The new sync would replace all that a stalled run has yet to copy. If it were refused, an hourly job would
-	// deliver the first snapshot of an outage instead of the last.
+	// The new sync would replace everything that a stalled run has yet to copy. If it were rejected, an hourly job
+	// would deliver the first snapshot taken during an outage instead of the last.
 	abandoned = abandoned || (other.Stalled && !other.Paused)
 	switch {
 	case slices.ContainsFunc(rivals, func(r *State) bool { return r.SourceChange.BlocksRuns() }):
@@ -59,19 +59,18 @@ func DecideTakeover(spec *plan.Spec, replace bool, all []*State, onDemand bool) 
 	return Takeover{Busy: other.Spec.Name, Cancel: true}, nil
 }
 
-// StillBusy returns the refusal for a caller that gives up waiting.
+// StillBusy returns the error for a caller that gives up waiting.
 func (t Takeover) StillBusy() *errcode.Error {
 	return errRival(t.Busy, " and is still busy; try again")
 }
 
-// errRival returns the refusal because of another sync. The rest of the message may refer to its name
-// as %[1]s.
+// errRival returns the error for a conflict with another sync. rest may refer to that sync's name as %[1]s.
 func errRival(name, rest string) *errcode.Error {
 	return errcode.Errorf(errcode.State, "sync %[1]s also deletes files at this destination"+rest, namespace.Plain(name))
 }
 
-// rivalsOf returns the sync with the name of spec, or nil, and the other syncs that delete at its
-// destination. A sync from which the former is taking over does not count.
+// rivalsOf returns the existing sync with spec's name, or nil, and the other syncs that delete files at its
+// destination. The predecessor that own is taking over from is not a rival.
 func rivalsOf(spec *plan.Spec, all []*State) (own *State, rivals []*State) {
 	for _, other := range all {
 		switch o := &other.Spec; {

@@ -17,8 +17,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// deriveID returns an id in the namespace of the sync. The id follows from the sync and from parts, so
-// that the next owner creates no duplicate.
+// deriveID returns an id in the sync's namespace. The id is derived deterministically from the sync and parts, so that
+// the next owner creates no duplicate.
 func (s *State) deriveID(prefix string, parts ...any) string {
 	parts = append([]any{s.Spec.Name, s.Created.UnixNano()}, parts...)
 	sum := sha256.Sum256(fmt.Appendln(nil, parts...))
@@ -26,8 +26,8 @@ func (s *State) deriveID(prefix string, parts ...any) string {
 	return namespace.Qualify(namespace.Of(s.Spec.Name), prefix+"_"+strings.ToLower(hash))
 }
 
-// taskID returns the id of a task that reports the end of a run. A run that is held for approval ends
-// twice: once when it is held, and again after the approval.
+// taskID returns the id of a task that reports a run's result. A run that is held for approval finishes twice: once
+// when it is held, and again after the approval.
 func (s *State) taskID(run *Run, purpose string) string {
 	if s.EventSalt != "" {
 		purpose += " " + s.EventSalt
@@ -35,17 +35,17 @@ func (s *State) taskID(run *Run, purpose string) string {
 	return s.deriveID("sync", run.Number, run.Step, purpose)
 }
 
-// renewEventSalt gives the events of a run new ids, unless its first event may already exist. After the state
-// store is restored, a run with the same number may end again with other files. With the earlier id, its event
-// would be taken for a duplicate. The salt must be recorded before the events are created.
-// TestRunThatEndsAgainHasAnotherEvent shows this.
+// renewEventSalt gives a run's events new ids, unless its first event may already exist. After the state store is
+// restored, a run with the same number may finish again with different files, and with the old id its event would be
+// dropped as a duplicate. The salt must be persisted before the events are created. See
+// TestRunThatEndsAgainHasAnotherEvent.
 func (m *machine) renewEventSalt(run *Run) {
 	if run.Early.Parts == 0 && run.Early.Through == "" {
 		m.EventSalt = fmt.Sprintf("%x-%x", m.Now.UnixNano(), math.Float64bits(m.Random))
 	}
 }
 
-// Notices makes the notifications of an ended run.
+// Notices builds the notifications for a finished run.
 type Notices struct {
 	state  State
 	run    Run
@@ -54,7 +54,7 @@ type Notices struct {
 	warning *errcode.Error
 }
 
-// Tasks returns the notifications. The cause is the most frequent failure in the report of the run, or the zero value.
+// Tasks returns the notification tasks. cause is the most frequent failure in the run's report, or the zero value.
 func (n *Notices) Tasks(cause plan.Failure) []task.State {
 	if n == nil || n.run.RepeatedBy != 0 {
 		return nil
@@ -68,7 +68,7 @@ func (n *Notices) Tasks(cause plan.Failure) []task.State {
 	return n.state.notifications(notice, n.run.Finished, idOf)
 }
 
-// tasks returns what reports the end of a run. For a move, arrivals takes the place of the event.
+// tasks returns the tasks and notifications that report a run's result. For a move, arrivals replaces the event task.
 func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals *Announcement) {
 	total := run.Total()
 	counts := map[string]int64{"extra": run.Cursor.Findings.Extra, "verified": run.Counts.Verified}
@@ -117,15 +117,14 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 		}
 		t := *s.Spec.Task
 		t.Tag = name
-		id := cmp.Or(run.TaskID, s.taskID(run, "task")) // a run may have ended before an import
+		id := cmp.Or(run.TaskID, s.taskID(run, "task")) // the run may have finished before an import
 		event := task.State{ID: id, Spec: t}
 		if s.moves(run) {
 			data["destination"] = s.Spec.Template.Destination.Redacted()
 			arrivals = &Announcement{run: run.Number, early: run.Early, first: event, data: data}
-			// An earlier event names files and waits for a retry, and this run ends without files. An event
-			// that reports only its status could be delivered first. The recipient would then clear the
-			// destination, including the files that it has not been told about, so that event is omitted.
-			// TestNoEventWithoutFilesFollowsAnOpenEvent shows this.
+			// Suppose an earlier event lists files and is waiting for a retry, and this run finishes without files. A
+			// status-only event could be delivered first, and the recipient would then clear the destination, including
+			// files that it was never told about. Omit that event. See TestNoEventWithoutFilesFollowsAnOpenEvent.
 			arrivals.onlyWithFiles = run.Early.Through != "" || s.followsOpenEvent(run)
 		} else {
 			tasks = append(tasks, withData(event, data))
@@ -134,7 +133,7 @@ func (s *State) tasks(run *Run) (tasks []task.State, notices *Notices, arrivals 
 	return tasks, &Notices{state: *s, run: *run, notice: notice, warning: concerns.Warning}, arrivals
 }
 
-// explanation says in a sentence why an ended run has not succeeded, or what it has left undone.
+// explanation describes in one sentence why a finished run did not succeed, or what it left undone.
 func (r *Run) explanation(cause plan.Failure) string {
 	if r.Err != nil {
 		return r.Err.Text()
@@ -142,7 +141,7 @@ func (r *Run) explanation(cause plan.Failure) string {
 	var causes []string
 	if failed := r.Counts.Done[plan.Failed].Files; failed > 0 {
 		text := plan.CountedFiles(failed) + " failed"
-		if cause.Err != nil && len(r.FolderErrors) == 0 { // or else the cause may be the folder that is named below
+		if cause.Err != nil && len(r.FolderErrors) == 0 { // otherwise cause may be the folder error reported below
 			text += fmt.Sprintf("; %s: %s", cause.Path, cause.Err.Text())
 		}
 		causes = append(causes, text)
@@ -159,7 +158,7 @@ func (r *Run) explanation(cause plan.Failure) string {
 	return strings.Join(causes, "; ")
 }
 
-// notifications returns the tasks that send a notice about something that has happened at a time.
+// notifications returns the tasks that send a notice about something that happened at the given time.
 func (s *State) notifications(notice request.Notice, at time.Time, idOf func(purpose string) string) (tasks []task.State) {
 	for i, n := range s.Spec.Notifications {
 		template := n.Failure
@@ -180,7 +179,7 @@ func (s *State) notifications(notice request.Notice, at time.Time, idOf func(pur
 }
 
 func withData(event task.State, data map[string]any) task.State {
-	text, _ := json.Marshal(data) // of strings and numbers
+	text, _ := json.Marshal(data) // cannot fail for strings and numbers
 	event.Spec.Text = string(text)
 	return event
 }

@@ -6,76 +6,74 @@ import (
 	"godwit/syncs/plan"
 )
 
-// Effect is an output of Apply: an action that the caller must start, in order. Effects after a
-// Persist wait until the record is written, including those of later events, and are dropped if
-// another owner has written it.
+// Effect is an output of Apply: an action that the caller must start, in order. All effects after a Persist, including
+// those from later events, wait until the record is written. They are dropped if another owner wrote the record.
 type Effect interface{ effect() }
 
 // Effects on the record and the sync.
 type (
-	// Persist writes the Record of the latest state.
+	// Persist writes the current state's Record.
 	Persist struct{}
-	// Remove removes the record. Answered by Removed.
+	// Remove removes the record. The response is Removed.
 	Remove struct{}
-	// WakeAt requests a Tick at this time, and replaces an earlier request.
+	// WakeAt schedules a Tick for the given time, replacing any earlier request.
 	WakeAt struct{ Time time.Time }
-	// AskSync asks the sync whether it needs the batch. Answered by SyncAnswered.
+	// AskSync checks whether the sync still needs the batch. The response is SyncAnswered.
 	AskSync struct{}
-	// Announce tells the sync that the batch has ended, so that it need not wait for its next poll.
+	// Announce notifies the sync that the batch finished, so that it need not wait for its next poll.
 	Announce struct{}
-	// Release lets the batch move to another node: its work has stopped, and its progress is recorded.
+	// Release allows the batch to move to another node. Its operations are stopped and its progress is saved.
 	Release struct{}
 )
 
-// Steps. One runs at a time, and never while files are copied.
+// Steps. They run one at a time, and never while files are being copied.
 type (
-	// ReadPlan reads the page Record.Plan. Answered by PlanRead.
+	// ReadPlan reads the page Record.Plan. The response is PlanRead.
 	ReadPlan struct{}
-	// PauseTransfers pauses the transfers that exist and can be paused. Answered by TransfersPaused.
+	// PauseTransfers pauses the transfers that exist and can be paused. The response is TransfersPaused.
 	PauseTransfers struct{ IDs []string }
-	// WriteResult removes the temporary files of the entries in Discard, pauses the transfers in
-	// Pause, and stores Entries as a page. Answered by ResultWritten.
+	// WriteResult removes the temporary files of the entries in Discard, pauses the transfers in Pause, and stores
+	// Entries as a page. The response is ResultWritten.
 	WriteResult struct {
 		Discard []plan.Entry
 		Pause   []string
 		Entries []plan.Entry
 	}
-	// CleanUp removes the temporary files of the entries in Discard, and cancels and deletes
-	// Transfers. With KeepPartial, transfers that a later batch can resume stay. Answered by
-	// CleanedUp.
+	// CleanUp removes the temporary files of the entries in Discard, and cancels and deletes Transfers. With
+	// KeepPartial, it keeps transfers that a later batch can resume. The response is CleanedUp.
 	CleanUp struct {
 		Discard     []plan.Entry
 		Transfers   []string
 		KeepPartial bool
 	}
-	// Interrupt makes the running step respond at once.
+	// Interrupt makes the running step return immediately.
 	Interrupt struct{}
 )
 
 // Effects on files.
 type (
-	// RequestSlot requests a slot for small files. Started means that the batch has worked before.
-	// Size is that of the files, in bytes. Answered by SlotGranted.
+	// RequestSlot requests a slot for copying small files. Started is true if the batch has run before. Size is the
+	// total size of the files, in bytes. The response is SlotGranted.
 	RequestSlot struct {
 		Started   bool
 		Size      int64
 		NotBefore time.Time
 	}
-	// ReleaseSlot frees the slot, or withdraws the request for it.
+	// ReleaseSlot releases the slot or cancels the pending slot request.
 	ReleaseSlot struct{}
-	// CopySmall executes entries. Indexes has their positions in the page, and Interrupted means that
-	// an earlier attempt may have written some of them. Answered by SmallDone or LargeFound for each
-	// entry that it gets to, and then by SmallEnded.
+	// CopySmall executes entries. Indexes holds their positions in the page. Interrupted is true if an earlier attempt
+	// may have written some of them. The responses are SmallDone or LargeFound for each processed entry, followed by
+	// SmallEnded.
 	CopySmall struct {
 		Entries     []plan.Entry
 		Indexes     []int
 		Interrupted bool
 	}
-	// StopSmall makes CopySmall end soon.
+	// StopSmall cancels the running CopySmall.
 	StopSmall struct{}
-	// ReportProgress tells the giver of the slot that the host responds, and how much is left: Files
-	// small files, and Remaining of Size bytes. Left estimates their duration; Estimated means that
-	// finished files support the estimate. If Movable, another node may go on, and reads Unsaved bytes again.
+	// ReportProgress reports to the slot scheduler that the host is responding and how much is left: Files small files,
+	// and Remaining of Size bytes. Left is the estimated time remaining, and Estimated is true if it is based on
+	// finished files. If Movable is set, the batch may continue on another node, which would read Unsaved bytes again.
 	ReportProgress struct {
 		Files              int64
 		Size, Remaining    int64
@@ -83,21 +81,21 @@ type (
 		Estimated, Movable bool
 		Unsaved            int64
 	}
-	// HostFailed reports an error of the host, which has asked work to pause for Wait, if that
-	// is not zero. Status is that of its response, or 0.
+	// HostFailed reports a host error. Wait is the delay that the host requested, or zero. Status is the response
+	// status, or 0.
 	HostFailed struct {
 		Wait   time.Duration
 		Status int
 	}
-	// CopyLarge creates or resumes the transfer of an entry, and follows it to its end. Begun means
-	// that this batch may have started the transfer before. Answered by LargeEnded.
+	// CopyLarge creates or resumes an entry's transfer and watches it until it finishes. Begun is true if this batch
+	// may have started the transfer earlier. The response is LargeEnded.
 	CopyLarge struct {
 		Index    int
 		Entry    plan.Entry
 		Transfer string
 		Begun    bool
 	}
-	// StopLarge makes a CopyLarge end soon. Its transfer continues.
+	// StopLarge cancels a CopyLarge. The transfer itself keeps running.
 	StopLarge struct{ Index int }
 )
 

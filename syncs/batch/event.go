@@ -10,7 +10,7 @@ import (
 // Event is an input of Apply. Only the types in this package implement it.
 type Event interface{ event() }
 
-// Context has the inputs of Apply that come with every event.
+// Context holds the inputs to Apply that accompany every event.
 type Context struct {
 	Now time.Time
 	// Random is uniform in [0,1), for jitter.
@@ -19,75 +19,74 @@ type Context struct {
 	Read int64
 }
 
-// Requests of the sync. Each may be repeated.
+// Requests from the sync. All are idempotent.
 type (
 	// Create creates the batch. If the batch exists and is paused, Create resumes it, with the new
 	// settings unless Record.Spec is nil.
 	Create struct{ Record Record }
-	// Poll tells the batch that its sync has asked for its status.
+	// Poll notifies the batch that its sync requested its status.
 	Poll struct{}
-	// Pause stops the work and pauses the transfers.
+	// Pause stops copying and pauses the transfers.
 	Pause struct{}
-	// Cancel ends the batch, and leaves its remaining entries pending.
+	// Cancel finishes the batch and leaves its remaining entries pending.
 	Cancel struct{}
 	// Delete removes the batch. The request is complete when the batch no longer exists.
 	Delete struct{}
 )
 
-// Reports.
+// Notifications and responses to effects.
 type (
-	// Recovered reports that the record was loaded. With Held, the batch and its transfers wait for
-	// a Create.
+	// Recovered reports that the record was loaded. If Held is set, the batch and its transfers wait for a Create.
 	Recovered struct {
 		Record Record
 		Held   bool
 	}
-	// Tick reports that the time of WakeAt has come. Restriction is why the node's links or
-	// resources allow no small files now, or "".
+	// Tick is the timer event requested by WakeAt. Restriction is the reason the node's network links or resources
+	// currently block small files, or "".
 	Tick struct{ Restriction string }
-	// PlanRead answers ReadPlan. Restriction is as in Tick.
+	// PlanRead is the response to ReadPlan. Restriction is as in Tick.
 	PlanRead struct {
 		Entries     []plan.Entry
 		Restriction string
 		Err         *errcode.Error
 	}
-	// SlotGranted answers RequestSlot.
+	// SlotGranted is the response to RequestSlot.
 	SlotGranted struct{}
-	// Preempted reports that other work needs the slot.
+	// Preempted reports that another job needs the slot.
 	Preempted struct{}
-	// Leaving reports that the node stops, or that the batch moves to another node. Answered by Release.
+	// Leaving reports that the node is stopping or the batch is moving to another node. The batch responds with
+	// Release.
 	Leaving struct{}
-	// SmallDone reports the outcome of an entry of CopySmall.
+	// SmallDone reports the outcome of one CopySmall entry.
 	SmallDone struct {
 		Index int
 		Entry plan.Entry
 	}
-	// LargeFound reports that an entry of CopySmall needs a transfer.
+	// LargeFound reports that a CopySmall entry needs its own transfer.
 	LargeFound struct {
 		Index int
 		Entry plan.Entry
 	}
-	// SmallRetrying reports that entries of CopySmall wait for another attempt.
+	// SmallRetrying reports that some CopySmall entries are waiting to be retried.
 	SmallRetrying struct{ Reason string }
 	// SmallEnded is the last response to CopySmall. Err affects the whole run.
 	SmallEnded struct {
 		Stopped bool
 		Err     *errcode.Error
 	}
-	// LargeProgress reports how many bytes a CopyLarge has copied, and why it waits.
+	// LargeProgress reports how many bytes a CopyLarge has copied and, if it is waiting, the reason.
 	LargeProgress struct {
 		Index  int
 		Done   int64
 		Reason string
-		// Failing means that the transfer has made no progress since an error.
+		// Failing is true if the transfer has made no progress since its last error.
 		Failing bool
-		// Delayed is that of the transfer's order.
+		// Delayed is the Delayed flag of the transfer's submission.
 		Delayed bool
 	}
-	// LargeEnded is the last response to CopyLarge. Entry is still pending if the work was stopped,
-	// or if there is an Err, which affects the whole run. Exhausted means that the transfer has
-	// already used all retries for that error, and Internal that the error is an outage of the state
-	// store or of a node.
+	// LargeEnded is the last response to CopyLarge. Entry is still pending if the copy was stopped or Err is set. Err
+	// affects the whole run. Exhausted is true if the transfer used all its retries on that error. Internal is true if
+	// the error is a state store or node outage.
 	LargeEnded struct {
 		Index     int
 		Entry     plan.Entry
@@ -95,18 +94,18 @@ type (
 		Exhausted bool
 		Internal  bool
 	}
-	// TransfersPaused answers PauseTransfers.
+	// TransfersPaused is the response to PauseTransfers.
 	TransfersPaused struct{}
-	// ResultWritten answers WriteResult.
+	// ResultWritten is the response to WriteResult.
 	ResultWritten struct {
 		Page plan.PageRef
 		Err  *errcode.Error
 	}
-	// CleanedUp answers CleanUp.
+	// CleanedUp is the response to CleanUp.
 	CleanedUp struct{}
-	// Removed answers Remove.
+	// Removed is the response to Remove.
 	Removed struct{}
-	// SyncAnswered answers AskSync. Err is nil if the sync needs the batch.
+	// SyncAnswered is the response to AskSync. Err is nil if the sync still needs the batch.
 	SyncAnswered struct{ Err *errcode.Error }
 )
 

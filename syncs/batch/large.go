@@ -8,26 +8,26 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// largeFile is a pending entry that an ordinary transfer copies.
+// largeFile is a pending entry that is copied by a regular transfer.
 type largeFile struct {
 	transfer string
-	// begun means that this batch may have started the transfer, so a transfer that has completed
-	// since the batch was created belongs to it.
+	// begun is true if this batch may have started the transfer. If so, a transfer that completed after the batch was
+	// created belongs to this batch.
 	begun bool
-	// running means that a CopyLarge has not ended, and stopping that it was told to.
+	// running is true while a CopyLarge is in progress. stopping is true once it was told to stop.
 	running, stopping bool
-	// done is the number of bytes copied, and reason is why the transfer waits.
+	// done is the number of bytes copied, and reason is the transfer's wait reason.
 	done   int64
 	reason string
 	// failing is [LargeProgress.Failing].
 	failing bool
 }
 
-// onLargeFound adds the transfer of an entry to the record. The write precedes every CopyLarge.
+// onLargeFound adds an entry's transfer to the record. The record is written before any CopyLarge starts.
 func (m *machine) onLargeFound(ev LargeFound) {
 	m.replace(ev.Index, ev.Entry)
 	id := syncid.Variant(m.Spec.Name, ev.Entry.Path, ev.Entry.Variant)
-	// A record of an earlier release has the first variant, whatever the plan says.
+	// Records from earlier releases contain the first variant of the id, regardless of the plan.
 	if i := slices.IndexFunc(m.Transfers, func(recorded string) bool { return syncid.SameFile(recorded, id) }); i >= 0 {
 		m.large[ev.Index] = &largeFile{transfer: m.Transfers[i], begun: true}
 		return
@@ -37,8 +37,8 @@ func (m *machine) onLargeFound(ev LargeFound) {
 	m.persist()
 }
 
-// advanceLarge starts transfers. With a limit on the run they run one at a time, after the small files,
-// so that each may use the whole limit.
+// advanceLarge starts transfers. If the run has a rate or connection limit, they run one at a time after the small
+// files, so that each can use the full limit.
 func (m *machine) advanceLarge() {
 	limited := m.Spec.HasRunLimit()
 	if m.Now.Before(m.problem.notBefore) || (limited && m.remainingSmall() > 0) {
@@ -56,7 +56,7 @@ func (m *machine) advanceLarge() {
 	}
 }
 
-// stopLarge stops following the transfers, and reports whether that is done.
+// stopLarge stops watching the transfers and reports whether all watchers have stopped.
 func (m *machine) stopLarge() bool {
 	stopped := true
 	for _, i := range slices.Sorted(maps.Keys(m.large)) {
@@ -94,7 +94,7 @@ func (m *machine) onLargeEnded(ev LargeEnded) {
 		m.problem.err = ev.Err
 		m.problem.givenUp = true
 	case m.problem.givenUp, m.Now.Before(m.problem.notBefore): // transfers that fail together count once
-	case ev.Internal: // the retries are for the places of the sync
+	case ev.Internal: // only source and destination errors count as retries
 		m.problem.err = ev.Err
 		m.problem.notBefore = m.Now.Add(internalWait)
 	default:

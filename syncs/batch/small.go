@@ -10,23 +10,23 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxFileWait is the longest wait before single files are retried, during the default number of
-// retries. A file that always fails holds up its batch, and so the run, for all of these waits, and
-// again when the run retries its failed files.
+// maxFileWait is the maximum delay before individual files are retried, within the default number of retries. It is
+// short because a file that always fails delays its batch, and thus the run, by all these waits, and again when the run
+// retries failed files.
 const maxFileWait = time.Second
 
-// FileBackoff returns the wait before small files are retried while their servers are available.
+// FileBackoff returns the delay before small files are retried when their servers are available.
 func FileBackoff(failures int, random float64) time.Duration {
 	limit := maxFileWait
-	if failures > request.DefaultRetries { // the user has asked to wait longer
+	if failures > request.DefaultRetries { // the user asked for more retries, so wait longer
 		limit = maxProblemWait
 	}
 	return min(errcode.Backoff(failures, random), limit)
 }
 
-// Concurrency returns how many of the entries to copy at a time, at most limit. With a rate in bytes per
-// second it is as many as the rate allows in two seconds. More would be no faster, and would hold
-// connections that other jobs wait for.
+// Concurrency returns how many entries to copy at a time, at most limit. Given a rate in bytes per second, it returns
+// the number of files that the rate allows in two seconds. More would be no faster and would hold connections that
+// other jobs need.
 func Concurrency(entries []plan.Entry, rate int64, limit int) int {
 	var files, bytes int64
 	for i := range entries {
@@ -58,9 +58,9 @@ func (s *State) MaxConnections() int {
 type attempt struct {
 	phase attemptPhase
 	began time.Time
-	// files counts the finished entries, and bytes the part of [Context.Read] that belongs to them.
+	// files counts the finished entries, and bytes is their share of [Context.Read].
 	files, bytes int64
-	// retrying is why files wait for another attempt, or "".
+	// retrying is the reason files are waiting for a retry, or "".
 	retrying string
 }
 
@@ -83,10 +83,10 @@ func (a *attempt) inFlight(read int64) int64 {
 	return max(0, read-a.bytes)
 }
 
-// restricted reports whether small files are left that must not be copied now.
+// restricted reports whether small files remain but cannot be copied right now.
 func (s *State) restricted() bool { return s.restriction != "" && s.remainingSmall() > 0 }
 
-// advanceSmall requests a slot if there are small files and nothing forbids copying them.
+// advanceSmall requests a slot if small files remain and no restriction applies.
 func (m *machine) advanceSmall() {
 	switch {
 	case m.restricted():
@@ -98,7 +98,7 @@ func (m *machine) advanceSmall() {
 	}
 }
 
-// stopSmall stops the attempt, and reports whether it has ended.
+// stopSmall stops the attempt and reports whether it has already stopped.
 func (m *machine) stopSmall() bool {
 	switch m.small.phase {
 	case awaitingSlot:
@@ -167,7 +167,7 @@ func (m *machine) onSmallEnded(ev SmallEnded) {
 	m.releaseSlot()
 }
 
-// reportProgress reports how much is left, once the host has responded.
+// reportProgress reports how much is left to copy. It does nothing until the host has responded.
 func (m *machine) reportProgress() {
 	a := &m.small
 	if !a.running() || (a.files == 0 && m.Read == 0) {
@@ -203,8 +203,9 @@ func (s *State) smallBytes() (bytes int64) {
 	return bytes
 }
 
-// movable reports whether speed is reason enough to interrupt the small files. It is not if the batch removes
-// files or must not repeat one, or reads from an SFTP or FTP server, which may deliver a file only once.
+// movable reports whether the small files may be interrupted just to move the batch to a faster node. They may not if
+// the batch removes files, must not deliver a file twice, or reads from an SFTP or FTP server, which may delete files
+// on read.
 func (s *State) movable() bool {
 	return !s.Deletes && !s.Spec.DeliversOnce() && !s.Spec.Template.Source.Scheme().ReadsUnchecked()
 }

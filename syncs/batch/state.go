@@ -7,26 +7,26 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Record is the part of a batch that is stored.
+// Record is the persisted part of a batch.
 type Record struct {
 	ID string
-	// Spec has the settings of the sync, with secrets. Sealed is its stored form.
+	// Spec holds the sync's settings, including secrets. Sealed is its encrypted, stored form.
 	Spec   *plan.Spec
 	Sealed []byte
 	// Run is the number of the sync's run, and Plan is the page to execute.
 	Run  int64
 	Plan plan.PageRef
-	// Deletes means that the batch executes the deletions of its page instead of the other actions.
+	// Deletes is true if the batch executes the page's deletions instead of its other actions.
 	Deletes bool
 	Created time.Time
 
 	Paused, Canceled bool
-	// Finished has the entries that the batch has executed, in any order, until the batch ends.
+	// Finished holds the executed entries, in any order. It is cleared when the batch finishes.
 	Finished []plan.Entry
-	// Transfers has the ids of the transfers that the batch may have created.
+	// Transfers lists the ids of the transfers that the batch may have created.
 	Transfers []string
-	// Result is the page with the outcomes; nil until the batch has ended. Err is why that page has
-	// pending entries, unless the batch was canceled.
+	// Result is the page with the outcomes, or nil until the batch finishes. Err explains why that page has pending
+	// entries, unless the batch was canceled.
 	Result *plan.PageRef
 	Err    *errcode.Error
 }
@@ -34,24 +34,24 @@ type Record struct {
 // State is the state of a batch. The zero value is a batch that does not exist.
 type State struct {
 	Record
-	// entries is nil until the plan is read, and after the end. counts covers the whole page.
+	// entries is nil before the plan is read and after the batch finishes. counts covers the whole page.
 	entries []plan.Entry
 	counts  plan.Counts
-	// interrupted means that an attempt may have left temporary or unrecorded files.
+	// interrupted is true if an attempt may have left temporary or unrecorded files.
 	interrupted bool
-	// held means that an earlier process left the batch unfinished, and no command has resumed it.
+	// held is true if an earlier process left the batch unfinished and no command has resumed it.
 	held bool
-	// parked means that the transfers have been paused.
+	// parked is true once the transfers are paused.
 	parked   bool
 	deleting bool
-	// leaving means that the node stops or the batch moves away, so the batch starts nothing here.
+	// leaving is true if the node is stopping or the batch is migrating. No new operations are started.
 	leaving bool
 
 	step  step
 	small attempt
-	// large has the pending entries that need a transfer, by index.
+	// large holds the pending entries that need a transfer, by index.
 	large map[int]*largeFile
-	// restriction is why the node's links or resources allow no small files now, or "".
+	// restriction is the reason the node's network links or resources currently block small files, or "".
 	restriction string
 
 	problem    problem
@@ -59,7 +59,7 @@ type State struct {
 	contact    contact
 }
 
-// step is work that excludes all other work of the batch.
+// step is an operation that runs exclusively: the batch does nothing else at the same time.
 type step uint8
 
 const (
@@ -67,16 +67,16 @@ const (
 	readingPlan
 	pausingTransfers
 	writingResult
-	// removing lasts until the batch is gone, and cannot be interrupted.
+	// removing lasts until the batch is deleted and cannot be interrupted.
 	removing
 )
 
 // problem is an error that affects the whole run.
 type problem struct {
 	err *errcode.Error
-	// failures counts the errors since a file last ended.
+	// failures counts the errors since the last finished file.
 	failures int
-	// notBefore is when the batch tries again, unless it has given up.
+	// notBefore is the time of the next retry, unless the batch gave up.
 	notBefore time.Time
 	givenUp   bool
 }
@@ -88,21 +88,21 @@ type checkpoint struct {
 	finished int
 }
 
-// contact is what a batch knows about its sync.
+// contact tracks a batch's communication with its sync.
 type contact struct {
 	// last is the time of the sync's last request or response.
 	last time.Time
-	// asking means that the sync is being asked whether it needs the batch. needed means that the
-	// sync has confirmed this, and has sent nothing since.
+	// asking is true while an AskSync is in flight. needed is true if the sync confirmed that it needs the batch and
+	// has sent nothing since.
 	asking, needed bool
 }
 
-// Exists reports whether the batch was created and is not gone.
+// Exists reports whether the batch was created and not yet deleted.
 func (s *State) Exists() bool { return s.Spec != nil }
 
 func (s *State) ended() bool { return s.Result != nil }
 
-// waitsForResume reports whether only a request lets the batch continue.
+// waitsForResume reports whether the batch is suspended until a request resumes it.
 func (s *State) waitsForResume() bool { return !s.ended() && (s.held || s.Paused) }
 
 // remaining returns the number of entries that the batch has yet to execute.
@@ -126,27 +126,27 @@ func (s *State) Idle(now time.Time) (idle bool, until time.Time) {
 	return resting && s.contact.needed && s.step == noStep && !s.deleting, now.Add(orphanRecheck)
 }
 
-// Status is what a batch tells its sync.
+// Status is the status that a batch reports to its sync.
 type Status struct {
 	Counts plan.Counts
-	// InFlight is the number of bytes of pending entries that have been copied.
+	// InFlight is the number of bytes copied so far for pending entries.
 	InFlight int64
 	// Current is the path of a file that is being copied, or "".
 	Current string
-	// Reason is why the batch waits; "" while it works.
+	// Reason is the reason the batch is waiting, or "" while it is running.
 	Reason string
 	Paused bool
-	// Failing means that an attempt to copy a file has failed, and that the file waits for another.
+	// Failing is true if a copy attempt failed and the file is waiting for a retry.
 	Failing bool
-	// Delayed is that of the order with which the batch works.
+	// Delayed is the Delayed flag of the batch's submission.
 	Delayed bool
-	// Result is nil until the batch has ended. Err is the error that has ended the batch, or after
-	// which the batch waits.
+	// Result is nil until the batch finishes. Err is the error that ended the batch, or the error it is waiting to
+	// retry.
 	Result *plan.PageRef
 	Err    *errcode.Error
 }
 
-// current returns the path of the first file that is being copied, or "". Small files begin in order.
+// current returns the path of the first file being copied, or "". Small files are started in order.
 func (s *State) current() string {
 	for i := range s.entries {
 		running := s.small.running()
@@ -177,7 +177,7 @@ func (s *State) Status(read, sent int64) Status {
 		inFlight += f.done
 		status.Failing = status.Failing || (f.running && f.failing)
 		working = working || (f.running && f.reason == "")
-		status.Reason = max(status.Reason, f.reason) // any reason, but always the same
+		status.Reason = max(status.Reason, f.reason) // pick one deterministically
 	}
 	status.Current = s.current()
 	status.InFlight = min(inFlight, s.counts.Pending.Bytes)

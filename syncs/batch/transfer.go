@@ -11,10 +11,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file interprets the state of the transfer of a large file.
+// This file interprets the state of a large file's transfer.
 
-// CheckResult returns why a transfer that has ended without failing does not count as a copy of the
-// listed file, or nil.
+// CheckResult returns an error if a transfer that finished without failing does not count as a copy of the listed file.
 func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
 	switch {
 	case end.Phase == transfer.PhaseCanceled:
@@ -26,8 +25,8 @@ func CheckResult(end *transfer.State, listed *content.Version) *errcode.Error {
 	return nil
 }
 
-// mayBeWrongFile reports whether a transfer warns that it may not have saved the listed file: its end is
-// unconfirmed, or its record is of version 0.6.0, which has saved a web page.
+// mayBeWrongFile reports whether a transfer warns that it may not have saved the listed file: either the end of the
+// content is unconfirmed, or the record is from version 0.6.0, which saved a web page instead.
 func mayBeWrongFile(end *transfer.State, listed *content.Version) bool {
 	switch warning := end.Gen.Warning; {
 	case warning == nil:
@@ -39,9 +38,8 @@ func mayBeWrongFile(end *transfer.State, listed *content.Version) bool {
 	}
 }
 
-// CopiedVersion returns the version of the source that a transfer has copied. It returns the listed
-// version unless the transfer proves a change, because some servers format versions differently in
-// listings.
+// CopiedVersion returns the source version that a transfer copied. It returns the listed version unless the transfer
+// proves that the file changed, because some servers format versions differently in listings.
 func CopiedVersion(listed content.Version, end *transfer.State) *content.Version {
 	copied := end.Gen.Validator.Version(end.Done())
 	if end.Spec.Direction == request.Upload {
@@ -63,9 +61,9 @@ func CopiedVersion(listed content.Version, end *transfer.State) *content.Version
 	return &listed
 }
 
-// Outage returns the error of a transfer that waits because its store is full or unavailable, or because
-// there is no network; otherwise nil. Such a transfer would wait for a day or more, so a batch stops
-// following it after the retries.
+// Outage returns the transfer's error if it is waiting because its store is full or unavailable, or because the network
+// is down. Otherwise it returns nil. Such a transfer would wait for a day or more, so a batch stops watching it once
+// the retries are exhausted.
 func Outage(s *transfer.State) *errcode.Error {
 	waits := s.Phase == transfer.PhaseQueued || s.Phase == transfer.PhaseCompleting ||
 		slices.Contains(s.Pauses, transfer.PauseNoNetwork)
@@ -79,9 +77,8 @@ func Outage(s *transfer.State) *errcode.Error {
 	return nil
 }
 
-// MayBeInternal reports whether the error of a request for a transfer may be an outage of the state store
-// or of a node. The errors with which a new transfer is refused for one of its places name a field or
-// the source.
+// MayBeInternal reports whether an error from a transfer request may be a state store or node outage. Errors that
+// reject a new transfer because of its source or destination are excluded: they name a field or the source.
 func MayBeInternal(err *errcode.Error) bool {
 	switch err.Code {
 	case errcode.StoreUnavailable, errcode.ShuttingDown, errcode.NotOwner, errcode.NodeUnreachable, errcode.Overloaded:
@@ -90,8 +87,8 @@ func MayBeInternal(err *errcode.Error) bool {
 	return false
 }
 
-// WaitReason returns why a transfer makes no progress, or "" if it makes progress or only waits for
-// a slot.
+// WaitReason returns the reason a transfer is making no progress, or "" if it is progressing or only waiting for a
+// slot.
 func WaitReason(s *transfer.State) string {
 	switch {
 	case Outage(s) != nil:

@@ -20,13 +20,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// chunkSize is how many paths a comparison holds at a time.
+// chunkSize is the number of paths that a comparison buffers at a time.
 const chunkSize = 1000
 
-// Spec has the settings of a comparison.
+// Spec holds the settings of a comparison.
 type Spec struct {
 	plan.Spec
-	// OneWay ignores the files and folders that only the destination has.
+	// OneWay ignores files and folders that exist only at the destination.
 	OneWay bool
 }
 
@@ -35,13 +35,12 @@ type Finding struct {
 	Path   string
 	Result plan.ComparisonResult
 	Err    *errcode.Error
-	// Link means that the source is a symbolic link.
+	// Link is true if the source is a symlink.
 	Link bool
 }
 
-// Compare compares two files or folders with the filter and the options of spec, and changes nothing. It
-// passes the findings to report, many at a time. A missing destination counts as empty. The policy selects the errors
-// that are retried.
+// Compare compares two files or folders using the filter and options in spec, without changing anything. It passes the
+// findings to report in chunks. A missing destination counts as empty. The busy policy selects the errors to retry.
 func Compare(
 	ctx context.Context, backends *backend.Resolver, from, to backend.Location, spec Spec, busy retry.Policy, report func([]Finding) error,
 ) error {
@@ -101,7 +100,7 @@ type checker struct {
 	busy                retry.Policy
 }
 
-// newChecker applies the access rules to two locations.
+// newChecker returns a checker for two locations, after applying the access rules to them.
 func newChecker(backends *backend.Resolver, from, to backend.Location, spec Spec, busy retry.Policy) (*checker, error) {
 	spec.Template.Source = from.End
 	spec.Template.Destination = to.End
@@ -129,7 +128,7 @@ func newChecker(backends *backend.Resolver, from, to backend.Location, spec Spec
 	source.Lister = filetree.Resuming(source.Lister, busy)
 	destination.Lister = filetree.Resuming(destination.Lister, busy)
 	pool := &filework.Pool{Trees: []*filetree.Tree{source, destination}, Connections: opts.Connections}
-	pool.LoggedIn.Store(true) // both places are listed before any file is read
+	pool.LoggedIn.Store(true) // both sides are listed before any file is read
 	return &checker{source: source, destination: destination, spec: &spec, rules: rules, pool: pool, busy: busy}, nil
 }
 
@@ -173,7 +172,7 @@ func (c *checker) compareFolders(ctx context.Context, report func([]Finding) err
 	return failure
 }
 
-// compareFiles returns a finding for each entry. It repeats the files whose errors the policy retries.
+// compareFiles returns a finding for each entry. It retries failed files according to the retry policy.
 func (c *checker) compareFiles(ctx context.Context, entries []plan.Entry) ([]Finding, error) {
 	found := make([]Finding, len(entries))
 	var pending []int
@@ -203,7 +202,7 @@ func (c *checker) compareFiles(ctx context.Context, entries []plan.Entry) ([]Fin
 	return found, cmp.Or(stopped, context.Cause(ctx))
 }
 
-// judgeAll completes the findings with the given indexes. A returned error concerns all files.
+// judgeAll fills in the findings at the given indexes. A returned error applies to all files.
 func (c *checker) judgeAll(ctx context.Context, entries []plan.Entry, found []Finding, indexes []int) error {
 	paths := make([]string, len(indexes))
 	for n, i := range indexes {
@@ -220,7 +219,7 @@ func (c *checker) judgeAll(ctx context.Context, entries []plan.Entry, found []Fi
 	return err
 }
 
-// atEnd adds to an error which of the two places it concerns.
+// atEnd prefixes an error with the side that it came from, source or destination.
 func atEnd(destination bool, err error) *errcode.Error {
 	e := *backend.AsError(err)
 	if destination {
@@ -231,7 +230,7 @@ func atEnd(destination bool, err error) *errcode.Error {
 	return &e
 }
 
-// atPlace is like atEnd for an error of a whole place, and also names that place.
+// atPlace is like atEnd for an error about a whole location, and also includes that location.
 func atPlace(destination bool, at backend.Location, err error) *errcode.Error {
 	shown := at.Redacted()
 	if at.Scheme().IsLocal() {

@@ -50,7 +50,7 @@ func (c *checker) judge(ctx context.Context, it *filework.Item, e *plan.Entry) (
 	})
 }
 
-// compareContent compares two files whose versions do not tell whether they are equal.
+// compareContent compares two files whose versions are not enough to decide equality.
 func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *filetree.Expected) (plan.ComparisonResult, error) {
 	openSource := func(ctx context.Context) (*filetree.File, error) { return open(ctx, it, file) }
 	openCopy := func(ctx context.Context) (*filetree.File, error) {
@@ -62,7 +62,7 @@ func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *f
 		Copy:   c.destination.Comparable(file.Path, new(*file.Replaced), openCopy),
 	}
 	if !c.rules.MayHide(file.Path) {
-		comparison.Now = c.rules.Started // so that equal times count
+		comparison.Now = c.rules.Started // allows a match by modification time
 	}
 	if c.rules.Compare == plan.CompareChecksum || file.Version.Size < 0 || file.Replaced.Size < 0 {
 		comparison.Need = evidence.Digest
@@ -75,7 +75,7 @@ func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *f
 	case equality != evidence.EqualByTime:
 		return plan.Different, nil
 	}
-	// A time says nothing about a file that nobody can read.
+	// Matching times mean nothing if a file is unreadable.
 	for _, tree := range []*filetree.Tree{c.source, c.destination} {
 		if err := checkReadable(ctx, tree, file.Path, file.Version.Size); err != nil {
 			return plan.Undecided, atEnd(tree == c.destination, err)
@@ -84,7 +84,7 @@ func (c *checker) compareContent(ctx context.Context, it *filework.Item, file *f
 	return plan.EqualByTime, nil
 }
 
-// open opens a file of the source. It keeps the content if the server may deliver the file only once.
+// open opens a source file. It buffers the content if the server may delete the file on read.
 func open(ctx context.Context, it *filework.Item, file *filetree.Expected) (*filetree.File, error) {
 	if held := it.Held(); held != nil {
 		return held, nil
@@ -138,9 +138,9 @@ func checkReadable(ctx context.Context, tree *filetree.Tree, path string, size i
 	req.KeptEncoding = content.AnyEncoding // a range cannot be decoded
 	switch {
 	case size == 0:
-	case tree.Scheme.OverHTTP(): // a web server may have no ranges
+	case tree.Scheme.OverHTTP(): // a web server may not support ranges
 		req.Length = 1
-	default: // an FTP connection is lost unless the file is read to its end
+	default: // the FTP connection is lost unless the file is read to the end
 		req.Offset = size - 1
 	}
 	resp, err := tree.Backend.Open(ctx, req)

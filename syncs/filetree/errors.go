@@ -10,12 +10,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// StopsRun reports whether the error of a listing or a file should stop the whole run. That is the
-// case for a temporary error and for a refused login or connection, which may be gone when the run
-// is resumed.
+// StopsRun reports whether a listing or file error should stop the whole run. This applies to temporary errors and to
+// rejected logins or connections, which may be resolved by the time the run resumes.
 func StopsRun(err *errcode.Error) bool { return err.Code.Retryable() || ConcernsAll(err) }
 
-// IsRefused reports whether an error concerns only one file, and another attempt would not help.
+// IsRefused reports whether an error is permanent and affects only one file.
 func IsRefused(err error) bool { return !StopsRun(backend.AsError(err)) }
 
 // ConcernsAll reports whether every other file would fail in the same way.
@@ -25,7 +24,7 @@ func ConcernsAll(e *errcode.Error) bool {
 		errcode.RemoteNotFound, errcode.RemoteOutside, errcode.RemoteReadOnly, errcode.RemoteSecret, errcode.HubDenied, errcode.HubNotFound,
 		errcode.DestUnmounted, errcode.SourceUnmounted:
 		return true
-	case errcode.StoreDenied: // the credentials are refused, not only the access to one file
+	case errcode.StoreDenied: // true only if the credentials were rejected, not just access to one file
 		return errors.Is(e, syscall.EROFS) || (!errors.Is(e, backend.ErrNotPermitted) && !errors.Is(e, fs.ErrPermission))
 	}
 	return e.Status == http.StatusUnauthorized || e.Status == http.StatusTooManyRequests || e.Status == http.StatusInsufficientStorage

@@ -12,20 +12,20 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// Expected describes a file that was requested from a source, to tell it from what a web server may send instead.
+// Expected describes a file requested from a source, to distinguish it from anything a web server may send instead.
 type Expected struct {
 	From, To *Tree
 	Path     string
-	// Spec has the declared checksums and the headers of a copy.
+	// Spec holds the declared checksums and the headers for the copy.
 	Spec *plan.Spec
-	// Listed is the version in the listing, and Version the most exact one that is known.
+	// Listed is the version from the listing, and Version is the most precise version known.
 	Listed, Version *content.Version
 	// Replaced is the version at the destination, or nil.
 	Replaced *content.Version
 }
 
-// KnownSize returns the [backend.Request.KnownSize] of the file. Where the listing has no size, the copy shows that
-// the file was mirrored as it is stored.
+// KnownSize returns the file's [backend.Request.KnownSize]. If the listing has no size, it uses the size of the
+// existing copy, which shows that the file was mirrored as stored.
 func (e *Expected) KnownSize() int64 {
 	if e.Version.Size < 0 && e.Replaced != nil {
 		return e.Replaced.Size
@@ -33,7 +33,7 @@ func (e *Expected) KnownSize() int64 {
 	return e.Version.Size
 }
 
-// Check returns an error unless f may be the expected file. The file still delivers all its bytes afterwards.
+// Check returns an error if f cannot be the expected file. It does not consume f's content.
 func (e *Expected) Check(ctx context.Context, f *File) error {
 	if err := e.RefusePage(ctx, f.Response); err != nil {
 		return err
@@ -41,8 +41,8 @@ func (e *Expected) Check(ctx context.Context, f *File) error {
 	return e.checkSize(f)
 }
 
-// RefusePage returns an error if a response of the source is a web page in place of the file. The
-// response still delivers all its bytes afterwards.
+// RefusePage returns an error if the source responded with a web page instead of the file. It does not consume the
+// response body.
 func (e *Expected) RefusePage(ctx context.Context, resp *backend.Response) error {
 	if !e.From.Scheme.OverHTTP() {
 		return nil
@@ -58,7 +58,7 @@ func (e *Expected) RefusePage(ctx context.Context, resp *backend.Response) error
 		Listing:  webpage.CompareListing(e.Listed, &got, resp.Validator.Encoding != "" && got.Size != e.Listed.Size),
 		Previous: e.previous,
 	}
-	_, refusal, err := check.Judge(ctx, resp) // there is no doubt about a listed file
+	_, refusal, err := check.Judge(ctx, resp) // a listed file never causes a warning
 	if refusal != nil {
 		return refusal
 	}
@@ -77,8 +77,8 @@ func (e *Expected) previous(ctx context.Context) (webpage.Previous, error) {
 	return previous, nil
 }
 
-// checkSize refuses a web server's response that has the version of the listed file, but another
-// size. A file that has merely changed since the listing has another time or ETag, and is accepted.
+// checkSize rejects a web server response whose version matches the listed file but whose size differs. A file that
+// merely changed after the listing has a different time or ETag and is accepted.
 func (e *Expected) checkSize(f *File) error {
 	listed := e.Version
 	got := &f.Version

@@ -19,22 +19,22 @@ func HiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(
 	if !followLinks || backends.Rules == nil {
 		return hidden
 	}
-	// Any path may lead to the node's files. A link that the rules refuse is listed as a link, or a run would
-	// leave it out in silence.
+	// When symlinks are followed, any path may lead to the node's own files. A symlink that the access rules deny is
+	// still listed, as a symlink, so that a run does not skip it silently.
 	refused := RefusedIn(backends, folder)
 	return func(path string) bool {
 		return (hidden != nil && hidden(path)) || (refused(path) && !isLink(place.BelowURL(folder, path)))
 	}
 }
 
-// RefusedIn returns a function that reports whether the access rules refuse a path below a folder.
+// RefusedIn returns a function that reports whether the access rules deny a path below a folder.
 func RefusedIn(backends *backend.Resolver, folder string) func(path string) bool {
 	return func(path string) bool {
 		return backends.Rules != nil && backends.Rules(place.BelowURL(folder, path)) != nil
 	}
 }
 
-// isLink reports whether a URL is that of a local symbolic link.
+// isLink reports whether url refers to a local symlink.
 func isLink(url string) bool {
 	at := place.Of(url)
 	if !at.Scheme().IsLocal() || at.IsFolder() {
@@ -44,8 +44,8 @@ func isLink(url string) bool {
 	return err == nil
 }
 
-// HiddenPart returns the shortest prefix of path that belongs to the node itself, with a final
-// slash. It returns "" if there is none.
+// HiddenPart returns the shortest prefix of path that belongs to the node itself, with a trailing slash, or "" if there
+// is none.
 func (t *Tree) HiddenPart(path string) string {
 	if t.Hidden == nil || path == "" {
 		return ""
@@ -61,7 +61,7 @@ func (t *Tree) HiddenPart(path string) string {
 	return ""
 }
 
-// CheckDispensable refuses to remove or replace a symbolic link that the node needs.
+// CheckDispensable returns an error if path is a symlink that the node needs, which must not be removed or replaced.
 func (t *Tree) CheckDispensable(path string) error {
 	needsLink := t.backends.NeedsLink
 	if t.Local != nil && needsLink != nil && needsLink(t.At(path).Path()) {

@@ -17,8 +17,8 @@ func (t *Tree) IsFolder(ctx context.Context, path string) bool {
 	return t.HasFolder(ctx, path)
 }
 
-// IsFile reports whether a path is a file or a link. Web servers and some FTP servers describe a folder
-// like a file, so the listing of the folder above it has the last word.
+// IsFile reports whether a path is a file or a symlink. Web servers and some FTP servers describe folders as files, so
+// the parent folder's listing takes precedence.
 func (t *Tree) IsFile(ctx context.Context, name string) (bool, error) {
 	v, err := t.Stat(ctx, name)
 	if v == nil || t.Scheme.IsStore() {
@@ -34,7 +34,7 @@ func (t *Tree) IsFile(ctx context.Context, name string) (bool, error) {
 	return true, nil
 }
 
-// HasFolder reports whether a path can be listed. Some servers also list a file.
+// HasFolder reports whether a path can be listed. Some servers also allow listing a file.
 func (t *Tree) HasFolder(ctx context.Context, path string) bool {
 	if t.Local != nil {
 		info, err := t.Describe(ctx, path)
@@ -49,7 +49,7 @@ func (t *Tree) LeadsToFolder(ctx context.Context, path string) bool {
 	return err == nil
 }
 
-// HasFileAbove reports whether one of the folders of a path is known to be a file or a link.
+// HasFileAbove reports whether any ancestor of a path is known to be a file or a symlink.
 func (t *Tree) HasFileAbove(ctx context.Context, name string) bool {
 	for folder := path.Dir(name); folder != "." && !t.Scheme.HasBuckets(); folder = path.Dir(folder) {
 		if file, _ := t.IsFile(ctx, folder); file {
@@ -59,7 +59,7 @@ func (t *Tree) HasFileAbove(ctx context.Context, name string) bool {
 	return false
 }
 
-// IsObject reports whether the folder, without its final slash, is an object in a bucket.
+// IsObject reports whether the root folder's name, without the trailing slash, is an object in a bucket.
 func (t *Tree) IsObject(ctx context.Context) bool {
 	if !t.Scheme.HasBuckets() || t.Root.Path() == "" {
 		return false

@@ -37,16 +37,16 @@ func (t *Tree) IsEmpty(ctx context.Context, folder backend.Location) (bool, erro
 	return true, nil
 }
 
-// ListOnly lists the files among the sorted paths, and the entries whose names are folders of those
-// paths. It yields an error with a path for a folder that cannot be read.
+// ListOnly lists the files among the sorted paths, and any entries named like an ancestor folder of those paths. For an
+// unreadable folder, it yields an error along with the folder's path.
 func (t *Tree) ListOnly(ctx context.Context, paths []string) iter.Seq2[backend.Info, error] {
 	first := paths[0]
 	last := paths[len(paths)-1]
 	opts := t.ListOptions()
-	if t.Scheme.HasBuckets() { // a bucket cannot skip keys, but can begin at one
+	if t.Scheme.HasBuckets() { // a bucket listing cannot skip keys, but can start at one
 		_, size := utf8.DecodeLastRuneInString(first)
 		opts.After = first[:len(first)-size]
-		opts.Concurrency = 1 // ranges would be read beyond the last path
+		opts.Concurrency = 1 // parallel ranges would read past the last path
 	} else {
 		opts.Skip = func(path string) bool {
 			_, wanted := slices.BinarySearch(paths, path)
@@ -62,7 +62,7 @@ func (t *Tree) ListOnly(ctx context.Context, paths []string) iter.Seq2[backend.I
 	}
 }
 
-// HasKeysBelow reports whether a bucket has an object in a folder.
+// HasKeysBelow reports whether a folder in a bucket contains any object.
 func (t *Tree) HasKeysBelow(ctx context.Context, folder string) (bool, error) {
 	empty, err := t.IsEmpty(ctx, t.At(folder))
 	if backend.IsMissing(err) {
@@ -71,8 +71,8 @@ func (t *Tree) HasKeysBelow(ctx context.Context, folder string) (bool, error) {
 	return !empty && err == nil, err
 }
 
-// EntryInParent returns the folder as the listing of its parent shows it. On a server, only that listing
-// tells a link from its target. A parent that must not be listed is no error.
+// EntryInParent returns the root folder's entry in its parent's listing. On a server, only that listing distinguishes a
+// symlink from its target. It is not an error if listing the parent is denied.
 func (t *Tree) EntryInParent(ctx context.Context) (entry backend.Info, listed bool, err error) {
 	parentURL, _ := place.ParentURL(strings.TrimRight(t.Root.URL(), "/"))
 	parent := t.Root
@@ -87,8 +87,8 @@ func (t *Tree) EntryInParent(ctx context.Context) (entry backend.Info, listed bo
 	return backend.Info{}, false, nil
 }
 
-// MayBeGarbled reports whether a listed path may stand for another key. Servers that do not escape their
-// listings, such as versitygw, put U+FFFD in place of the characters that XML cannot represent.
+// MayBeGarbled reports whether a listed path may differ from the real key. Servers that do not escape their listings,
+// such as versitygw, substitute U+FFFD for characters that XML cannot represent.
 func (t *Tree) MayBeGarbled(path string) bool {
 	return t.Scheme.HasBuckets() && strings.Contains(path, "\uFFFD")
 }

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// MayBeOtherMirror reports whether the ETag in the result of Stat may differ from a recorded one only because another
-// server built it. Mirrors behind a redirector or a load balancer have the same files, but each has its own ETags.
+// MayBeOtherMirror reports whether the ETag returned by Stat may differ from the recorded ETag only because a different
+// server generated it. Mirrors behind a redirector or load balancer serve the same files with different ETags.
 func (t *Tree) MayBeOtherMirror(recorded *content.Version, info backend.Info) bool {
 	now := t.Version(info)
 	if recorded.ETag == "" || now.ETag == "" || (recorded.MD5() != "" && now.MD5() != "") {
@@ -17,7 +17,7 @@ func (t *Tree) MayBeOtherMirror(recorded *content.Version, info backend.Info) bo
 	return recorded.TagTimeUnit() != now.TagTimeUnit() || t.isOtherServer(info.Validator.Resource)
 }
 
-// isOtherServer reports whether a [content.Validator.Resource] is on another server than the tree.
+// isOtherServer reports whether a [content.Validator.Resource] is on a different server than the tree.
 func (t *Tree) isOtherServer(resource string) bool {
 	target, err := url.Parse(resource)
 	if err != nil || target.Host == "" {

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/content"
 )
 
-// chunkSize is the maximum size of one read, so that a rate limit is smooth.
+// chunkSize limits the size of one read, to keep rate limiting smooth.
 const chunkSize = 128 << 10
 
 // File is one version of a file that is ready to be read.
@@ -19,13 +19,13 @@ type File struct {
 	Version content.Version
 	// growing allows the file to be appended to while it is read.
 	growing bool
-	// Declared is the checksum that the user has declared, or the zero value.
+	// Declared is the checksum declared by the user, or the zero value.
 	Declared content.Checksum
-	// transferred, if not nil, is called after each read.
+	// Transferred, if not nil, is called after each read.
 	Transferred func(n int) error
 }
 
-// Digest describes a file that was read to its end.
+// Digest describes a file that was read completely.
 type Digest struct {
 	Version content.Version
 	CRC64   uint64
@@ -43,7 +43,7 @@ func (t *Tree) OpenListed(ctx context.Context, path string, size int64) (*File, 
 	return t.OpenRequest(ctx, req)
 }
 
-// Request returns the request with which [Tree.Open] opens a file.
+// Request returns the request that [Tree.Open] uses to open a file.
 func (t *Tree) Request(path string, whole bool) backend.Request {
 	req := t.At(path).Request()
 	req.Whole = whole || t.Growing || t.Scheme.OverHTTP()
@@ -52,7 +52,7 @@ func (t *Tree) Request(path string, whole bool) backend.Request {
 	return req
 }
 
-// OpenRequest opens a file with a request that the caller has adjusted.
+// OpenRequest opens a file with a custom request.
 func (t *Tree) OpenRequest(ctx context.Context, req backend.Request) (*File, error) {
 	resp, err := t.Backend.Open(ctx, req)
 	if err != nil {
@@ -72,7 +72,7 @@ func (f *File) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Reader returns the content, checked against its size and its checksums.
+// Reader returns a reader that verifies the content against the file's size and checksums.
 func (f *File) Reader() *filecopy.Reader {
 	var body io.Reader = f
 	if f.growing && f.Size >= 0 {
@@ -106,7 +106,7 @@ func (f *File) drainTo(w io.Writer) (Digest, error) {
 // Close closes the file.
 func (f *File) Close() { _ = f.Body.Close() } // the file was only read
 
-// Comparable returns a file that is read with open, which also updates its version.
+// Comparable returns a file for comparison that is read using open. Reading it also updates v.
 func (t *Tree) Comparable(path string, v *content.Version, open func(context.Context) (*File, error)) *filecompare.File {
 	return readWith(filecompare.NewFile(t.Backend, t.At(path), *v), v, open)
 }

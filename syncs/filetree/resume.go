@@ -8,9 +8,9 @@ import (
 	"godwit/storage/backend"
 )
 
-// Resume runs a listing, and continues it after its last path when it ends with an error that the policy retries.
-// A listing that has advanced is also continued after any other temporary error. A bucket repeats its later pages
-// itself, with the same policy.
+// Resume runs a listing and, after an error that the policy retries, resumes it after the last path. A listing that
+// made progress is also resumed after any other temporary error. Bucket backends retry pages after the first
+// themselves, with the same policy.
 func Resume(
 	ctx context.Context, policy retry.Policy, opts backend.ListOptions, list func(backend.ListOptions) iter.Seq2[backend.Info, error],
 ) iter.Seq2[backend.Info, error] {
@@ -21,7 +21,7 @@ func Resume(
 		resuming := policy
 		resuming.Progressed = r.hasAdvanced
 		resuming.Retryable = func(err error) bool {
-			if r.pageFailed { // the bucket has used up the retries
+			if r.pageFailed { // the bucket backend already exhausted the retries
 				return false
 			}
 			return backend.IsTemporary(err) && (r.hasAdvanced() || policy.Retryable == nil || policy.Retryable(err))
@@ -37,9 +37,9 @@ type resumption struct {
 	opts  backend.ListOptions
 	list  func(backend.ListOptions) iter.Seq2[backend.Info, error]
 	yield func(backend.Info, error) bool
-	// last is the greatest path that was yielded, and lastFailed the latest one that had an error.
+	// last is the greatest path yielded so far, and lastFailed is the most recent path with an error.
 	last, lastFailed string
-	// pageFailed means that a later page of a bucket has failed since the last entry.
+	// pageFailed is true if a bucket listing page other than the first failed since the last entry.
 	pageFailed bool
 }
 
@@ -58,7 +58,7 @@ func (r *resumption) attempt() error {
 		case err == nil:
 		case info.Path == "":
 			return err
-		case info.Path == r.lastFailed && info.Path == r.opts.After: // the folder in which a listing resumes is read again
+		case info.Path == r.lastFailed && info.Path == r.opts.After: // a resumed listing rereads the folder it stopped in
 			continue
 		default:
 			r.lastFailed = info.Path

@@ -15,10 +15,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxLookups bounds the paths that are looked up in one folder to check patterns.
+// maxLookups limits the number of paths looked up in one folder to check patterns.
 const maxLookups = 200
 
-// Safeguard is [plan.Destruction.Check] with a plain error.
+// Safeguard is like [plan.Destruction.Check] but returns a plain error.
 func Safeguard(d plan.Destruction) error {
 	if e := d.Check(); e != nil {
 		return e
@@ -26,8 +26,8 @@ func Safeguard(d plan.Destruction) error {
 	return nil
 }
 
-// SafeguardPatterns is like [Safeguard], and looks up the patterns of d in the source, and with deletes also in
-// the destination. The destination is nil if nothing is copied.
+// SafeguardPatterns is like [Safeguard], but also looks up d's patterns in the source and, if deletes is set, in the
+// destination. destination is nil if nothing is copied.
 func SafeguardPatterns(ctx context.Context, d plan.Destruction, source, destination *Tree, deletes bool) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -39,8 +39,8 @@ func SafeguardPatterns(ctx context.Context, d plan.Destruction, source, destinat
 	return cmp.Or(context.Cause(ctx), refusal)
 }
 
-// patternFolder returns the tree as a folder whose paths can be looked up. An error that leaves the answer
-// open is passed to fail, which must end the context.
+// patternFolder returns the tree as a folder whose paths can be looked up. If an error makes a lookup inconclusive, it
+// is passed to fail, which must cancel the context.
 func (t *Tree) patternFolder(ctx context.Context, destination *Tree, fail func(error)) filter.Folder {
 	known := map[string]bool{}
 	has := func(name string) bool {
@@ -64,7 +64,7 @@ func (t *Tree) patternFolder(ctx context.Context, destination *Tree, fail func(e
 // IsRoot reports whether the tree is the root folder of this machine.
 func (t *Tree) IsRoot() bool { return t.Local != nil && disk.IsRoot(t.Name("")) }
 
-// IsTop reports whether the folder is a bucket, a file root, or the top of a server or of its remote.
+// IsTop reports whether the folder is a bucket, a file root, or the top-level folder of a server or remote.
 func (t *Tree) IsTop(ctx context.Context) bool {
 	folder := t.Root
 	if _, hasParent := place.ParentURL(folder.URL()); !hasParent || (folder.Scheme().SSH && folder.Path() == "/~/") {
@@ -79,14 +79,14 @@ func (t *Tree) IsTop(ctx context.Context) bool {
 	return t.backends.Rules != nil && t.backends.Rules(WithoutSlash(folder).URL()) != nil
 }
 
-// LeavesName reports whether the path of a folder on a server has ".." after the name of a folder.
+// LeavesName reports whether a folder path on a server contains ".." after a folder name.
 func LeavesName(path string) bool {
 	names := strings.Split(strings.TrimPrefix(path, "/~/"), "/")
 	first := slices.IndexFunc(names, func(name string) bool { return name != "" && name != "." && name != ".." })
 	return first >= 0 && slices.Contains(names[first:], "..")
 }
 
-// ErrLeavesName returns the error that refuses a path for which [LeavesName] holds.
+// ErrLeavesName returns the error for a path rejected by [LeavesName].
 func ErrLeavesName() error {
 	return errcode.Errorf(errcode.PathInvalid, `path contains ".." after a possible symlink; specify the folder without ".."`)
 }

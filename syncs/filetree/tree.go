@@ -14,33 +14,33 @@ import (
 	"godwit/transfer/place"
 )
 
-// Options say how a tree is listed and read.
+// Options control how a tree is listed and read.
 type Options struct {
-	// Follow lists the targets of symbolic links in place of the links, and FollowOutside also those that are
-	// not in the folder.
+	// Follow lists symlink targets instead of the symlinks. FollowOutside also follows symlinks that point outside the
+	// folder.
 	Follow, FollowOutside bool
 	// AnyIndex accepts the index pages of an unknown web server.
 	AnyIndex bool
 	// Growing allows files to be appended to while they are read.
 	Growing bool
-	// SortFirst reads the whole listing of a bucket before its first entry is used.
+	// SortFirst reads a bucket's entire listing before using any entry.
 	SortFirst bool
-	// Connections is the user's limit on the connections of a listing, or 0.
+	// Connections is the user's connection limit for a listing, or 0.
 	Connections int
 }
 
 // Tree is a folder together with its backend. If its root is a file, the path of that file is "".
 type Tree struct {
 	Options
-	// Backend follows no symbolic link below a local folder, unless Follow is set.
+	// Backend does not follow symlinks below a local folder unless Follow is set.
 	Backend backend.Backend
 	Lister  backend.Lister
 	Root    backend.Location
 	Scheme  place.Scheme
-	// Local is the same as Backend for a local folder, and nil otherwise. WholeLocal also reaches the
-	// folder itself and the folders above it.
+	// Local is the same as Backend for a local folder, and nil otherwise. WholeLocal can also access the folder itself
+	// and its ancestors.
 	Local, WholeLocal backend.FileSystem
-	// RealPath is the path of a local folder without links, and without a final slash.
+	// RealPath is a local folder's path with symlinks resolved and no trailing slash.
 	RealPath string
 	// Hidden reports whether a path belongs to the node itself. It is nil if no path in the folder
 	// can belong to the node.
@@ -51,8 +51,8 @@ type Tree struct {
 	backends *backend.Resolver
 }
 
-// New returns the tree at a location. It sends no request, and fails if the location cannot be listed or
-// the access rules refuse it.
+// New returns the tree at a location. It sends no requests. It fails if the location does not support listing or the
+// access rules deny it.
 func New(backends *backend.Resolver, root backend.Location, opts Options) (*Tree, error) {
 	b, err := backends.Resolve(root)
 	if err != nil {
@@ -77,8 +77,8 @@ func New(backends *backend.Resolver, root backend.Location, opts Options) (*Tree
 	return t, nil
 }
 
-// Avoid keeps a tree from following the links that lead into another tree of its machine, or to a folder above that.
-// Each run of a sync would otherwise copy the result of the last.
+// Avoid prevents t from following symlinks that lead into other, or to an ancestor of other, on the same machine.
+// Otherwise each sync run would copy the previous run's output.
 func (t *Tree) Avoid(other *Tree) {
 	// Two users may have different root folders, so their paths cannot be compared.
 	sameLogin := t.Root.Host() == other.Root.Host() && t.Root.Account == other.Root.Account && t.Root.UserKey() == other.Root.UserKey()
@@ -123,7 +123,7 @@ func (t *Tree) At(path string) backend.Location {
 // Name returns the name of a path in the store.
 func (t *Tree) Name(path string) string { return t.Root.Name() + path }
 
-// AsFolder returns a valid location with the URL of a folder.
+// AsFolder converts a valid location to its folder form.
 func AsFolder(at backend.Location) backend.Location {
 	if folder, e := place.ParseFolder(at.URL(), "url"); e == nil {
 		at.Place = folder
@@ -131,14 +131,14 @@ func AsFolder(at backend.Location) backend.Location {
 	return at
 }
 
-// WithoutSlash returns a location without the final slash of its URL.
+// WithoutSlash returns the location without its URL's trailing slash.
 func WithoutSlash(at backend.Location) backend.Location {
 	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
 	return at
 }
 
-// Remove removes a file. Where the place allows it, the request names the version, so that it cannot
-// remove a later file if it is delayed.
+// Remove removes a file. If the backend supports it, the request is conditional on the version, so that a delayed
+// request cannot remove a newer file.
 func (t *Tree) Remove(ctx context.Context, path string, version *content.Version) error {
 	if t.Local != nil {
 		return t.Local.Unlink(ctx, t.At(path))

@@ -8,10 +8,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxComparisons bounds the search for include patterns and listed paths that are all excluded.
+// maxComparisons limits the cost of checking whether all include patterns or listed paths are excluded.
 const maxComparisons = 1 << 20
 
-// checkLimits refuses sizes and ages that no file can have.
+// checkLimits rejects size and age limits that no file can satisfy.
 func (f *Filter) checkLimits() *errcode.Error {
 	switch {
 	case f.MinSize < 0 || f.MaxSize < 0 || f.MinAge < 0 || f.MaxAge < 0:
@@ -24,7 +24,7 @@ func (f *Filter) checkLimits() *errcode.Error {
 	return nil
 }
 
-// checkSelectsSomething refuses patterns and listed paths that together can select no file.
+// checkSelectsSomething rejects a combination of patterns and listed paths that cannot select any file.
 func (s *Selection) checkSelectsSomething() *errcode.Error {
 	everything := pattern{tokens: []token{{kind: anyText}}}
 	switch {
@@ -60,12 +60,12 @@ func (s *Selection) canSelect(include pattern) bool {
 	return !hasInvalidName(include.example(0)) && !s.excludesAll(include)
 }
 
-// hasInvalidName reports whether a path has an empty name, . or .. in it.
+// hasInvalidName reports whether a path has an empty, "." or ".." element.
 func hasInvalidName(path string) bool {
 	return slices.ContainsFunc(strings.Split(path, "/"), func(name string) bool { return name == "" || name == "." || name == ".." })
 }
 
-// excludesAll reports whether one exclude pattern matches all that p matches.
+// excludesAll reports whether a single exclude pattern matches everything that p matches.
 func (s *Selection) excludesAll(p pattern) bool {
 	examples := []string{p.example(0), p.example(1), p.example(2), p.example(16)}
 	return slices.ContainsFunc(s.exclude.all, func(exclude pattern) bool {
@@ -73,12 +73,12 @@ func (s *Selection) excludesAll(p pattern) bool {
 	})
 }
 
-// CheckRelativeTo refuses a pattern that begins with the URL or the absolute path of a folder. Patterns are
-// relative to the folder, so the pattern would match only if that path were repeated inside the folder.
+// CheckRelativeTo rejects a pattern that starts with a folder's URL or absolute path. Patterns are relative to the
+// folder, so such a pattern would match only if that path were repeated inside the folder.
 func (f *Filter) CheckRelativeTo(url, what string) *errcode.Error {
 	folder, e := place.ParseFolder(url, "")
 	if e != nil {
-		return nil // the template has its own check
+		return nil // the URL is validated with the template
 	}
 	path := "/" + strings.TrimPrefix(folder.Path(), "/")
 	for i, text := range slices.Concat(f.Include, f.Exclude) {

@@ -11,12 +11,12 @@ const (
 	stemVariable = "{stem}"
 )
 
-// DonePattern relates files to their done files, the markers with which a writer declares them complete. With a
-// variable, the done file is beside its files. A fixed name covers its folder and all subfolders. The zero
-// value matches nothing.
+// DonePattern maps files to their done files, the marker files that a writer creates to declare them complete. If the
+// pattern has a variable, the done file is in the same folder as its files. A fixed name covers its folder and all
+// subfolders. The zero value matches nothing.
 type DonePattern struct{ prefix, variable, suffix string }
 
-// ParseDonePattern reads a pattern. Check it with [DonePattern.Problem].
+// ParseDonePattern parses a pattern. Use [DonePattern.Problem] to validate it.
 func ParseDonePattern(text string) DonePattern {
 	for _, variable := range []string{nameVariable, stemVariable} {
 		if prefix, suffix, found := strings.Cut(text, variable); found {
@@ -26,7 +26,7 @@ func ParseDonePattern(text string) DonePattern {
 	return DonePattern{prefix: text}
 }
 
-// Problem returns why the text of the pattern is not valid, or "".
+// Problem returns the reason the pattern is invalid, or "".
 func (p DonePattern) Problem() string {
 	switch literal := p.prefix + p.suffix; {
 	case literal == "":
@@ -39,10 +39,10 @@ func (p DonePattern) Problem() string {
 	return ""
 }
 
-// CoversOneFile reports whether each file has a done file of its own.
+// CoversOneFile reports whether each file has its own done file.
 func (p DonePattern) CoversOneFile() bool { return p.variable == nameVariable }
 
-// Matches reports whether a path is that of a done file.
+// Matches reports whether file is a done file.
 func (p DonePattern) Matches(file string) bool {
 	if p == (DonePattern{}) {
 		return false
@@ -54,7 +54,7 @@ func (p DonePattern) Matches(file string) bool {
 	return len(name) > len(p.prefix)+len(p.suffix) && strings.HasPrefix(name, p.prefix) && strings.HasSuffix(name, p.suffix)
 }
 
-// For returns the paths at which a done file would cover a file. A done file has none.
+// For returns the possible paths of a done file that covers file. It returns nil if file is itself a done file.
 func (p DonePattern) For(file string) []string {
 	if p.Matches(file) {
 		return nil
@@ -75,7 +75,8 @@ func (p DonePattern) For(file string) []string {
 	return []string{folder + p.prefix + name + p.suffix}
 }
 
-// WithExample returns the pattern for a message, which shows that a stem lacks only the last extension.
+// WithExample formats the pattern for a message. For {stem}, it adds an example showing that only the last extension is
+// removed.
 func (p DonePattern) WithExample() string {
 	text := p.prefix + p.variable + p.suffix
 	if p.variable != stemVariable {
@@ -84,13 +85,13 @@ func (p DonePattern) WithExample() string {
 	return text + " (" + p.prefix + "a.tar" + p.suffix + " for a.tar.gz)"
 }
 
-// scope returns the text with which the paths of all files of a done file begin.
+// scope returns the path prefix shared by all files that a done file covers.
 func (p DonePattern) scope(doneFile string) string {
 	folder, name := path.Split(doneFile)
 	return folder + name[len(p.prefix):len(name)-len(p.suffix)]
 }
 
-// Span returns a range that has all files of one or more done files.
+// Span returns a path range that contains all files covered by the given done files.
 func (p DonePattern) Span(doneFiles []string) Span {
 	first := p.scope(doneFiles[0])
 	span := Span{last: first}
@@ -109,9 +110,9 @@ func (p DonePattern) Span(doneFiles []string) Span {
 
 // Span is a range of paths.
 type Span struct {
-	// After precedes the range, which ends with the paths that begin with last.
+	// After is the range's exclusive lower bound. The range ends with the paths that have the prefix last.
 	After, last string
 }
 
-// EndsBefore reports whether a path follows the range.
+// EndsBefore reports whether path sorts after the range.
 func (s Span) EndsBefore(path string) bool { return path > s.last && !strings.HasPrefix(path, s.last) }

@@ -11,24 +11,22 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Filter has the settings that select the files of a sync. A path is selected if it matches an
-// include pattern and no exclude pattern. Without include patterns, every path is included. The
-// order of patterns does not matter.
+// Filter holds the settings that select a sync's files. A path is selected if it matches an include pattern and no
+// exclude pattern. Without include patterns, every path is included. The order of patterns does not matter.
 //
-// Patterns have the wildcards of rsync and rclone: *, **, ?, [] and {}. A pattern matches at any
-// depth unless it begins with a slash, but an include pattern with an inner slash always starts at
-// the root. A pattern that matches a folder matches everything in it, and a trailing slash restricts
-// a pattern to folders.
+// Patterns use the wildcards of rsync and rclone: *, **, ?, [] and {}. A pattern matches at any depth unless it begins
+// with a slash, but an include pattern with an inner slash is always anchored at the root. A pattern that matches a
+// folder matches everything in it, and a trailing slash restricts a pattern to folders.
 type Filter struct {
 	Include []string `option:"include"`
 	Exclude []string `option:"exclude"`
-	// Files are the only paths to select, sorted; empty for all paths. A path that ends in a
-	// slash selects all that is in that folder.
+	// Files is a sorted list of the only paths to select. If it is empty, all paths are selected. A path that ends in a
+	// slash selects everything in that folder.
 	Files []string `record:"files"`
 	// MinSize and MaxSize are in bytes; MaxSize 0 is no limit.
 	MinSize int64 `option:"min_size"`
 	MaxSize int64 `option:"max_size"`
-	// MinAge and MaxAge count from the start of the run; 0 is no limit.
+	// MinAge and MaxAge are relative to the start of the run; 0 means no limit.
 	MinAge time.Duration `option:"min_age"`
 	MaxAge time.Duration `option:"max_age"`
 }
@@ -37,13 +35,13 @@ type Filter struct {
 // concurrent use.
 type Selection struct {
 	Filter
-	// Done matches the done files, to which only the exclusions apply.
+	// Done matches the done files, which are subject only to the exclude patterns.
 	Done             DonePattern
 	include, exclude patternSet
 	err              *errcode.Error
 }
 
-// Compile returns the selection of a filter. Check it with [Selection.Err].
+// Compile compiles the filter. Use [Selection.Err] to check the result.
 func (f Filter) Compile() Selection {
 	s := Selection{Filter: f}
 	var includeErr, excludeErr *errcode.Error
@@ -69,18 +67,19 @@ func compilePatterns(texts []string, exclude bool) (patternSet, *errcode.Error) 
 	return newPatternSet(all), nil
 }
 
-// CompileIn compiles the filter for work in a single folder, and checks its patterns against that folder.
+// CompileIn compiles the filter for use in a single folder and checks its patterns against that folder.
 func (f *Filter) CompileIn(url string) Selection {
 	selection := f.Compile()
 	selection.Refuse(f.CheckRelativeTo(url, "source"))
 	return selection
 }
 
-// Refuse makes the selection select nothing, for a reason that replaces any earlier one. With nil it does nothing.
+// Refuse marks the selection as invalid, so that it selects nothing. reason replaces any earlier error. A nil reason
+// has no effect.
 func (s *Selection) Refuse(reason *errcode.Error) { s.err = cmp.Or(reason, s.err) }
 
-// Err returns why the filter is refused, or nil. A refused filter selects nothing, so nothing is
-// copied or deleted with it. A stored filter can be refused although an earlier version accepted it.
+// Err returns the reason the filter is invalid, or nil. An invalid filter selects nothing, so nothing is copied or
+// deleted with it. A stored filter can be invalid even though an earlier version accepted it.
 func (s *Selection) Err() *errcode.Error { return s.err }
 
 // SelectsPath reports whether the patterns and Files select the path of a file.
@@ -99,20 +98,20 @@ func (s *Selection) SelectsPath(path string) bool {
 // servers do not list such files. The folder ends in a slash, or is "" for the root.
 func (s *Selection) SelectsDotFiles(folder string) bool { return s.SelectsPath(folder + ".-") }
 
-// WantsDotFiles reports whether the user may expect files whose names begin with a dot. That is not the case if
-// they are excluded, or if each include pattern asks for an extension, as *.csv does.
+// WantsDotFiles reports whether the user may expect dot files to be selected. It returns false if they are excluded, or
+// if every include pattern requires an extension, as *.csv does.
 func (s *Selection) WantsDotFiles() bool {
 	mayMeanThem := func(text string) bool { return strings.Contains("/"+text, "/.") || path.Ext(text) == "" }
 	return !s.exclude.matches(".-") && (len(s.Include) == 0 || slices.ContainsFunc(s.Include, mayMeanThem))
 }
 
-// Lists reports whether Files has exactly this path.
+// Lists reports whether Files contains exactly this path.
 func (f *Filter) Lists(path string) bool {
 	_, found := slices.BinarySearch(f.Files, path)
 	return found
 }
 
-// ListsFolderOf reports whether Files has a folder above a path, written with the ending "/" or "".
+// ListsFolderOf reports whether Files contains an ancestor folder of path, written with the given ending, "/" or "".
 func (f *Filter) ListsFolderOf(path, ending string) bool {
 	for i := range len(path) {
 		if path[i] == '/' && f.Lists(path[:i+len(ending)]) {
@@ -149,12 +148,12 @@ func (s *Selection) SkipsFolder(path string) bool {
 	return s.exclude.matches(path)
 }
 
-// NeedsVersion reports whether the limits need a size or time that v lacks.
+// NeedsVersion reports whether the limits require a size or time that is missing from v.
 func (f *Filter) NeedsVersion(v *content.Version) bool {
 	return (v.Size < 0 && (f.MinSize > 0 || f.MaxSize > 0)) || ((v.ModTime.IsZero() || v.Precision > time.Second) && (f.MinAge > 0 || f.MaxAge > 0))
 }
 
-// SelectsVersion applies the limits. An unknown size or time passes.
+// SelectsVersion reports whether v is within the size and age limits. An unknown size or time passes.
 func (f *Filter) SelectsVersion(v *content.Version, now time.Time) bool {
 	if v.Size >= 0 && (v.Size < f.MinSize || (f.MaxSize > 0 && v.Size > f.MaxSize)) {
 		return false
@@ -163,8 +162,7 @@ func (f *Filter) SelectsVersion(v *content.Version, now time.Time) bool {
 	return v.ModTime.IsZero() || ((f.MinAge == 0 || age >= f.MinAge) && (f.MaxAge == 0 || age <= f.MaxAge))
 }
 
-// WithinLimits reports whether a version is within the limits of size and age, and whether the version is
-// precise enough to tell.
+// WithinLimits reports whether a version is within the size and age limits, and whether it is precise enough to decide.
 func (f *Filter) WithinLimits(now time.Time, v *content.Version) (within, known bool) {
 	return f.SelectsVersion(v, now), !f.NeedsVersion(v)
 }

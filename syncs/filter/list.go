@@ -7,11 +7,12 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// Other programs take several patterns in one argument. Names have the same separators, so a pattern counts
-// as a list only if two of its parts look like whole patterns.
+// Some other programs accept several patterns in one argument. File names can contain the same separators, so a pattern
+// is treated as a list only if two of its parts look like complete patterns.
 
 var (
-	// listItem matches the text between separators. Those in braces and brackets, or after a backslash, are text.
+	// listItem matches the text between separators. Separators inside braces or brackets, or after a backslash, are
+	// literal.
 	listItem = lazyregexp.New(`(?s)(?:\\.|\[[^\]]+\]|\{[^}]*\}|[^,;| ])+`)
 	// byExtension matches a pattern such as *.txt.
 	byExtension = lazyregexp.New(`\*\.[^*?/]+$`)
@@ -21,7 +22,7 @@ var (
 
 func listItems(text string) []string { return listItem().FindAllString(text, -1) }
 
-// looksLikeList reports whether a pattern seems to be several, such as "*.txt,*.log".
+// looksLikeList reports whether a pattern looks like a list of patterns, such as "*.txt,*.log".
 func looksLikeList(text string) bool {
 	var previous []int
 	for _, span := range listItem().FindAllStringIndex(text, -1) {
@@ -37,10 +38,11 @@ func looksLikeList(text string) bool {
 	return false
 }
 
-// isDistinctive reports whether a character makes a pattern of a wildcard, as in a* and *~.
+// isDistinctive reports whether r, next to a wildcard, looks like a complete pattern, as in a* and *~.
 func isDistinctive(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || r == '~' }
 
-// areListed reports whether two parts with wildcards, and the text between them, are unlikely to describe one name.
+// areListed reports whether two wildcard parts and the text between them look like separate patterns rather than one
+// name.
 func areListed(first, between, second string) bool {
 	switch {
 	case byExtension().MatchString(first):

@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// tokenKind is what a part of a pattern matches.
+// tokenKind is the type of a pattern token.
 type tokenKind uint8
 
 const (
@@ -19,13 +19,13 @@ const (
 // token is a part of a pattern.
 type token struct {
 	kind tokenKind
-	// negated reverses the ranges of a oneChar.
+	// negated inverts the ranges of a oneChar.
 	negated bool
-	// text is a literalText. For a oneChar, it has the first and the last character of each range.
+	// text is the literal for a literalText. For a oneChar, it holds the first and last character of each range.
 	text string
 }
 
-// filler stands for a wildcard in the examples of a pattern. Only stars match it.
+// filler is the placeholder for a wildcard in a pattern's example paths. Only * and ** match it.
 const filler = "\x00"
 
 // width returns the number of bytes that a literalText or a oneChar matches at the start of s, or 0.
@@ -62,12 +62,12 @@ func inRanges(ranges string, c rune) bool {
 type pattern struct {
 	tokens      []token
 	foldersOnly bool
-	// required is the longest literalText. Most paths are ruled out because they lack it.
+	// required is the longest literalText. It quickly rules out most paths, which do not contain it.
 	required string
 }
 
-// matches reports whether p matches a path or a folder above it. For the path of a folder, which ends
-// in a slash, true means that p matches everything in the folder.
+// matches reports whether p matches a path or one of its ancestors. For a folder path, which ends in a slash, it
+// reports whether p matches everything in the folder.
 func (p *pattern) matches(path string) bool {
 	return strings.Contains(path, p.required) && p.match(path, false)
 }
@@ -78,10 +78,10 @@ func (p *pattern) mayMatchBelow(folder string) bool { return p.match(folder, tru
 // position is a point in a match: the next token and the next byte of the path.
 type position struct{ token, at int }
 
-// match matches a path or, if prefix is set, any path that begins with it. After a mismatch, only
-// the last * and the last ** take more of the path, so the time is never exponential.
+// match matches a path or, if prefix is set, any path that begins with it. After a mismatch it backtracks only to the
+// last * and the last **, so it never takes exponential time.
 func (p *pattern) match(path string, prefix bool) bool {
-	var now, afterName, afterText position // token 0 follows no wildcard
+	var now, afterName, afterText position // token 0 means no wildcard to backtrack to
 	for {
 		rest := path[now.at:]
 		if now.token == len(p.tokens) {
@@ -121,7 +121,7 @@ func (p *pattern) match(path string, prefix bool) bool {
 	}
 }
 
-// mayContinue reports whether t can match all that is left of a folder's path.
+// mayContinue reports whether t can match the entire rest of a folder's path.
 func (t *token) mayContinue(rest string) bool {
 	if t.kind == literalText {
 		return strings.HasPrefix(t.text, rest)
@@ -129,7 +129,7 @@ func (t *token) mayContinue(rest string) bool {
 	return rest == "" || t.kind == anyText || t.kind == anyFolders
 }
 
-// widen lets the wildcard before a position take more of the path. It reports false if it cannot.
+// widen extends the match of the wildcard that precedes after. It reports whether that was possible.
 func (p *pattern) widen(after *position, path string) bool {
 	rest := path[after.at:]
 	if after.token == 0 || rest == "" {
@@ -152,8 +152,7 @@ func (p *pattern) widen(after *position, path string) bool {
 	return step > 0
 }
 
-// example returns a path that stands for all paths that p matches, if each ** spans the given number
-// of folders.
+// example returns a path that represents all paths matched by p, with each ** spanning the given number of folders.
 func (p *pattern) example(folders int) string {
 	var path strings.Builder
 	for _, t := range p.tokens {

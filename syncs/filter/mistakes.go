@@ -10,23 +10,24 @@ import (
 	"godwit/transfer/place"
 )
 
-// Patterns has a valid filter, and the folders to which it applies.
+// Patterns holds a valid filter and the folders that it applies to.
 type Patterns struct {
 	Filter Filter
-	// Source and Destination may be zero. The destination matters only to a sync that deletes.
+	// Source and Destination may be zero. Destination is needed only for a sync that deletes files.
 	Source, Destination Folder
-	// Removal means that the source is a place of rm, which the shell may have added although it is excluded.
+	// Removal is true if the source is an argument of rm, which shell expansion may have added even though it is
+	// excluded.
 	Removal bool
 }
 
 // Folder is a folder to which patterns apply.
 type Folder struct {
 	place.End
-	// Has reports whether there is a file, a link or a folder at a path without a final slash.
+	// Has reports whether a file, symlink or folder exists at path, which has no trailing slash.
 	Has func(path string) bool
 }
 
-// Mistakes describes the patterns that cannot match what they are meant to, each with its correction.
+// Mistakes describes the patterns that cannot match what the user probably intended, with a suggested fix for each.
 func (p Patterns) Mistakes() (mistakes []string) {
 	selection := p.Filter.Compile()
 	for i, text := range slices.Concat(p.Filter.Include, p.Filter.Exclude) {
@@ -43,13 +44,14 @@ func (p Patterns) Mistakes() (mistakes []string) {
 }
 
 var (
-	// needlessEscape matches the backslash in \.git and *\.tmp, which separates no folders.
+	// needlessEscape matches the backslash in \.git and *\.tmp, which is not meant as a path separator.
 	needlessEscape = lazyregexp.New(`(^|[/*])\\\.`)
-	// regexpSigns matches what shows that a pattern is meant as a regular expression.
+	// regexpSigns matches syntax that suggests a pattern is meant as a regular expression.
 	regexpSigns = lazyregexp.New(`[$^+|(]|\.\*`)
 )
 
-// mistake returns the end of a sentence about a pattern that is mistaken in any folder, or "".
+// mistake describes what is wrong with a pattern regardless of the folder, or returns "". The caller prefixes the text
+// with the pattern.
 func (s *Selection) mistake(text string, exclude bool) string {
 	parser := patternParser{exclude: exclude}
 	alternatives, err := parser.parse(text)
@@ -79,8 +81,8 @@ func (s *Selection) mistake(text string, exclude bool) string {
 	return ""
 }
 
-// repeatedFolder returns the end of a sentence about a pattern that begins with the path or the name of a
-// folder, as it does for tar, and for rsync without a slash after the source. Otherwise it returns "".
+// repeatedFolder describes the mistake in a pattern that begins with the folder's own path or name, as patterns do in
+// tar, and in rsync when the source has no trailing slash. It returns "" for other patterns.
 func (p Patterns) repeatedFolder(text string, exclude bool) string {
 	alternatives, _ := new(patternParser).expand(nil, text) // the filter is valid
 	for _, alternative := range alternatives {
@@ -111,19 +113,19 @@ func repetition(folder, rest, anyDepth string, exclude bool) string {
 		folder, "/"+rest, anyDepth)
 }
 
-// meansOwnContent reports whether a pattern finds nothing as it is written, but may without its prefix.
+// meansOwnContent reports whether a pattern matches nothing as written but might match without its prefix.
 func (p Patterns) meansOwnContent(folder Folder, prefix, rest string) bool {
 	start := literalStart(rest)
 	asWritten := p.has(prefix) && p.has(path.Join(prefix, start))
 	return !asWritten && (start == "" || folder.Has(start))
 }
 
-// has reports whether either folder has a path.
+// has reports whether path exists in either folder.
 func (p Patterns) has(path string) bool {
 	return slices.ContainsFunc([]Folder{p.Source, p.Destination}, func(f Folder) bool { return !f.IsZero() && f.Has(path) })
 }
 
-// literalStart returns the names of a pattern before the first name that has a wildcard.
+// literalStart returns a pattern's leading path elements, up to the first element with a wildcard.
 func literalStart(text string) string {
 	if i := strings.IndexAny(text, `*?[\`); i >= 0 {
 		text, _ = path.Split(text[:i])
@@ -131,8 +133,8 @@ func literalStart(text string) string {
 	return strings.TrimSuffix(text, "/")
 }
 
-// cutOwnName splits a pattern after the longest end of the folder's own path with which it begins. That
-// prefix may have a remote or a host before a colon. Both results are "" if there is no such prefix.
+// cutOwnName splits a pattern after its longest prefix that is also a suffix of the folder's path. The prefix may start
+// with a remote or host name and a colon. Both results are "" if there is no such prefix.
 func (f Folder) cutOwnName(text string) (prefix, rest string) {
 	start := 0
 	if label, after, found := strings.Cut(text, ":"); found && f.isNamed(label) {
@@ -158,7 +160,7 @@ func (f Folder) isNamed(label string) bool {
 	return label != "" && (label == f.Account.Remote || (f.Scheme().SSH && host == f.Host()))
 }
 
-// Warnings describes the patterns that match less than they do in other programs.
+// Warnings describes the patterns that match fewer files than they would in other programs.
 func (s *Selection) Warnings() (warnings []string) {
 	for _, text := range s.Include {
 		bare := withoutSign(text, false)

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// maxPattern is the longest pattern, in bytes.
+	// maxPattern is the maximum pattern length, in bytes.
 	maxPattern = 4096
-	// maxExpanded limits the bytes that the alternatives of the include or exclude patterns produce.
+	// maxExpanded limits the total size, in bytes, of the include or exclude patterns after brace expansion.
 	maxExpanded = 4 << 20
 )
 
-// namedClasses has the ranges of the classes such as [:digit:], in the form of [token.text].
+// namedClasses maps class names, as in [:digit:], to their ranges in the format of [token.text].
 var namedClasses = map[string]string{
 	"alnum":  "09AZaz",
 	"alpha":  "AZaz",
@@ -36,18 +36,18 @@ var namedClasses = map[string]string{
 	"xdigit": "09AFaf",
 }
 
-// ruleWords begin the lines of rsync's filter files. Modifiers may follow after a comma.
+// ruleWords are the keywords that start a line in an rsync filter file. Modifiers may follow after a comma.
 var ruleWords = []string{"include", "exclude", "merge", "dir-merge", "hide", "show", "protect", "risk", "H", "S", "P", "R"}
 
-// patternParser compiles the include patterns or the exclude patterns of a filter. Where a pattern
-// has two readings, an exclude pattern takes the wider one and an include pattern the narrower.
+// patternParser compiles a filter's include or exclude patterns. An ambiguous exclude pattern gets the wider
+// interpretation, and an ambiguous include pattern the narrower.
 type patternParser struct {
 	exclude bool
-	// expanded counts the bytes that alternatives have produced.
+	// expanded counts the bytes produced by brace expansion.
 	expanded int
 }
 
-// parse returns a pattern for each alternative of a text.
+// parse returns one pattern for each brace alternative in text.
 func (p *patternParser) parse(text string) ([]pattern, error) {
 	text = withoutSign(text, p.exclude)
 	if err := checkPatternText(text); err != nil {
@@ -98,7 +98,7 @@ func rooted(text string) string {
 
 func hasInnerSlash(text string) bool { return strings.Contains(strings.TrimSuffix(text, "/"), "/") }
 
-// checkPatternText refuses a text that is meant as something other than a pattern.
+// checkPatternText rejects text that is invalid or is meant as something other than a pattern.
 func checkPatternText(text string) error {
 	switch {
 	case len(text) > maxPattern:
@@ -119,7 +119,7 @@ func checkPatternText(text string) error {
 	return nil
 }
 
-// isFilterRule reports whether a text has the form of a line in a filter file of rsync or rclone.
+// isFilterRule reports whether text looks like a line from an rsync or rclone filter file.
 func isFilterRule(text string) bool {
 	end := strings.IndexAny(text, " \t")
 	if end <= 0 {
@@ -133,7 +133,7 @@ func isFilterRule(text string) bool {
 	return slices.Contains(ruleWords, word)
 }
 
-// endsWithComment reports whether a later word of a text begins with #, and is no number such as #1.
+// endsWithComment reports whether any word after the first begins with #, other than a number such as #1.
 func endsWithComment(text string) bool {
 	for i, word := range strings.Fields(text) {
 		rest, found := strings.CutPrefix(word, "#")
@@ -144,7 +144,7 @@ func endsWithComment(text string) bool {
 	return false
 }
 
-// expand appends the texts that result from choosing one alternative of each {a,b}.
+// expand performs brace expansion on text and appends the results to all.
 func (p *patternParser) expand(all []string, text string) ([]string, error) {
 	marks, err := firstBraces(text)
 	if err != nil || marks == nil {
@@ -212,8 +212,8 @@ func firstBraces(text string) (marks []int, err error) {
 	return nil, nil
 }
 
-// parseAlternative compiles a text without {a,b}. Unless the text is anchored or begins with a
-// slash, it matches at any depth.
+// parseAlternative compiles a pattern that contains no {a,b}. It matches at any depth unless anchored is set or text
+// begins with a slash.
 func parseAlternative(text string, anchored bool) (pattern, error) {
 	var p pattern
 	text, p.foldersOnly = strings.CutSuffix(rooted(text), "/")
@@ -233,7 +233,7 @@ func parseAlternative(text string, anchored bool) (pattern, error) {
 	return p, nil
 }
 
-// add appends a token, or merges it into the last one.
+// add appends a token, or merges it into the previous token.
 func (p *pattern) add(t token) {
 	if n := len(p.tokens); n > 0 {
 		switch last := p.tokens[n-1]; {
@@ -251,8 +251,8 @@ func (p *pattern) add(t token) {
 	}
 }
 
-// otherSpellings returns p with composed and with decomposed accents, where that makes a difference.
-// A name looks the same in both forms, and macOS uses the second.
+// otherSpellings returns the NFC and NFD forms of p, if they differ from p. A name looks the same in both forms, and
+// macOS uses NFD.
 func (p *pattern) otherSpellings() (others []pattern) {
 	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
 		differs := func(t token) bool { return t.kind == literalText && !form.IsNormalString(t.text) }
@@ -271,7 +271,7 @@ func (p *pattern) otherSpellings() (others []pattern) {
 	return others
 }
 
-// cutToken splits a text after its first token.
+// cutToken splits text after its first token.
 func cutToken(text string, startsName bool) (t token, rest string, err error) {
 	switch text[0] {
 	case '*':
@@ -298,7 +298,7 @@ func cutToken(text string, startsName bool) (t token, rest string, err error) {
 	return token{text: text[:end]}, text[end:], nil
 }
 
-// cutChar splits a text after its first character, which may be escaped.
+// cutChar splits text after its first character, which may be escaped.
 func cutChar(text string) (c rune, rest string, err error) {
 	text, escaped := strings.CutPrefix(text, `\`)
 	c, width := utf8.DecodeRuneInString(text)
@@ -308,7 +308,7 @@ func cutChar(text string) (c rune, rest string, err error) {
 	return c, text[width:], nil
 }
 
-// cutClass splits the text that follows a [ after the matching ].
+// cutClass parses a character class, given the text after its opening [, and returns the text after the closing ].
 func cutClass(text string) (t token, rest string, err error) {
 	t.kind = oneChar
 	if strings.HasPrefix(text, "!") || strings.HasPrefix(text, "^") {
@@ -317,7 +317,7 @@ func cutClass(text string) (t token, rest string, err error) {
 	}
 	var ranges strings.Builder
 	for text != "" {
-		if text[0] == ']' && ranges.Len() > 0 { // as the first character, ] is a member
+		if text[0] == ']' && ranges.Len() > 0 { // a leading ] is a literal
 			t.text = ranges.String()
 			return t, text[1:], nil
 		}
@@ -334,7 +334,7 @@ func cutClass(text string) (t token, rest string, err error) {
 	return token{}, "", errors.New(`has an unmatched [; use \[ for a literal bracket`)
 }
 
-// cutClassMember splits a text after a character, a range or a named class, and returns its ranges.
+// cutClassMember parses one character, range or named class, and returns its ranges and the remaining text.
 func cutClassMember(text string) (ranges, rest string, err error) {
 	if inner, found := strings.CutPrefix(text, "[:"); found {
 		name, rest, closed := strings.Cut(inner, "]")

@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// patternSet has the include or the exclude patterns of a filter. Lists from other tools often have
-// thousands of plain names and paths, so it finds the patterns that may match without trying them all.
+// patternSet holds a filter's include or exclude patterns. Lists from other tools often contain thousands of literal
+// names and paths, so the patterns are indexed to avoid trying them all.
 type patternSet struct {
 	all []pattern
-	// byName has each pattern that spells out a whole name, under one such name. unnamed has the others.
+	// byName indexes each pattern that contains a complete literal path element under one such element. unnamed holds
+	// the rest.
 	byName  map[string][]*pattern
 	unnamed []*pattern
-	// paths has the sorted texts of the patterns that are plain paths from the root. wild has the others.
+	// paths holds the patterns that are literal paths from the root, sorted. wild holds the rest.
 	paths []string
 	wild  []*pattern
 }
@@ -37,18 +38,18 @@ func newPatternSet(all []pattern) patternSet {
 	return s
 }
 
-// rarestName returns a name that all paths have that p matches, or "". Of several it returns the last
-// one that has the fewest patterns so far.
+// rarestName returns a path element that occurs in every path matched by p, or "". If there are several, it returns the
+// one with the fewest indexed patterns so far, preferring the last.
 func (s *patternSet) rarestName(p *pattern) (rarest string) {
 	for i, t := range p.tokens {
 		if t.kind != literalText {
 			continue
 		}
 		names := t.text
-		if i > 0 && p.tokens[i-1].kind != anyFolders { // a wildcard begins the first name
+		if i > 0 && p.tokens[i-1].kind != anyFolders { // the first element starts with a wildcard
 			_, names, _ = strings.Cut(names, "/")
 		}
-		if i < len(p.tokens)-1 { // a wildcard may end the last name
+		if i < len(p.tokens)-1 { // the last element may end with a wildcard
 			names = names[:strings.LastIndexByte(names, '/')+1]
 		}
 		for name := range strings.SplitSeq(names, "/") {
@@ -60,7 +61,7 @@ func (s *patternSet) rarestName(p *pattern) (rarest string) {
 	return rarest
 }
 
-// candidates yields at least the patterns that match a path.
+// candidates yields a superset of the patterns that match a path.
 func (s *patternSet) candidates(path string) iter.Seq[[]*pattern] {
 	return func(yield func([]*pattern) bool) {
 		if !yield(s.unnamed) || len(s.byName) == 0 {
@@ -94,7 +95,7 @@ func (s *patternSet) mayMatchBelow(folder string) bool {
 	return slices.ContainsFunc(s.wild, func(p *pattern) bool { return p.mayMatchBelow(folder) })
 }
 
-// HasPathBelow reports whether one of the sorted paths begins with the path of a folder.
+// HasPathBelow reports whether any of the sorted paths has the prefix folder.
 func HasPathBelow(paths []string, folder string) bool {
 	i, _ := slices.BinarySearch(paths, folder)
 	return i < len(paths) && strings.HasPrefix(paths[i], folder)

@@ -12,11 +12,11 @@ import (
 
 // Fold returns the same string for paths that differ only in case or Unicode normalization.
 func Fold(path string) string {
-	if !strings.ContainsFunc(path, func(r rune) bool { return r > unicode.MaxASCII }) { // the same without garbage
+	if !strings.ContainsFunc(path, func(r rune) bool { return r > unicode.MaxASCII }) { // ASCII fast path with fewer allocations
 		return strings.ToLower(path)
 	}
 	return cases.Fold().String(norm.NFD.String(path))
 }
 
-// MayFold reports whether a place of a scheme may take paths with the same [Fold] for one.
+// MayFold reports whether a location with scheme s may treat paths with the same [Fold] as the same file.
 func MayFold(s place.Scheme) bool { return s.IsLocal() || s.ServesFiles() }

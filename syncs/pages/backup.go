@@ -15,13 +15,13 @@ import (
 // parallelRestores is the number of pages that are restored concurrently.
 const parallelRestores = 16
 
-// ErrTooLarge means that a [Backup] would exceed its limit.
+// ErrTooLarge is returned if a [Backup] would exceed its size limit.
 var ErrTooLarge = errors.New("sync pages are too large to fit in memory")
 
-// Backup has the stored form of pages, by key.
+// Backup holds encoded pages by key.
 type Backup map[string][]byte
 
-// Backup reads all pages of some tables, up to a limit in bytes. See [IsLost] for its other errors.
+// Backup reads all pages of the given tables, up to limit bytes. See [IsLost] for errors other than [ErrTooLarge].
 func (s *Store) Backup(ctx context.Context, limit int, tables ...plan.Table) (Backup, error) {
 	backup := Backup{}
 	add := func(name string) error {
@@ -48,8 +48,8 @@ func (s *Store) Backup(ctx context.Context, limit int, tables ...plan.Table) (Ba
 	return backup, failure
 }
 
-// Each calls visit with the stored form of each page that wanted selects by its key. It omits pages that are removed
-// meanwhile.
+// Each calls visit with the encoded form of each page whose key is selected by wanted. It skips pages that are removed
+// in the meantime.
 func (s *Store) Each(ctx context.Context, wanted func(key string) bool, visit func(key string, body []byte) error) error {
 	for listed, err := range list(ctx, s.objects, s.prefix) {
 		if err != nil {

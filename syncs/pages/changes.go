@@ -8,8 +8,8 @@ import (
 	"godwit/syncs/plan"
 )
 
-// Changes is like [Store.Report] for the entries after a path that a run has changed; see
-// [plan.Entry.ChangedIn]. Until the run has ended they include the unstable files, which it may yet copy.
+// Changes is like [Store.Report], but yields only the entries that the run changed, starting after the given path; see
+// [plan.Entry.ChangedIn]. While the run is active, this includes unstable files, which it may still copy.
 func (s *Store) Changes(ctx context.Context, run *syncs.Run, after string, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
 	active := !run.Status.Ended()
 	hasChanges := func(c plan.Counts) bool {
@@ -20,8 +20,8 @@ func (s *Store) Changes(ctx context.Context, run *syncs.Run, after string, only 
 	})
 }
 
-// CompactChanges stores the changes of a past run as pages of a later run. If there are more than limit, it
-// keeps only the deleted and failed files, up to that limit.
+// CompactChanges stores a past run's changes as pages of a later run. If there are more than limit, it keeps only the
+// deleted and failed files, up to that limit.
 func (s *Store) CompactChanges(ctx context.Context, run int64, past syncs.Run, limit int64) (plan.Table, error) {
 	var only []plan.Outcome
 	if past.Table.Counts().Changes() > limit {
@@ -49,12 +49,12 @@ func (s *Store) CompactChanges(ctx context.Context, run int64, past syncs.Run, l
 	return w.table, err
 }
 
-// pageWriter fills the pages of a table.
+// pageWriter buffers entries and writes them as the pages of a table.
 type pageWriter struct {
 	store *Store
 	run   int64
 	table plan.Table
-	// entries are not stored yet, and text is the size of their texts in bytes.
+	// entries are the buffered entries, and text is the size of their strings in bytes.
 	entries []plan.Entry
 	text    int
 }

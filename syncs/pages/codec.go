@@ -17,12 +17,12 @@ import (
 const (
 	// format is the version of the encoding.
 	format = 1
-	// maxErrorText bounds the subject and the message of an error in bytes, so that a page on which
-	// every entry has failed can be stored.
+	// maxErrorText limits an error's subject and message, in bytes, so that a page can be stored even if all its
+	// entries failed.
 	maxErrorText = 512
 )
 
-// encode returns the same bytes for the same page.
+// encode marshals a page deterministically.
 func encode(page *recordpb.Page) ([]byte, error) {
 	page.Format = format
 	return proto.MarshalOptions{Deterministic: true}.Marshal(page)

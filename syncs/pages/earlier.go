@@ -12,14 +12,14 @@ import (
 // mergeChunk is the number of entries that ReportWithEarlier yields at a time.
 const mergeChunk = 1024
 
-// ReportWithEarlier is [Store.Report] for a run together with its [syncs.EarlierRun]. A path that the
-// run has found unchanged, or does not have, is reported with what the earlier run has done to it.
+// ReportWithEarlier is like [Store.Report] but includes the run's [syncs.EarlierRun]. A path that is unchanged in the
+// run, or missing from it, is reported with the earlier run's outcome.
 func (s *Store) ReportWithEarlier(ctx context.Context, run *syncs.Run, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
 	if len(run.Earlier.Table) == 0 {
 		return s.Report(ctx, run.Number, run.Table, run.FolderErrors, only)
 	}
 	wanted := func(o plan.Outcome) bool { return len(only) == 0 || slices.Contains(only, o) }
-	var needed []plan.Outcome // an unwanted outcome can still hide that of the earlier run
+	var needed []plan.Outcome // a filtered-out outcome still overrides the earlier run's
 	for o := plan.New; o <= plan.Unstable; o++ {
 		if o != plan.Unchanged || wanted(o) {
 			needed = append(needed, o)
@@ -55,8 +55,8 @@ func (s *Store) ReportWithEarlier(ctx context.Context, run *syncs.Run, only []pl
 	}
 }
 
-// merge yields one entry for each path of two sorted reports, without the pending entries of the
-// earlier one. An error ends the sequence.
+// merge merges two sorted reports into one entry per path, skipping the earlier report's pending entries. An error ends
+// the sequence.
 func merge(earlier, later iter.Seq2[[]plan.Entry, error]) iter.Seq2[plan.Entry, error] {
 	return func(yield func(plan.Entry, error) bool) {
 		nextEarlier, stopEarlier := iter.Pull2(earlier)

@@ -14,8 +14,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// Folder implements [Objects] with a durable file for each page. Its value is the path of the state
-// store's folder. Pages have no versions, because they never change.
+// Folder implements [Objects] with one durable file per page. Its value is the path of the state store's folder. Pages
+// have no versions, because they are immutable.
 type Folder string
 
 func (f Folder) path(op, key string) (string, error) {
@@ -25,8 +25,7 @@ func (f Folder) path(op, key string) (string, error) {
 	return filepath.Join(string(f), filepath.FromSlash(key)), nil
 }
 
-// Create implements [Objects]. It replaces an existing file, which has the same content unless it
-// is damaged.
+// Create implements [Objects]. It overwrites any existing file, which has the same content unless it is corrupt.
 func (f Folder) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
 	const op = "write page"
 	name, err := f.path(op, key)
@@ -42,8 +41,8 @@ func (f Folder) Create(ctx context.Context, key string, body []byte) (storage.Ve
 	return "", nil
 }
 
-// writeFile writes a temporary file and renames it. The temporary name begins with the page's name,
-// so that a sweep removes what a crash has left.
+// writeFile writes a temporary file and renames it. The temporary name begins with the page's name, so that a sweep
+// removes files left by a crash.
 func writeFile(name string, body []byte) error {
 	folder := filepath.Dir(name)
 	pattern := filepath.Base(name) + ".*.tmp"
@@ -61,14 +60,13 @@ func writeFile(name string, body []byte) error {
 		err = os.Rename(file.Name(), name)
 	}
 	if err != nil {
-		_ = os.Remove(file.Name()) // or else a sweep removes it
+		_ = os.Remove(file.Name()) // on failure, a sweep removes it
 		return err
 	}
 	return disk.SyncDir(folder)
 }
 
-// makeFolder durably creates the folder of a sync and the folder above it, but not the state
-// store's folder.
+// makeFolder durably creates a sync's folder and its parent, but not the state store's folder.
 func makeFolder(folder string) error {
 	for _, name := range []string{filepath.Dir(folder), folder} {
 		if err := os.Mkdir(name, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {

@@ -14,17 +14,17 @@ import (
 	"godwit/transfer/content"
 )
 
-// A long list is stored as a SyncSpec that has only paths and checksums, in pieces named list-<name>-<number>.
-// They belong to no run, so a sweep leaves them until the sync is removed.
+// A long list is stored as a SyncSpec with only paths and checksums, split into pieces named list-<name>-<number>. The
+// pieces belong to no run, so sweeps keep them until the sync is removed.
 const (
 	listMark = "list-"
-	// pieceSize is the length in bytes of all pieces but the last, which is shorter.
+	// pieceSize is the size in bytes of every piece except the last, which is shorter.
 	pieceSize = storage.MaxRecordSize / 2
 )
 
 func pieceName(list string, number int) string { return fmt.Sprint(listMark, list, "-", number) }
 
-// PutList durably stores a list under its [plan.List.Name]. It is safe to repeat.
+// PutList durably stores a list under its [plan.List.Name]. It is idempotent.
 func (s *Store) PutList(ctx context.Context, name string, list plan.List) error {
 	m := &recordpb.SyncSpec{Files: list.Files, Checksums: make(map[string]string, len(list.Checksums))}
 	for file, sum := range list.Checksums {
@@ -43,7 +43,7 @@ func (s *Store) PutList(ctx context.Context, name string, list plan.List) error 
 	return nil
 }
 
-// Lists returns the stored lists with the names that are the keys of wanted. See [IsLost] for its errors.
+// Lists loads the stored lists named by the keys of wanted. See [IsLost] for its errors.
 func (s *Store) Lists(ctx context.Context, wanted map[string]plan.List) (_ map[string]plan.List, err error) {
 	lists := map[string]plan.List{}
 	for name := range wanted {
@@ -79,7 +79,7 @@ func (s *Store) readList(ctx context.Context, name string) (plan.List, error) {
 	return list, nil
 }
 
-// RemoveList removes a list that no record names any more.
+// RemoveList removes a list, which must not be referenced by any record.
 func (s *Store) RemoveList(ctx context.Context, name string) error {
 	return s.removeIf(ctx, func(piece string) bool { return strings.HasPrefix(piece, listMark+name) })
 }

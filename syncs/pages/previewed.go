@@ -8,7 +8,8 @@ import (
 	"godwit/syncs/plan"
 )
 
-// CopyLosses stores the entries of a preview that show a loss as pages of a run. The preview is in the store from.
+// CopyLosses copies a preview's destructive entries into pages of the given run. The preview is read from the store
+// from.
 func (s *Store) CopyLosses(ctx context.Context, run int64, from *Store, preview plan.Table) (losses plan.Table, _ error) {
 	mayLose := func(c plan.Counts) bool { return c.Pending.Files+c.Deletable.Files+c.Removed > 0 }
 	for page, err := range from.Pages(ctx, preview, Query{Where: mayLose}) {
@@ -26,7 +27,7 @@ func (s *Store) CopyLosses(ctx context.Context, run int64, from *Store, preview 
 	return losses, nil
 }
 
-// Previewed returns what a table, such as one from [Store.CopyLosses], has for the paths of some entries.
+// Previewed looks up the paths of entries in a table, such as one returned by [Store.CopyLosses].
 func (s *Store) Previewed(ctx context.Context, losses plan.Table, entries []plan.Entry) (plan.Previewed, error) {
 	shown := plan.Previewed{}
 	var paths []string

@@ -18,7 +18,7 @@ import (
 const (
 	// verifyChunk is the number of entries that Verify yields at a time.
 	verifyChunk = 256
-	// maxFailurePages bounds the pages that Failures reads.
+	// maxFailurePages limits the number of pages that Failures reads.
 	maxFailurePages = 64
 )
 
@@ -30,7 +30,7 @@ func (s *Store) Report(ctx context.Context, run int64, table plan.Table, folderE
 	return s.report(ctx, reported, only, Query{}, func(*plan.Entry) bool { return true })
 }
 
-// report is [Store.Report] for some pages, and for the entries for which selects is true.
+// report is like [Store.Report], restricted to the pages selected by q and the entries selected by selects.
 func (s *Store) report(ctx context.Context, run *syncs.Run, only []plan.Outcome, q Query, selects func(*plan.Entry) bool) iter.Seq2[[]plan.Entry, error] {
 	wanted := func(o plan.Outcome) bool { return o != plan.Ignored && (len(only) == 0 || slices.Contains(only, o)) }
 	where := func(c plan.Counts) bool {
@@ -60,7 +60,7 @@ func (s *Store) report(ctx context.Context, run *syncs.Run, only []plan.Outcome,
 			for i := range page.Entries {
 				e := &page.Entries[i]
 				e.Outcome = e.OutcomeIn(run.Number)
-				if e.Action == plan.RemoveSource { // its outcome is that of the copy, which has happened
+				if e.Action == plan.RemoveSource { // report the outcome of the completed copy
 					e.Action = plan.NoAction
 				}
 				if wanted(e.Outcome) && selects(e) {
@@ -74,9 +74,8 @@ func (s *Store) report(ctx context.Context, run *syncs.Run, only []plan.Outcome,
 	}
 }
 
-// Failures groups a run's failed entries and folder errors by error code,
-// the most frequent first. It reads at most 64 pages, so the counts of a run with very many
-// failures are lower bounds.
+// Failures groups a run's failed entries and folder errors by error code, most frequent first. It reads at most 64
+// pages, so for a run with many failures the counts are lower bounds.
 func (s *Store) Failures(ctx context.Context, run int64, table plan.Table, folderErrs []plan.FolderError) (failures []plan.Failure, err error) {
 	read := 0
 	for entries, err := range s.Report(ctx, run, table, folderErrs, []plan.Outcome{plan.Failed}) {
@@ -107,8 +106,8 @@ type Destination interface {
 	Concurrency() int
 }
 
-// Verify compares a destination with an index as [plan.Audit] does, and reads the files whose
-// content has to be checked. An error, such as a lost page of the index, ends the sequence.
+// Verify compares a destination with an index like [plan.Audit], and reads the files whose content must be checked. An
+// error, such as a lost index page, ends the sequence.
 func (s *Store) Verify(ctx context.Context, index plan.Table, rules *plan.Rules, d Destination, content bool) iter.Seq2[[]plan.Entry, error] {
 	pages := func(yield func([]plan.Entry, error) bool) {
 		for page, err := range s.Pages(ctx, index, Query{}) {
@@ -141,7 +140,7 @@ func (s *Store) Verify(ctx context.Context, index plan.Table, rules *plan.Rules,
 	}
 }
 
-// readContent executes the action Verify. A file that cannot be read fails its entry.
+// readContent executes the entries' Verify actions. If a file cannot be read, its entry is marked as failed.
 func readContent(ctx context.Context, d Destination, entries []plan.Entry) error {
 	var group errgroup.Group
 	group.SetLimit(d.Concurrency())

@@ -16,8 +16,8 @@ import (
 	"godwit/syncs/plan"
 )
 
-// Objects holds pages. Its methods are those of [storage.RecordStore], so the client of a state
-// store in S3 is an implementation. [Folder] is the other.
+// Objects is the storage for pages. Its methods are a subset of [storage.RecordStore], so an S3 state store client
+// implements it. [Folder] is the other implementation.
 type Objects interface {
 	Create(ctx context.Context, key string, body []byte) (storage.Version, error)
 	Get(ctx context.Context, key string) (storage.Record, error)
@@ -25,15 +25,15 @@ type Objects interface {
 	Delete(ctx context.Context, key string, old storage.Version) error
 }
 
-// Root is the beginning of the keys of all pages.
+// Root is the key prefix of all pages.
 const Root = "pages/"
 
 const (
-	// hashBytes is the length of the part of the SHA-256 that names a page.
+	// hashBytes is the number of SHA-256 bytes used in a page's name.
 	hashBytes = 16
-	// writeAttempts is how many times a write with an unknown outcome is sent.
+	// writeAttempts is the maximum number of attempts for a write whose outcome is unknown.
 	writeAttempts = 3
-	// maxKnown is the number of pages of the index that a store remembers.
+	// maxKnown is the number of index page names that a store caches.
 	maxKnown = 256
 )
 
@@ -49,9 +49,9 @@ type Store struct {
 	prefix  string
 
 	mu sync.Mutex
-	// known holds the names of the pages that Index has read most recently, oldest first. Only one
-	// run, whose number is knownIn, may refer to these pages, because a sweep may remove them after
-	// that run. knownIn is 0 until a run asks for them.
+	// known caches the names of the pages that Index read most recently, oldest first. Only run number knownIn may
+	// refer to these pages, because a sweep may remove them after that run. knownIn is 0 until a run first uses the
+	// cache.
 	known   []string
 	knownIn int64
 }
@@ -59,14 +59,14 @@ type Store struct {
 // Open returns the store for a [Prefix]. It sends no request.
 func Open(objects Objects, prefix string) *Store { return &Store{objects: objects, prefix: prefix} }
 
-// IsLost reports whether an error means that a page is missing or damaged.
+// IsLost reports whether err indicates a missing or corrupt page.
 func IsLost(err error) bool {
 	kind := storage.KindOf(err)
 	return kind == storage.ErrNotFound || kind == storage.ErrCorrupt
 }
 
-// Put durably stores entries of a run, which must be sorted by path. It sends no request for an
-// empty page, or for a page that [Store.Index] has just read. It is safe to repeat.
+// Put durably stores a run's entries, which must be sorted by path. It sends no request for an empty page, or for a
+// page that [Store.Index] just read. It is idempotent.
 func (s *Store) Put(ctx context.Context, run int64, entries []plan.Entry) (plan.PageRef, error) {
 	if len(entries) == 0 {
 		return plan.PageRef{}, nil
@@ -85,7 +85,7 @@ func (s *Store) Put(ctx context.Context, run int64, entries []plan.Entry) (plan.
 	return ref, nil
 }
 
-// Get returns the entries of a reference that Put has returned. See [IsLost] for its errors.
+// Get returns the entries for a reference returned by Put. See [IsLost] for its errors.
 func (s *Store) Get(ctx context.Context, ref plan.PageRef) ([]plan.Entry, error) {
 	if ref.Name == "" {
 		return nil, nil
@@ -125,8 +125,8 @@ func (s *Store) write(ctx context.Context, run int64, page *recordpb.Page) (name
 	return "", err
 }
 
-// create sends a page once. A store may also refuse it for a concurrent write that then fails, so a page
-// exists only if it can be read.
+// create makes one attempt to write a page. A store may report that the page exists because of a concurrent write that
+// later fails, so create verifies that the page can be read.
 func (s *Store) create(ctx context.Context, name string, body []byte) error {
 	_, err := s.objects.Create(ctx, s.prefix+name, body)
 	if storage.KindOf(err) != storage.ErrExists {
@@ -149,7 +149,7 @@ func (s *Store) read(ctx context.Context, name string) (*recordpb.Page, error) {
 		return nil, s.fail(op, name, storage.ErrCorrupt, errors.New("content does not match the hash in the file name"))
 	}
 	page, err := decode(object.Body)
-	if err != nil { // the page is intact, so another version has written it
+	if err != nil { // the page is intact, so another godwit version wrote it
 		return nil, s.fail(op, name, storage.ErrUnsupported, err)
 	}
 	return page, nil
@@ -159,7 +159,7 @@ func (s *Store) fail(op, name string, kind storage.Kind, err error) error {
 	return &storage.Error{Op: op, Name: s.prefix + name, Kind: kind, Err: err}
 }
 
-// hashSuffix returns the part of a page's name that follows the run.
+// hashSuffix returns the part of a page's name after the run number.
 func hashSuffix(body []byte) string {
 	sum := sha256.Sum256(body)
 	return "-" + hex.EncodeToString(sum[:hashBytes])

@@ -16,22 +16,21 @@ import (
 )
 
 const (
-	// listLimit is the number of keys in one request for a listing.
+	// listLimit is the number of keys per list request.
 	listLimit = 1000
 	// parallelDeletes is the number of pages that are removed concurrently.
 	parallelDeletes = 8
 )
 
-// Sweep removes the pages of the runs up to and including run number through, except for the pages
-// that a table in keep refers to. Those runs must have ended permanently, and keep must include the
-// index. Later runs may be active.
+// Sweep removes the pages of all runs up to and including run number through, except those referenced by a table in
+// keep. Those runs must be permanently finished, and keep must include the index. Later runs may be active.
 func (s *Store) Sweep(ctx context.Context, through int64, keep ...plan.Table) error {
 	named := make(map[string]bool)
 	for _, table := range keep {
 		var failure error
 		s.walk(ctx, table, Query{}, func(ref plan.PageRef, err error) bool {
 			named[ref.Name] = true
-			if err != nil && !IsLost(err) { // nobody can find the pages below a lost page
+			if err != nil && !IsLost(err) { // the children of a lost page are unreachable
 				failure = err
 			}
 			return failure == nil
@@ -43,8 +42,7 @@ func (s *Store) Sweep(ctx context.Context, through int64, keep ...plan.Table) er
 	return s.removeIf(ctx, func(name string) bool { return !named[name] && runOf(name) <= through })
 }
 
-// RemoveBetween removes the pages of the runs after one number and before another. No table may refer
-// to them.
+// RemoveBetween removes the pages of the runs numbered strictly between after and before. No table may refer to them.
 func (s *Store) RemoveBetween(ctx context.Context, after, before int64) error {
 	return s.removeIf(ctx, func(name string) bool { return after < runOf(name) && runOf(name) < before })
 }
@@ -100,10 +98,10 @@ func list(ctx context.Context, objects Objects, prefix string) iter.Seq2[storage
 	}
 }
 
-// Owner is a sync that has pages, or had them.
+// Owner identifies a current or former sync that has stored pages.
 type Owner struct{ Name, Prefix string }
 
-// Owners returns the syncs of all stored pages.
+// Owners returns the syncs that have stored pages.
 func Owners(ctx context.Context, objects Objects) (owners []Owner, _ error) {
 	for object, err := range list(ctx, objects, Root) {
 		if err != nil {

@@ -15,15 +15,14 @@ import (
 )
 
 const (
-	// fanOut is the number of references in a page of a table. A table of 100 million paths has three
-	// levels.
+	// fanOut is the number of references in a table page. A table of 100 million paths has three levels.
 	fanOut = 64
 	// readAhead is the number of pages that an iterator requests concurrently.
 	readAhead = 8
 )
 
-// Append returns table extended by refs, which are further pages of a run. Their paths must follow
-// those already in the table. Append ignores zero references and does not modify table.
+// Append returns table extended by refs, which are additional pages of a run. Their paths must sort after those already
+// in the table. Append ignores zero references and does not modify table.
 func (s *Store) Append(ctx context.Context, run int64, table plan.Table, refs ...plan.PageRef) (plan.Table, error) {
 	table = slices.Clone(table)
 	for _, ref := range refs {
@@ -53,15 +52,15 @@ func (s *Store) Append(ctx context.Context, run int64, table plan.Table, refs ..
 
 // Query selects pages of a table. The zero value selects all of them.
 type Query struct {
-	// After omits the pages that have no path after this one.
+	// After skips the pages whose paths all sort at or before this path.
 	After string
-	// Where omits the pages for whose counts it returns false. It is also called with the summed
-	// counts of several pages, and must return true for a sum if it does for any of those pages.
+	// Where skips the pages for whose counts it returns false. It is also called with the summed counts of several
+	// pages, and must return true for a sum if it would for any of those pages.
 	Where func(plan.Counts) bool
 }
 
-// Refs yields the references to the selected pages of entries, in order. If a page of the table
-// cannot be read, Refs yields its reference with the error, and the caller may continue.
+// Refs yields references to the selected entry pages, in order. If a table page cannot be read, Refs yields its
+// reference with the error, and the caller may continue.
 func (s *Store) Refs(ctx context.Context, table plan.Table, q Query) iter.Seq2[plan.PageRef, error] {
 	return func(yield func(plan.PageRef, error) bool) {
 		s.walk(ctx, table, q, func(ref plan.PageRef, err error) bool {
@@ -70,8 +69,8 @@ func (s *Store) Refs(ctx context.Context, table plan.Table, q Query) iter.Seq2[p
 	}
 }
 
-// SplitPoints returns the last path and the number of entries of each page, for a listing that expects about the same
-// paths. It reads no page of entries, and omits the parts of the table that cannot be read.
+// SplitPoints returns each page's last path and entry count, for splitting a listing that is expected to have about the
+// same paths. It reads no entry pages, and skips unreadable parts of the table.
 func (s *Store) SplitPoints(table plan.Table) backend.SplitPoints {
 	return func(ctx context.Context, after string) iter.Seq2[string, int64] {
 		return func(yield func(string, int64) bool) {
@@ -117,14 +116,14 @@ func (s *Store) readTable(ctx context.Context, ref plan.PageRef) (plan.Table, er
 	return table, nil
 }
 
-// Page is a page that has been read.
+// Page is a loaded page.
 type Page struct {
 	Ref plan.PageRef
 	// Entries are all entries of the page, including those before Query.After.
 	Entries []plan.Entry
 }
 
-// Pages is [Store.Refs] with the entries of each page. It reads ahead.
+// Pages is like [Store.Refs] but also yields each page's entries. It reads ahead.
 func (s *Store) Pages(ctx context.Context, table plan.Table, q Query) iter.Seq2[Page, error] {
 	type request struct {
 		page Page
@@ -164,9 +163,9 @@ func (s *Store) Pages(ctx context.Context, table plan.Table, q Query) iter.Seq2[
 	}
 }
 
-// Index yields the entries of an index for [plan.Input], starting with the first page that has a
-// path beyond the argument after. It reports lost pages to onLost and skips them, so that their
-// paths are compared as in a first run. Any other error ends the sequence.
+// Index yields an index's entries for [plan.Input], starting with the first page that has a path greater than after. It
+// reports lost pages to onLost and skips them, so that their paths are compared as in a first run. Any other error ends
+// the sequence.
 func (s *Store) Index(ctx context.Context, table plan.Table, after string, onLost func(error)) iter.Seq2[[]plan.Entry, error] {
 	return func(yield func([]plan.Entry, error) bool) {
 		s.forget()

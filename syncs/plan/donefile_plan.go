@@ -23,7 +23,7 @@ func (r *Rules) NeededDoneFiles(page *Page) (paths []string) {
 	return slices.Compact(paths)
 }
 
-// Withhold postpones the files whose marker file does not exist yet, and the marker files themselves.
+// Withhold postpones files whose marker file does not exist yet, as well as the marker files themselves.
 func (r *Rules) Withhold(page *Page, doneFiles DoneFiles) {
 	page.Counts = Counts{}
 	for i := range page.Entries {

@@ -42,7 +42,8 @@ type fileSet struct {
 	files fileStates
 	// lost is the path of a file that failed to copy and no longer exists at the source, or "".
 	lost string
-	// movedEarlier is set if the previous run moved any of the files, and completedEarlier if it moved the marker file.
+	// movedEarlier is set if the previous run moved any of the files, and completedEarlier is set if it moved the
+	// marker file.
 	movedEarlier, completedEarlier bool
 }
 

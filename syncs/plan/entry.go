@@ -18,8 +18,8 @@ type Synced struct {
 	Recent, RecentDestination bool
 	// Verified is a hash of the expected checksum that the content was verified against, or 0.
 	Verified uint64
-	// Arrived is the run that copied the file or compared its content, with --remove-source or --outbox. Otherwise it is 0, and the
-	// source must not be removed.
+	// Arrived is the number of the run that copied the file or compared its content, if --remove-source or --outbox is
+	// set. Otherwise it is 0, and the source must not be removed.
 	Arrived int64
 	// Announced is set once the copy has been included in a notification.
 	Announced bool
@@ -77,7 +77,7 @@ const (
 	// Vanished files were expected at the source but did not exist when the sync tried to read them.
 	Vanished
 	Failed
-	// Unstable files may still be being written and are left for a later sync run.
+	// Unstable files may still be changing and are left for a later sync run.
 	Unstable
 	outcomes
 )

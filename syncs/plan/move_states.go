@@ -22,10 +22,10 @@ import (
 type sourceState uint8
 
 const (
-	// sourceWaiting means the file has not been copied yet. A copy made by an ordinary sync does not count, since it was not
-	// verified.
+	// sourceWaiting indicates that the file has not been copied yet. A copy made by an ordinary sync does not count,
+	// since it was not verified.
 	sourceWaiting sourceState = iota
-	// sourceCopied means the file has been copied, but the copy has not been verified.
+	// sourceCopied indicates that the file was copied but the copy is not verified yet.
 	sourceCopied
 	// sourceVerified means the copy was verified by reading it back or by a server-side checksum.
 	sourceVerified

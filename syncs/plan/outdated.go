@@ -50,7 +50,7 @@ func (r *Rules) CheckSize(e *Entry, was *Synced) {
 	repeated := check.Contradicted && was != nil && was.Source.Size == sent.Size
 	// If the file is older than the previous copy, the server probably redirected to an outdated mirror.
 	reverted := was != nil && !sent.ModTime.IsZero() && was.Source.NewerThan(sent)
-	// Without a second listing to settle it, assume that a larger file was appended to and a smaller one is wrong.
+	// If the source cannot be listed again, assume that a larger file was appended to and that a smaller file is wrong.
 	unexplained := !r.MayListAgain && sent.Size < check.Listed
 	if repeated || reverted || unexplained {
 		e.Err = errcode.Errorf(errcode.SizeMismatch, "size mismatch: server listed %d bytes but sent %d", check.Listed, sent.Size)

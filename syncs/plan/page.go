@@ -26,8 +26,9 @@ func (p *Page) RootError(stopsRun func(*errcode.Error) bool) *errcode.Error {
 	return nil
 }
 
-// MustBeApart reports whether to verify that the source and destination are different folders before moving the page's files. If
-// they were the same, each file would be mistaken for its own copy and deleted. checked is set if an earlier run verified this.
+// MustBeApart reports whether the caller must verify that the source and destination are different folders before
+// moving the page's files. If they were the same, each file would be mistaken for its own copy and deleted. checked is
+// set if an earlier run verified this.
 func (p *Page) MustBeApart(checked bool) bool {
 	return slices.ContainsFunc(p.Entries, func(e Entry) bool {
 		mayMove := e.Action != NoAction || e.Outcome == Unstable || e.Outcome == Adopted

@@ -68,7 +68,7 @@ const (
 	// Undecided indicates that the content or checksums must be compared.
 	Undecided ComparisonResult = iota
 	Equal
-	// EqualByTime means that only size and modification time were compared.
+	// EqualByTime indicates a match based only on size and modification time.
 	EqualByTime
 	Different
 	OnlyAtSource

@@ -8,7 +8,7 @@ import (
 
 // policy defines the behavior that differs between ordinary syncs, moves, and syncs that deliver each file only once.
 type policy interface {
-	// usableState returns was if this kind of sync can rely on it, and nil otherwise.
+	// usableState returns its argument if this kind of sync can rely on that state, and nil otherwise.
 	usableState(was *Synced) *Synced
 	// deliveryRun returns the value to store in [Synced.Arrived] for a file copied in the given run.
 	deliveryRun(run int64) int64
@@ -30,7 +30,8 @@ type policy interface {
 	mayPostdateDoneFile(e *Entry, doneFile *File) bool
 	// progressOf returns the copy status of a file that still exists at the source.
 	progressOf(r *Rules, e *Entry, listed *content.Version) fileStates
-	// checkSourcePreviewed returns an error if e would remove a source file that its dry-run entry, shown, did not.
+	// checkSourcePreviewed returns an error if e would remove a source file that the dry run did not plan to remove.
+	// shown is the dry run's entry.
 	checkSourcePreviewed(e, shown *Entry) *errcode.Error
 	// predict updates e with what a real run would do to the source file.
 	predict(r *Rules, e *Entry)

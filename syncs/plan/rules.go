@@ -197,8 +197,8 @@ func (r *Rules) MayHide(path string) bool {
 	return hidesDots && (strings.HasPrefix(path, ".") || strings.Contains(path, "/."))
 }
 
-// placeholderVersion returns a placeholder for a destination file that the listing may have omitted. Every action must first ask
-// the server for the real version.
+// placeholderVersion returns a placeholder for a destination file that the listing may have omitted. Every action must
+// first query the server for the real version.
 func placeholderVersion(e *Entry) *content.Version {
 	switch {
 	case e.Source != nil:

@@ -22,14 +22,14 @@ import (
 	"godwit/transfer/task"
 )
 
-// Limits of a Spec.
+// Spec limits.
 const (
 	maxSyncName = 64
 	// maxInlineListSize limits the total size in bytes of the patterns, paths and checksums stored with a sync's settings.
 	maxInlineListSize = 1 << 20
 	// MaxKeepRuns limits [Options.KeepRuns].
 	MaxKeepRuns = 1000
-	// The bounds of [Spec.ExpectEvery].
+	// Bounds for [Spec.ExpectEvery].
 	minExpectEvery = time.Second
 	maxExpectEvery = 366 * 24 * time.Hour
 )

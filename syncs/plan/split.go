@@ -9,8 +9,8 @@ import (
 // starting and finishing a batch takes multiple state store requests.
 const BatchesPerNode = 3
 
-// In a cluster, the work at the start and end of a sync is split into smaller batches, so that short syncs use all nodes and the
-// nodes finish together. The cost of a batch is measured in bytes.
+// In a cluster, the pages at the start and end of a sync are split into smaller batches, so that short syncs use all
+// nodes and the nodes finish together. A batch's cost is measured in bytes.
 const (
 	// FileWork is the overhead of copying one file, expressed in bytes. minBatchWork is the minimum size of a batch.
 	FileWork     = 16 << 10
@@ -27,7 +27,7 @@ const (
 	initialPages = 16
 )
 
-// Split divides pages into batches so that the work is spread across the given number of nodes.
+// Split divides pages into batches so that the load is spread across the given number of nodes.
 func Split(pages iter.Seq2[*Page, error], nodes int, now func() time.Time) iter.Seq2[*Page, error] {
 	if nodes < 2 {
 		return pages

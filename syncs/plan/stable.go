@@ -23,7 +23,7 @@ func (r *Rules) SourceChanged(before, now content.Version) bool {
 	return before.Compare(&now) == content.Unequal
 }
 
-// grace returns how long the sync is willing to wait for a file that is almost old enough to count as stable. Without it, a sync
+// grace returns how long the sync waits for a file that is almost old enough to count as stable. Without it, a sync
 // whose interval equals StableFor would often just miss a file and postpone it for a whole interval.
 func (r *Rules) grace() time.Duration { return min(r.StableFor/4, maxGrace) }
 

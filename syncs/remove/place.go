@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// checkRemoves refuses a place at which nothing may be removed, or which a server may take for another one.
+// checkRemoves rejects a location that does not support removal, or that a server may resolve to a different location.
 func checkRemoves(at backend.Location) error {
 	if signed, ok := sasurl.Parse(at.URL()); ok {
 		return errcode.Errorf(errcode.URLScheme, "removing files at a SAS URL requires a remote; %s", signed.Advice())
@@ -25,16 +25,16 @@ func checkRemoves(at backend.Location) error {
 		return errcode.Errorf(errcode.PathEscape, `cannot remove a key that contains "..": some servers would remove a different object`)
 	case scheme.ServesFiles() && at.IsFolder() && filetree.LeavesName(at.Path()):
 		return filetree.ErrLeavesName()
-	case scheme.HasHost() && strings.HasSuffix(at.Path(), "//"): // often an empty variable; it would also follow a link
+	case scheme.HasHost() && strings.HasSuffix(at.Path(), "//"): // often an empty variable; would also follow a symlink
 		return errcode.Errorf(errcode.PathInvalid, "path ends in two slashes; check for a missing name between them")
 	}
 	return nil
 }
 
-// newTree applies the access rules to a place. The spec has the options of the listing.
+// newTree returns the tree for a location, after applying the access rules. spec supplies the listing options.
 func newTree(backends *backend.Resolver, at backend.Location, spec *plan.Spec) (*filetree.Tree, error) {
 	return filetree.New(backends, at, filetree.Options{
-		Follow:      !at.IsFolder(), // a single file may be below a link
+		Follow:      !at.IsFolder(), // a single file may be below a symlink
 		SortFirst:   spec.SortFirst,
 		Connections: spec.Template.Connections,
 	})

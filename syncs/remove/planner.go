@@ -16,33 +16,34 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// planner selects from the listing of a folder.
+// planner selects the entries to remove from a folder listing.
 type planner struct {
 	tree             *filetree.Tree
 	busy             retry.Policy
 	filter, wildcard filter.Selection
-	// now is the time from which ages count.
+	// now is the reference time for age filters.
 	now time.Time
-	// folders includes the folders that become empty.
+	// folders enables removing folders that become empty.
 	folders bool
 	send    func(backend.Info, error) error
-	// open has the folders above the current entry, from the outermost.
+	// open is the stack of the current entry's ancestor folders, outermost first.
 	open []openFolder
 }
 
 // openFolder is a folder whose content is being listed.
 type openFolder struct {
 	path string
-	// wanted means that the folder is selected or loses an entry, and stays that it keeps an entry.
+	// wanted is true if the folder is selected or one of its entries is removed. stays is true if the folder must be
+	// kept, for example because an entry remains.
 	wanted, stays bool
 }
 
-// list sends the selected content of the folder, and with itself also the folder.
+// list sends the folder's selected contents. If itself is true, it also sends the folder.
 func (p *planner) list(ctx context.Context, itself bool) error {
 	tree := p.tree
 	opts := tree.ListOptions()
 	opts.Folders = p.folders
-	opts.Probes = p.folders // one that a move has left would keep its folder
+	opts.Probes = p.folders // a probe file left by a move would block removing its folder
 	opts.Skip = func(name string) bool {
 		if tree.Hidden != nil && tree.Hidden(name) {
 			return true
@@ -50,7 +51,8 @@ func (p *planner) list(ctx context.Context, itself bool) error {
 		if !p.folders {
 			return p.skipsFolder(name)
 		}
-		// An excluded folder keeps its parent, so it must be seen. In a bucket only its keys show it.
+		// An excluded folder prevents removing its parent, so it must be listed. In a bucket, a folder is visible only
+		// through its keys.
 		parent, _ := path.Split(strings.TrimSuffix(name, "/"))
 		return !tree.Scheme.HasBuckets() && p.skipsFolder(parent)
 	}
@@ -80,7 +82,8 @@ func (p *planner) skipsFolder(name string) bool {
 	return strings.HasSuffix(name, "/") && (p.filter.SkipsFolder(name) || p.wildcard.SkipsFolder(name))
 }
 
-// matchesFolder reports whether the wildcard matches a folder or one above it. As in a shell, a/* does not match a.
+// matchesFolder reports whether the wildcard matches a folder or one of its ancestors. As in a shell, a/* does not
+// match a.
 func (p *planner) matchesFolder(name string) bool {
 	onlyFolders := func(pattern string) bool { return strings.HasSuffix(pattern, "/") }
 	if !slices.ContainsFunc(p.wildcard.Include, onlyFolders) {
@@ -89,11 +92,11 @@ func (p *planner) matchesFolder(name string) bool {
 	return p.wildcard.SelectsPath(name)
 }
 
-// add decides about one entry of the listing.
+// add handles one listing entry.
 func (p *planner) add(ctx context.Context, info backend.Info, failure error) error {
 	tree := p.tree
 	if failure != nil && tree.Scheme.HasBuckets() && plan.CheckListed(tree.Scheme, info.Path) == nil {
-		failure = nil // a key such as a//b is unsafe only as the name of a copy
+		failure = nil // a key such as a//b is unsafe to copy, but safe to remove
 	}
 	selected := p.filter.SelectsPath(info.Path) && p.wildcard.SelectsPath(info.Path)
 	switch {
@@ -113,7 +116,7 @@ func (p *planner) add(ctx context.Context, info backend.Info, failure error) err
 	return p.send(info, failure)
 }
 
-// withinLimits applies the limits of size and age. Unlike in a sync, an unknown value does not pass.
+// withinLimits applies the size and age limits. Unlike in a sync, an unknown value does not pass.
 func (p *planner) withinLimits(ctx context.Context, info backend.Info) (bool, error) {
 	within, known := p.filter.WithinLimits(p.now, &content.Version{Size: info.Size, ModTime: info.ModTime, Precision: info.Precision})
 	if known || info.Link || info.Special {
@@ -140,7 +143,7 @@ func (p *planner) note(removed bool) {
 	}
 }
 
-// leave ends the innermost folder.
+// leave pops the innermost folder and sends it if it is to be removed.
 func (p *planner) leave() error {
 	folder := p.open[len(p.open)-1]
 	p.open = p.open[:len(p.open)-1]

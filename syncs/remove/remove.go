@@ -21,9 +21,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// Entries removes entries of a [Selection.Plan] of a place: the files that still have their version, and then
-// the folders that are empty. It returns the failure of each entry, which is nil if the entry is gone. If
-// all further entries would fail in the same way, it also returns that error.
+// Entries removes the entries that [Selection.Plan] found at a location: first the files whose version is unchanged,
+// then the empty folders. It returns each entry's error, which is nil if the entry is gone. If an error would fail all
+// remaining entries, it is also returned separately.
 func Entries(ctx context.Context, backends *backend.Resolver, at backend.Location, spec plan.Spec, planned []backend.Info) ([]*errcode.Error, error) {
 	if err := checkRemoves(at); err != nil {
 		return nil, err
@@ -57,8 +57,8 @@ func Entries(ctx context.Context, backends *backend.Resolver, at backend.Locatio
 	return r.failures, err
 }
 
-// inOrder returns the indexes of entries, in groups that can be removed at the same time: all files, and then
-// the folders of each depth, from the deepest.
+// inOrder groups the entries' indexes into sets that can be removed concurrently: first all files, then the folders by
+// depth, deepest first.
 func inOrder(planned []backend.Info) [][]int {
 	var files []int
 	folders := map[int][]int{}
@@ -84,11 +84,11 @@ type remover struct {
 	rules   func(url string) *errcode.Error
 	pool    *filework.Pool
 	planned []backend.Info
-	// failures has an element for each planned entry.
+	// failures holds one element per planned entry.
 	failures []*errcode.Error
 }
 
-// errChanged is the error for a file that no longer has its planned version.
+// errChanged is the error for a file that changed after it was planned.
 var errChanged = errors.New("not removed: file changed after it was listed; run the command again to remove it")
 
 // removeGroup removes the entries with the given indexes.
@@ -100,7 +100,7 @@ func (r *remover) removeGroup(ctx context.Context, group []int) error {
 	failures, err := r.pool.Each(ctx, paths, func(ctx context.Context, it *filework.Item) error {
 		i := group[it.Index]
 		err := r.removeEntry(ctx, it, r.planned[i])
-		if errors.Is(err, errChanged) { // the pool would start over after this code
+		if errors.Is(err, errChanged) { // the pool would retry on SourceChanged
 			r.failures[i] = errcode.Errorf(errcode.SourceChanged, "%v", err)
 			return nil
 		}
@@ -109,7 +109,7 @@ func (r *remover) removeGroup(ctx context.Context, group []int) error {
 	for n, i := range group {
 		r.failures[i] = cmp.Or(r.failures[i], failures[n])
 		if err == nil && failures[n] != nil && backend.IsBusy(failures[n]) {
-			err = failures[n] // the folders above it have to wait too
+			err = failures[n] // its parent folders must wait too
 		}
 	}
 	return err
@@ -123,7 +123,7 @@ func (r *remover) removeEntry(ctx context.Context, it *filework.Item, info backe
 	if err := r.checkPath(info, name); err != nil {
 		return err
 	}
-	ctx = it.Share(ctx, &plan.Entry{}) // no content travels, so files of any size share a connection
+	ctx = it.Share(ctx, &plan.Entry{}) // no content is sent, so files of any size share a connection
 	if err := it.Connect(ctx); err != nil {
 		return err
 	}
@@ -133,14 +133,15 @@ func (r *remover) removeEntry(ctx context.Context, it *filework.Item, info backe
 	return r.removeFile(ctx, it, name, new(r.tree.Version(info)))
 }
 
-// checkPath checks the path of an entry, which comes from a caller. The name of a folder has no final slash.
+// checkPath validates an entry's path, which is supplied by the caller. For a folder, name has no trailing slash.
 func (r *remover) checkPath(info backend.Info, name string) error {
 	if info.Path != "" {
 		if e := plan.CheckListed(r.tree.Scheme, name); e != nil {
 			return e
 		}
 	}
-	// The rules follow links, so a link is judged by its folder and by what the node hides there.
+	// The access rules follow symlinks, so a symlink is checked by its parent folder and against the node's hidden
+	// paths.
 	if r.tree.Root.IsFolder() && r.tree.HiddenPart(info.Path) != "" {
 		return errcode.Errorf(errcode.PathDenied, "path contains godwit's state or keys, or belongs to another namespace")
 	}
@@ -156,16 +157,16 @@ func (r *remover) checkPath(info backend.Info, name string) error {
 	return r.tree.CheckDispensable(info.Path)
 }
 
-// removeFile removes a file that has its planned version, or returns errChanged.
+// removeFile removes a file if it still has the planned version. Otherwise it returns errChanged.
 func (r *remover) removeFile(ctx context.Context, it *filework.Item, name string, planned *content.Version) error {
-	if r.tree.Local != nil || planned.Kind == content.Regular { // a server describes the target of a link
+	if r.tree.Local != nil || planned.Kind == content.Regular { // a server would describe a symlink's target
 		switch now, err := r.tree.Stat(ctx, name); {
-		case errors.Is(err, backend.ErrNotPermitted) && planned.ETag != "": // the removal names the version
+		case errors.Is(err, backend.ErrNotPermitted) && planned.ETag != "": // the removal is conditional on the ETag
 		case err != nil:
 			return err
 		case now == nil && r.tree.MayBeGarbled(name):
 			return errcode.Errorf(errcode.ListName, "server did not list the exact object key")
-		case now != nil && now.Kind == content.Link && planned.Kind == content.Link: // a link has no content to lose
+		case now != nil && now.Kind == content.Link && planned.Kind == content.Link: // a symlink has no content to lose
 		case now != nil && planned.Compare(now) == content.Unequal:
 			return errChanged
 		}
@@ -184,7 +185,7 @@ func (r *remover) removeFile(ctx context.Context, it *filework.Item, name string
 	return err
 }
 
-// removeFolder removes an empty folder, whose name has no final slash.
+// removeFolder removes an empty folder. name has no trailing slash.
 func (r *remover) removeFolder(ctx context.Context, name string) error {
 	at := filetree.WithoutSlash(r.tree.At(name))
 	notEmpty := errcode.Errorf(errcode.DestExists, "folder is not empty; check for new files, files that could not be removed, or godwit's own files")
@@ -194,7 +195,7 @@ func (r *remover) removeFolder(ctx context.Context, name string) error {
 		return nil
 	case r.tree.Local != nil && name == "":
 		folders = r.tree.WholeLocal
-	case r.tree.Scheme.HasHost(): // some servers remove folders together with their content
+	case r.tree.Scheme.HasHost(): // some servers remove folders recursively
 		switch empty, err := r.tree.IsEmpty(ctx, filetree.AsFolder(at)); {
 		case backend.IsMissing(err):
 			return nil
@@ -214,8 +215,8 @@ func (r *remover) removeFolder(ctx context.Context, name string) error {
 	return r.explainDenial(err)
 }
 
-// explainDenial gives a removal that an SFTP or FTP server refuses the code that it has in a folder or a
-// bucket. It returns other errors, and nil, unchanged.
+// explainDenial converts an SFTP or FTP server's rejection of a removal to the error code used for local folders and
+// buckets. It returns other errors, and nil, unchanged.
 func (r *remover) explainDenial(err error) error {
 	if r.tree.Scheme.OverHTTP() || !errcode.Has(err, errcode.Status) {
 		return err

@@ -17,18 +17,18 @@ import (
 // Selection describes the files that a user wants to remove.
 type Selection struct {
 	At backend.Location
-	// Spec has the filter and the options of the listing.
+	// Spec holds the filter and the listing options.
 	Spec plan.Spec
-	// Wildcard is a second filter. If it has any setting, At is a folder.
+	// Wildcard is a second filter. If it is not empty, At is a folder.
 	Wildcard filter.Filter
 	// Recursive allows At to be a folder, and includes the folders that become empty.
 	Recursive bool
-	// Busy is the retry policy for a busy or unavailable place.
+	// Busy is the retry policy for a busy or unavailable server.
 	Busy retry.Policy
 }
 
-// Plan passes to send what [Entries] has to remove, each folder after its content, and changes nothing.
-// The place itself has the path "". An entry with an error cannot be removed.
+// Plan calls send for each entry that [Entries] should remove, with each folder after its contents. It changes nothing.
+// The location itself has the path "". An entry sent with an error cannot be removed.
 func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send func(backend.Info, error) error) error {
 	if err := checkRemoves(s.At); err != nil {
 		return err
@@ -73,7 +73,7 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 		return err
 	case info.Dir && !s.Recursive:
 		for first, err := range filetree.Resuming(tree.Lister, s.Busy).List(ctx, tree.Root, backend.ListOptions{}) {
-			if err != nil && first.Path == "" { // only the URL has said that it is a folder
+			if err != nil && first.Path == "" { // only the URL suggested that it is a folder
 				return err
 			}
 			break
@@ -91,8 +91,8 @@ func (s Selection) Plan(ctx context.Context, backends *backend.Resolver, send fu
 	return send(info, nil)
 }
 
-// lookUp describes the place, which tree has as a folder, without following a link. A root is a folder
-// that can only be emptied: a bucket, a file root, or the top of a remote or a server.
+// lookUp describes the location without following a symlink. tree is the same location treated as a folder. A root is a
+// folder that can only be emptied: a bucket, a file root, or the top level of a remote or server.
 func (s Selection) lookUp(ctx context.Context, backends *backend.Resolver, tree *filetree.Tree) (info backend.Info, isRoot bool, err error) {
 	folder := backend.Info{Dir: true}
 	named := filetree.WithoutSlash(s.At)
@@ -103,7 +103,7 @@ func (s Selection) lookUp(ctx context.Context, backends *backend.Resolver, tree 
 		info, err = tree.WholeLocal.Lstat(ctx, named)
 		return info, false, err
 	case tree.Scheme.HasBuckets():
-		if !s.Recursive && !s.At.IsFolder() { // an object may have the name of a folder
+		if !s.Recursive && !s.At.IsFolder() { // an object may have the same name as a folder
 			if info, err = tree.Backend.Stat(ctx, named); !backend.IsMissing(err) {
 				return info, false, err
 			}
@@ -123,7 +123,7 @@ func (s Selection) lookUp(ctx context.Context, backends *backend.Resolver, tree 
 	return info, false, err
 }
 
-// safeguard refuses to remove files from the root folder, or with patterns that look like a mistake.
+// safeguard rejects removal from the root folder, and patterns that look like a mistake.
 func (s Selection) safeguard(ctx context.Context, tree *filetree.Tree) error {
 	d := plan.Destruction{Root: tree.IsRoot(), Patterns: filter.Patterns{Filter: s.Spec.Filter, Removal: true}}
 	return retry.Do(ctx, s.Busy, func() error { return filetree.SafeguardPatterns(ctx, d, tree, nil, false) })

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// Apply executes all actions except Delete, and changes the entries in place. A returned
-// error concerns the whole run, and the entries that have not ended are still pending.
+// Apply executes all actions except Delete and updates the entries in place. A returned error affects the whole run,
+// and unfinished entries stay pending.
 func (s *Syncer) Apply(ctx context.Context, entries []plan.Entry, hooks Hooks) error {
 	pending := func(e *plan.Entry) bool { return e.Action != plan.NoAction && e.Action != plan.Delete }
 	if len(entries) > 0 && !s.rules.Outbox { // after a crash, an outbox may deliver the files in flight again
@@ -24,17 +24,17 @@ func (s *Syncer) Apply(ctx context.Context, entries []plan.Entry, hooks Hooks) e
 	return s.applyEach(ctx, entries, hooks, false, pending, (*applier).apply)
 }
 
-// Preview executes the actions Stat and Verify as [Syncer.Apply] does, and changes nothing at the
-// destination. Afterwards the entries that a run would copy have the action Copy.
+// Preview executes the Stat and Verify actions like [Syncer.Apply], without changing the destination. Afterwards, the
+// entries that a real run would copy have the action Copy.
 func (s *Syncer) Preview(ctx context.Context, entries []plan.Entry, hooks Hooks) error {
 	undecided := func(e *plan.Entry) bool { return e.Action == plan.Stat || e.Action == plan.Verify || s.mayKeep(e) }
 	return s.applyEach(ctx, entries, hooks, true, undecided, (*applier).apply)
 }
 
-// step is a method of applier, or a function of the same form.
+// step is an applier method, or a function with the same signature.
 type step func(*applier, context.Context, *plan.Entry) error
 
-// applyEach executes a step for each entry that selects accepts.
+// applyEach executes a step for each entry accepted by selects.
 func (s *Syncer) applyEach(ctx context.Context, entries []plan.Entry, hooks Hooks, preview bool, selects func(*plan.Entry) bool, do step) error {
 	if hooks.Memory == nil {
 		hooks.Memory = backend.NewBufferPool(plan.LargeFile)
@@ -48,7 +48,7 @@ func (s *Syncer) applyEach(ctx context.Context, entries []plan.Entry, hooks Hook
 	})
 }
 
-// applier chooses the steps for the action of an entry.
+// applier chooses and runs the steps for an entry's action.
 type applier struct {
 	*page
 	attempt *attempt
@@ -120,7 +120,7 @@ func (a *applier) try(ctx context.Context, e *plan.Entry, do step) error {
 	return nil
 }
 
-// apply executes actions until the entry has ended or is left to the caller.
+// apply executes actions until the entry is finished or must be handled by the caller.
 func (a *applier) apply(ctx context.Context, e *plan.Entry) error {
 	if err := a.attempt.item.Connect(ctx); err != nil {
 		return err
@@ -128,10 +128,10 @@ func (a *applier) apply(ctx context.Context, e *plan.Entry) error {
 	return a.policy.apply(ctx, a, e)
 }
 
-// deliver executes the actions Stat, Verify and Copy. It calls write for the last of them.
+// deliver executes the Stat, Verify and Copy actions. It calls write to perform the copy.
 func (a *applier) deliver(ctx context.Context, e *plan.Entry, write func(context.Context, *plan.Entry) error) error {
 	if a.resumed && !a.source.Scheme.IsStore() {
-		e.Opened = true // perhaps by the interrupted attempt
+		e.Opened = true // the interrupted attempt may have opened it
 	}
 	if a.attempt.maybeWritten && !a.preview {
 		if err := a.recovery.recover(ctx, e); err != nil {
@@ -180,7 +180,8 @@ func (a *applier) deliver(ctx context.Context, e *plan.Entry, write func(context
 	return a.apply(ctx, e)
 }
 
-// proveArrival is [prover.proveArrival]. After a damaged copy, the file of the listing is gone.
+// proveArrival calls [prover.proveArrival]. If the copy was corrupt, it also forgets the listed destination file, which
+// is gone.
 func (a *applier) proveArrival(ctx context.Context, e *plan.Entry, pending plan.Entry, verified bool) error {
 	err := a.prover.proveArrival(ctx, e, pending, verified)
 	if errors.Is(err, filemove.ErrDamaged) {

@@ -14,16 +14,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// attributeKeeper gives a copy the time and the mode of its source. An adopted file gets that time too, so that
-// later comparisons need not read it.
+// attributeKeeper sets a copy's modification time and mode to match its source. An adopted file gets the time too, so
+// that later comparisons need not read it.
 type attributeKeeper struct {
 	*page
-	// refusal is why a file in an outbox has not got its mode during this attempt, or nil.
+	// refusal is the error from setting an outbox file's mode during this attempt, or nil.
 	refusal error
 }
 
-// keep gives a file that has the right content the modification time unless that is zero, and
-// the mode that the rules ask for. The file has the version v; the result is its new version.
+// keep sets the attributes of a file that already has the right content: the modification time, unless it is zero, and
+// the mode required by the rules. v is the file's current version, and keep returns its new version.
 func (a *attributeKeeper) keep(ctx context.Context, e *plan.Entry, v content.Version, modified time.Time) (content.Version, error) {
 	x := a.destination
 	switch {
@@ -44,7 +44,7 @@ func (a *attributeKeeper) keep(ctx context.Context, e *plan.Entry, v content.Ver
 		switch {
 		case err == nil:
 			mode = a.rules.Mode(uint32(source.Mode), v.Mode, e.Synced)
-		case !backend.IsMissing(err): // the copy is good even if its source has been removed since
+		case !backend.IsMissing(err): // the copy is valid even if its source was since removed
 			return v, err
 		}
 	}
@@ -68,7 +68,7 @@ func (a *attributeKeeper) keep(ctx context.Context, e *plan.Entry, v content.Ver
 	return a.written(ctx, e.Path, v.Size)
 }
 
-// keepModeOnServer gives a file on a server the mode that the rules ask for, as far as limit has its bits.
+// keepModeOnServer sets a server file's mode as required by the rules, masked by limit.
 func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *plan.Entry, v content.Version, limit fs.FileMode) (content.Version, error) {
 	x := a.destination
 	setter, ok := x.Backend.(backend.ModeSetter)
@@ -91,27 +91,27 @@ func (a *attributeKeeper) keepModeOnServer(ctx context.Context, e *plan.Entry, v
 	return v, nil
 }
 
-// reportRefusal fails an entry whose file is in an outbox with another mode. The entry keeps the record of its
-// delivery, because each run would otherwise deliver the file again. TestOutboxReportsARefusedMode shows this.
+// reportRefusal fails an entry whose file was delivered to an outbox with the wrong mode. The entry keeps its delivery
+// record, or every run would deliver the file again. See TestOutboxReportsARefusedMode.
 func (a *attributeKeeper) reportRefusal(e *plan.Entry) {
 	if a.refusal != nil && e.IsInSync() {
 		e.Fail(errcode.Errorf(errcode.Status, "the file was delivered, but %s", backend.AsError(a.refusal).Message))
 	}
 }
 
-// keepTimeOnServer is keep for the time of a file on a server. If the server cannot set the time, the
-// file stays as it is. The index gets the new time of the source anyway, so no later run tries again.
+// keepTimeOnServer sets a server file's modification time. If the server cannot set it, the file is left as is. The
+// index records the source's new time anyway, so later runs do not retry.
 func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *plan.Entry, v content.Version, modified time.Time) (content.Version, error) {
 	x := a.destination
 	setter, ok := x.Backend.(backend.TimeSetter)
-	// In a bucket, a new time costs a copy and may make a new version, so an adopted object keeps its time.
+	// In a bucket, changing the time requires a copy and may create a new version, so an adopted object keeps its time.
 	adopts := e.Synced == nil && x.Scheme.ServesFiles() && !modified.IsZero() && !v.SameTime(&content.Version{ModTime: modified})
 	updates := a.rules.MayReplace() && isNewTime(e, modified)
 	if !ok || !(adopts || updates) {
 		return v, nil
 	}
 	if v.ETag == "" {
-		// A new time would hide from the next run that another writer has changed the file.
+		// If another writer changed the file, setting the time would hide that from the next run.
 		if now, err := x.Stat(ctx, e.Path); err != nil || now == nil || !filetree.Matches(&v, now) {
 			return v, err
 		}
@@ -141,8 +141,8 @@ func (a *attributeKeeper) keepTimeOnServer(ctx context.Context, e *plan.Entry, v
 	return now, nil
 }
 
-// copyAgain handles a copy that its server has destroyed. It returns a temporary error, and the next attempt
-// copies the file.
+// copyAgain handles a copy that the server corrupted. It returns a temporary error, so that the next attempt copies the
+// file.
 func (a *attributeKeeper) copyAgain(ctx context.Context, e *plan.Entry) (err error) {
 	e.Synced = nil
 	e.Action = plan.Copy
@@ -153,7 +153,7 @@ func (a *attributeKeeper) copyAgain(ctx context.Context, e *plan.Entry) (err err
 	return errcode.Errorf(errcode.StatusRetry, "server lost the object's content while setting its modification time")
 }
 
-// isNewTime reports whether the index has the source with another modification time.
+// isNewTime reports whether modified differs from the source's modification time in the index.
 func isNewTime(e *plan.Entry, modified time.Time) bool {
 	if e.Synced == nil || modified.IsZero() {
 		return false
@@ -163,8 +163,8 @@ func isNewTime(e *plan.Entry, modified time.Time) bool {
 	return !was.ModTime.Truncate(precision).Equal(modified.Truncate(precision))
 }
 
-// timeOf returns the modification time that a copy of a version should have, or zero if the version
-// does not tell. The time of an object in a bucket is that of its upload.
+// timeOf returns the modification time that a copy of v should have, or zero if it is unknown. A bucket reports the
+// upload time instead.
 func (x *side) timeOf(v *content.Version) time.Time {
 	if x.Scheme.HasBuckets() || v.Precision > time.Second {
 		return time.Time{}

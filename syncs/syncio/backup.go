@@ -18,24 +18,24 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// backupMaker keeps the file that an entry replaces or deletes.
+// backupMaker backs up the file that an entry replaces or deletes.
 type backupMaker struct {
 	*pair
 	// backup is the backup folder, or the destination if backups have only a suffix.
 	backup *side
 }
 
-// Marks for a name in the backup folder that an earlier backup of the other kind has taken.
+// Suffixes for a backup name that is already in use: by a folder when backing up a file, or vice versa.
 const (
 	fileMark   = "~file"
 	folderMark = "~folder"
 )
 
-// usualMaxName is the length in bytes of the longest name that most file systems accept.
+// usualMaxName is the maximum name length on most file systems, in bytes.
 const usualMaxName = 255
 
-// backUp copies a file of the destination, which was listed with a kind and has the version v now, to its place among
-// the backups. If an earlier backup is in the way, because a file has become a folder or the reverse, both are kept.
+// backUp copies a destination file to its backup path. listed is its kind in the listing, and v is its current version.
+// If an earlier backup conflicts because a file became a folder or vice versa, both are kept.
 func (b *backupMaker) backUp(ctx context.Context, file string, listed content.Kind, v *content.Version) error {
 	path, err := b.backupPath(ctx, file, v)
 	if err != nil || path == "" {
@@ -49,7 +49,7 @@ func (b *backupMaker) backUp(ctx context.Context, file string, listed content.Ki
 			return errcode.Errorf(errcode.NameCollision, "backup name %.200q conflicts with a source file; "+
 				"exclude that file, or choose another --backup-suffix", path)
 		}
-		return b.backUpAs(ctx, file, listed, v, path) // a name with a mark would not be recognized as a backup
+		return b.backUpAs(ctx, file, listed, v, path) // a name with an extra suffix would not be recognized as a backup
 	}
 	err = b.backUpAs(ctx, file, listed, v, path)
 	if err == nil || filework.IsStop(err) || filetree.ConcernsAll(backend.AsError(err)) {
@@ -61,10 +61,10 @@ func (b *backupMaker) backUp(ctx context.Context, file string, listed content.Ki
 	return err
 }
 
-// maxBackupNames is how many names a backup tries if it must not replace another.
+// maxBackupNames is the number of names to try for a backup that must not replace an earlier backup.
 const maxBackupNames = 1000
 
-// backupPath returns the path for the backup of a file, or "" if that backup exists already.
+// backupPath returns the path for a file's backup, or "" if that backup already exists.
 func (b *backupMaker) backupPath(ctx context.Context, file string, v *content.Version) (string, error) {
 	if !b.rules.KeepsAllBackups() {
 		return b.rules.BackupPath(file), nil
@@ -86,8 +86,8 @@ func (b *backupMaker) backupPath(ctx context.Context, file string, v *content.Ve
 	return "", errcode.Errorf(errcode.NameCollision, "all backup names are in use; run the sync again later")
 }
 
-// besideObstacles returns a path with a mark on each name that something of the other kind has taken.
-// A bucket is known to have such an obstacle only if it has refused the path, as taken reports.
+// besideObstacles returns path with a suffix added to each element that conflicts with an existing file or folder of
+// the other kind. In a bucket, it looks for conflicts only if taken reports that the path was rejected.
 func (x *side) besideObstacles(ctx context.Context, path string, taken bool) string {
 	if x.Scheme.HasBuckets() && !taken {
 		return path
@@ -109,14 +109,15 @@ func (x *side) besideObstacles(ctx context.Context, path string, taken bool) str
 	return free
 }
 
-// backUpAs copies a file of the destination to a path in the backup folder.
+// backUpAs copies a destination file to a path in the backup folder.
 func (b *backupMaker) backUpAs(ctx context.Context, file string, listed content.Kind, v *content.Version, path string) error {
 	x := b.destination
 	if err := b.backup.prepareFolders(ctx, path, x, file, false); err != nil {
 		return err
 	}
 	if x.Local != nil {
-		// Without hard links, as on exFAT, the file is copied. After a rename, a failed transfer would leave DST without it.
+		// Without hard links, as on exFAT, copy the file. Renaming it would leave the destination without the file if
+		// the transfer then failed.
 		err := x.Local.LinkTo(ctx, x.At(file), b.backup.Local, b.backup.At(path), b.token(path))
 		if storage.KindOf(err) != storage.ErrUnsupported {
 			return err
@@ -135,14 +136,14 @@ func (b *backupMaker) backUpAs(ctx context.Context, file string, listed content.
 	return backupFailed(path, filecopy.Duplicate(ctx, x.file(file, v), to))
 }
 
-// backupFailed says that an error, which may be nil, concerns the backup at a path. Servers refuse a
-// name that is too long without saying why.
+// backupFailed adds the backup's name to err, which may be nil. It also adds a hint for long names, which servers
+// reject without an explanation.
 func backupFailed(path string, err error) error {
 	cause, coded := errors.AsType[*errcode.Error](err)
 	if !coded || filework.IsStop(err) || filetree.ConcernsAll(cause) {
 		return err
 	}
-	name := path[strings.LastIndex(path, "/")+1:] // a whole path could exceed the length of a stored message
+	name := path[strings.LastIndex(path, "/")+1:] // the full path could exceed the stored message limit
 	hint := ""
 	if len(name) > usualMaxName {
 		hint = fmt.Sprintf(" (name is probably too long: %d bytes, maximum %d)", len(name), usualMaxName)
@@ -153,8 +154,8 @@ func backupFailed(path string, err error) error {
 	return &e
 }
 
-// placement returns those of the user's headers that say how an object is stored, such as its
-// storage class and its encryption. The others describe new content, and would falsify a backup.
+// placement returns the user's headers that control how an object is stored, such as its storage class and encryption.
+// The other headers describe the new content and would be wrong for a backup.
 func placement(header http.Header) http.Header {
 	kept := header.Clone()
 	maps.DeleteFunc(kept, func(name string, _ []string) bool {

@@ -10,21 +10,21 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// comparison compares the two files of an entry.
+// comparison compares an entry's source and destination files.
 type comparison struct {
 	filecompare.Comparison
 	// source and destination are the versions to record. Reading a file updates its version.
 	source, destination content.Version
 }
 
-// unknownVersion is used to compare whichever file has a name now, in any version.
+// unknownVersion is used to compare whatever file is currently at a path, regardless of its version.
 var unknownVersion = content.Version{Size: content.UnknownSize}
 
 func (v *verifier) newComparison(e *plan.Entry, need evidence.Strength) *comparison {
 	return v.comparisonOf(e, need, *e.Source, *e.Destination)
 }
 
-// comparisonOf is like newComparison, for other versions than those of the entry.
+// comparisonOf is like newComparison, but uses the given versions instead of the entry's.
 func (v *verifier) comparisonOf(e *plan.Entry, need evidence.Strength, source, destination content.Version) *comparison {
 	openSource, openDestination := v.openers(e)
 	c := &comparison{source: source, destination: destination}
@@ -34,7 +34,7 @@ func (v *verifier) comparisonOf(e *plan.Entry, need evidence.Strength, source, d
 	return c
 }
 
-// An opener opens one of the files of an entry.
+// An opener opens an entry's source or destination file.
 type opener = func(context.Context) (*filetree.File, error)
 
 func (v *verifier) openers(e *plan.Entry) (source, destination opener) {
@@ -43,7 +43,7 @@ func (v *verifier) openers(e *plan.Entry) (source, destination opener) {
 	return source, destination
 }
 
-// downloaded returns the size of the files that the comparison has read from servers.
+// downloaded returns the total size of the files that the comparison read from servers.
 func (c *comparison) downloaded() (bytes int64) {
 	for _, f := range []*filecompare.File{c.Source, c.Copy} {
 		if f.Read && !f.Local {
@@ -53,8 +53,8 @@ func (c *comparison) downloaded() (bytes int64) {
 	return bytes
 }
 
-// onlyLocalCopyChanged reports whether the source is on a server and still has its recorded content, and the copy is
-// local. A snapshot of hard links or chmod changes the version of every such copy.
+// onlyLocalCopyChanged reports whether the source is on a server and unchanged, and the copy is local. A hard link
+// snapshot or a chmod changes the version of every such copy.
 func (v *verifier) onlyLocalCopyChanged(e *plan.Entry) bool {
 	was := e.Synced
 	if was == nil || was.Recent || was.Superseded || v.source.Local != nil || v.destination.Local == nil {
@@ -63,8 +63,8 @@ func (v *verifier) onlyLocalCopyChanged(e *plan.Entry) bool {
 	return was.Source.Same(e.Source) || was.Source.SameListing(e.Source)
 }
 
-// comparisonWithRecord returns a comparison of such a copy with the recorded checksum. A file that was adopted by its
-// time has none, and is compared as it was then.
+// comparisonWithRecord returns a comparison of a local copy with the recorded checksum. A file that was adopted by
+// modification time has no checksum, and is compared by time again.
 func (v *verifier) comparisonWithRecord(e *plan.Entry) *comparison {
 	c := v.newComparison(e, evidence.Likely)
 	if e.Synced.HasCRC64 {
@@ -76,7 +76,8 @@ func (v *verifier) comparisonWithRecord(e *plan.Entry) *comparison {
 }
 
 // comparisonAfterChange returns the comparison for files that were in sync and probably differ now, or whose declared
-// checksum is not verified. It asks no place for checksums, and uses what the index and the listings have.
+// checksum is not verified. It does not request checksums from either side, and uses only those in the index and the
+// listings.
 func (v *verifier) comparisonAfterChange(e *plan.Entry) *comparison {
 	openSource, openDestination := v.openers(e)
 	c := &comparison{source: *e.Source, destination: *e.Destination}
@@ -87,8 +88,7 @@ func (v *verifier) comparisonAfterChange(e *plan.Entry) *comparison {
 	was := e.Synced
 	declared := v.spec.Checksums[e.Path]
 	sameSource := was != nil && was.Source.Same(e.Source)
-	// The ETag of a file that had just been written proves nothing: it may look like an MD5, but be derived
-	// from the time.
+	// The ETag of a recently written file is unreliable: it may look like an MD5 but be derived from the time.
 	stable := was == nil || !was.Recent
 	if was != nil && was.HasCRC64 && was.Destination.Same(e.Destination) {
 		c.Copy.SetCRC64(was.CRC64)
@@ -96,8 +96,8 @@ func (v *verifier) comparisonAfterChange(e *plan.Entry) *comparison {
 	if stable && sameSource && c.Copy.Local {
 		c.Source.Add(declared, evidence.Computed)
 	}
-	// The declared checksum is verified only while the source is read. No entity tag is added as evidence,
-	// because it could end the comparison without that read.
+	// The declared checksum is verified only while the source is read. Do not add an ETag as evidence, because it could
+	// end the comparison without that read.
 	if v.rules.Unverified(e) {
 		return c
 	}
@@ -118,7 +118,7 @@ func (v *verifier) comparisonAfterChange(e *plan.Entry) *comparison {
 	return c
 }
 
-// md5Of returns the MD5 that the ETag of a version looks like, or the zero value.
+// md5Of returns v's ETag as a checksum if it looks like an MD5, or else the zero value.
 func md5Of(v *content.Version) content.Checksum {
 	if v.MD5() == "" {
 		return content.Checksum{}
@@ -126,9 +126,9 @@ func md5Of(v *content.Version) content.Checksum {
 	return content.TagChecksum(v.ETag)
 }
 
-// acceptTimes lets equal modification times count as evidence, but only for a file that the sync has never
-// handled. After an interruption, for example, the destination may be the copy of a source that was rewritten
-// within the same second. A file that --compare size has adopted from a listing was not compared either.
+// acceptTimes lets equal modification times count as evidence, but only for a file that the sync has never handled.
+// After an interruption, for example, the destination may be a copy of a source that was rewritten within the same
+// second. A file that --compare size adopted from a listing also counts as never compared.
 func (v *verifier) acceptTimes(e *plan.Entry, c *comparison) {
 	uncompared := e.Synced == nil || (e.Synced.Source.Coarse() && !e.Synced.HasCRC64)
 	if uncompared && !v.attempt.maybeWritten && !e.Differed && !v.rules.MayHide(e.Path) {

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// copier copies a small file or a link, and prepares the transfer of a large file.
+// copier copies a small file or a symlink, and prepares the transfer of a large file.
 type copier struct {
 	*page
 	attempt   *attempt
@@ -30,12 +30,11 @@ type copier struct {
 	alternate bool
 	// keptAll is set if the copy has all the attributes of its source.
 	keptAll bool
-	// verified is set if the store has confirmed a checksum of the copy.
+	// verified is set if the store confirmed the copy's checksum.
 	verified bool
 }
 
-// copy executes the action Copy. For a large file, which the caller must copy, the action stays
-// pending.
+// copy executes the Copy action. For a large file, the action stays pending and the caller must copy it.
 func (c *copier) copy(ctx context.Context, e *plan.Entry) error {
 	switch {
 	case e.Source.Kind == content.Link:
@@ -112,7 +111,7 @@ func (c *copier) copyLink(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// leadsToDestination reports whether the destination is the target of the local link at the source.
+// leadsToDestination reports whether the local source symlink points to the destination file.
 func (c *copier) leadsToDestination(e *plan.Entry) bool {
 	if e.Destination == nil {
 		return false
@@ -121,8 +120,8 @@ func (c *copier) leadsToDestination(e *plan.Entry) bool {
 	return err == nil && target == filepath.Join(c.destination.RealPath, e.Path)
 }
 
-// copyOnServer lets an S3 server copy the file, if both ends are on that server and the content
-// does not have to be read. After a refusal the content is copied as usual.
+// copyOnServer performs a server-side copy if the source and destination are on the same S3 server and the content does
+// not have to be read. If the server rejects it, the file is copied as usual.
 func (c *copier) copyOnServer(ctx context.Context, e *plan.Entry) (copied bool, err error) {
 	template := &c.spec.Template
 	_, copies := c.destination.Backend.(backend.Copier)
@@ -154,7 +153,7 @@ func (c *copier) copyOnServer(ctx context.Context, e *plan.Entry) (copied bool, 
 	return true, nil
 }
 
-// copyDeclined continues the action Copy after beforeOpen has declined the source.
+// copyDeclined continues the Copy action after beforeOpen declined the source.
 func (c *copier) copyDeclined(ctx context.Context, e *plan.Entry) error {
 	if c.isUnplanned(e, *c.reader.described) {
 		return c.stability.leaveUnstable(ctx, e, *c.reader.described)

@@ -12,18 +12,17 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// prover finds out whether a file at the destination of a move or a feed is a copy of its source.
+// prover verifies that a destination file of a move or feed is a copy of its source.
 type prover struct{ *page }
 
-// proofAttempts is how often the proof of a new copy is tried in a row after temporary errors. It is better
-// to succeed now, because a later attempt at the entry cannot tell a damaged copy from the copy of an earlier
-// version.
+// proofAttempts is the number of consecutive attempts to verify a new copy when errors are temporary. Retrying
+// immediately is preferable, because a later attempt at the entry cannot distinguish a corrupt copy from a copy of an
+// earlier version.
 const proofAttempts = 3
 
-// proveArrival proves the copy that has just been made for an entry, so that no event announces a damaged
-// file. If the copy is damaged, or after a temporary error, proveArrival resets the entry to pending and
-// returns the error, so that it is attempted again. A copy that is missing or cannot be read causes no error
-// here; the removal of the source checks it again.
+// proveArrival verifies the copy that was just made for an entry, so that no event announces a corrupt file. If the
+// copy is corrupt or the error is temporary, it resets the entry to pending and returns the error, so that the entry is
+// retried. A missing or unreadable copy is not an error here; it is checked again before the source is removed.
 func (p *prover) proveArrival(ctx context.Context, e *plan.Entry, pending plan.Entry, verified bool) (err error) {
 	if e.Synced == pending.Synced || !e.Synced.AllowsRemoval() || e.Synced.Proven {
 		return nil
@@ -40,9 +39,9 @@ func (p *prover) proveArrival(ctx context.Context, e *plan.Entry, pending plan.E
 		pending.Destination = nil
 	case err == nil, filetree.IsRefused(err):
 		return nil
-	// The write to an outbox was confirmed, and its proof has failed with a temporary error. The recipient
-	// may collect the file before the next attempt, which would find no copy and send the file a second time.
-	// So the entry succeeds. A copy that is still there is proven before its source is removed.
+	// The write to the outbox was acknowledged, but verification failed with a temporary error. The recipient may
+	// collect the file before the next attempt, which would find no copy and send the file again, so let the entry
+	// succeed. If the copy is still there, it is verified before its source is removed.
 	case p.rules.Outbox:
 		return nil
 	}
@@ -51,8 +50,8 @@ func (p *prover) proveArrival(ctx context.Context, e *plan.Entry, pending plan.E
 	return err
 }
 
-// prove proves the copy that e.Synced describes, and marks it as proven; see [filemove.Prove]. The argument
-// verified means that the store has confirmed a checksum during the write.
+// prove verifies the copy described by e.Synced and marks it as proven; see [filemove.Prove]. verified is true if the
+// store confirmed a checksum during the write.
 func (p *prover) prove(ctx context.Context, e *plan.Entry, path string, verified bool) error {
 	was := *e.Synced
 	source := filemove.Copied{File: p.source.movable(path), Version: was.Source, CRC64: was.CRC64, HasCRC64: was.HasCRC64}
@@ -70,8 +69,8 @@ func (p *prover) prove(ctx context.Context, e *plan.Entry, path string, verified
 	return nil
 }
 
-// checkCopy reports whether the source may be removed as far as its copy is concerned: the copy is there and
-// proven, or the recipient was allowed to take it (see [plan.Rules.CopyMayBeGone]).
+// checkCopy reports whether the state of the copy allows removing the source: either the copy exists and is verified,
+// or the recipient was allowed to collect it (see [plan.Rules.CopyMayBeGone]).
 func (p *prover) checkCopy(ctx context.Context, e *plan.Entry, path string) (intact bool, err error) {
 	if !p.rules.MustLookAtCopy(e) {
 		return true, nil
@@ -93,8 +92,8 @@ func (p *prover) checkCopy(ctx context.Context, e *plan.Entry, path string) (int
 		return true, nil
 	}
 	switch err := p.prove(ctx, e, path, false); {
-	// The recipient may have taken the copy during the proof. That is fine if the name is free now. If a file
-	// is still there, it has other content, and the source is kept.
+	// The recipient may have collected the copy during verification. That is fine if the file is gone now. If a file is
+	// still there, its content differs, so the source is kept.
 	case errors.Is(err, filemove.ErrCopyLost) && mayBeGone:
 		now, err := p.destination.Stat(ctx, path)
 		return now == nil, err
@@ -105,7 +104,7 @@ func (p *prover) checkCopy(ctx context.Context, e *plan.Entry, path string) (int
 	}
 }
 
-// flushCopy makes a copy durable that this attempt has not written.
+// flushCopy makes an existing copy durable when this attempt did not write it.
 func (p *pair) flushCopy(ctx context.Context, path string) error {
 	return filemove.Flush(ctx, p.destination.movable(path))
 }
@@ -118,12 +117,11 @@ func (deliverer) explainUnreadable(err error) error {
 	return filemove.Unreadable(err)
 }
 
-// LookAtCopies reports the state of the copy of each entry that selects accepts, and may add its checksum
-// to the entry. After an error that concerns all files, the remaining states are [plan.CopyUnknown].
+// LookAtCopies returns the state of the copy for each entry accepted by selects, and may add the copy's checksum to the
+// entry. After an error that affects all files, the remaining states are [plan.CopyUnknown].
 func (s *Syncer) LookAtCopies(ctx context.Context, entries []plan.Entry, selects func(*plan.Entry) bool) ([]plan.CopyState, error) {
 	states := make([]plan.CopyState, len(entries))
-	// The work is done on copies of the entries, so that a failed lookup does not mark the entry itself as
-	// failed.
+	// Use scratch entries, so that a failed lookup does not mark the real entry as failed.
 	scratch := append([]plan.Entry{}, entries...)
 	proofs := prover{&page{pair: s.pair}}
 	err := s.execute(ctx, scratch, Hooks{}, selects, func(i int, e *plan.Entry, at *attempt) action {
@@ -147,8 +145,8 @@ func (s *Syncer) LookAtCopies(ctx context.Context, entries []plan.Entry, selects
 	return states, err
 }
 
-// hasCopy reports whether an event may name the entry. If the source has been removed, there is nothing to
-// compare with or to copy again, so any file at the destination counts.
+// hasCopy reports whether the entry's copy exists, so that an event may list it. If the source was removed, there is
+// nothing to compare with or copy again, so any file at the destination counts.
 func (p *prover) hasCopy(ctx context.Context, e *plan.Entry) (bool, error) {
 	if !e.Removed {
 		return p.checkCopy(ctx, e, e.Path)

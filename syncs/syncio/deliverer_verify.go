@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// arrivalVerifier compares the files of a move or a feed by their content.
+// arrivalVerifier compares the files of a move or feed by content.
 type arrivalVerifier struct {
 	*page
 	attempt   *attempt
@@ -21,9 +21,9 @@ type arrivalVerifier struct {
 	stability *stability
 }
 
-// verify executes the action Verify.
+// verify executes the Verify action.
 func (v *arrivalVerifier) verify(ctx context.Context, e *plan.Entry) error {
-	// The recipient may have taken the file since the listing, so the destination is looked up again.
+	// The recipient may have collected the file since the listing, so look up the destination again.
 	if e.Destination != nil && e.Destination.Kind == content.Regular {
 		now, err := v.destination.Stat(ctx, e.Path)
 		if err != nil {
@@ -38,10 +38,9 @@ func (v *arrivalVerifier) verify(ctx context.Context, e *plan.Entry) error {
 	}
 	e.Outcome = plan.Adopted
 	switch {
-	// The plan has listed a file at the destination, and the recipient has taken it since. The new copy could
-	// get the same size and time as that file. If the run were interrupted after the write, the next run
-	// would take the copy for the listed file, and no event would announce it. So the source waits for the
-	// next run, whose plan records that the name is free.
+	// The recipient collected the destination file after it was listed, and the new copy could get the same size and
+	// time. If the run were interrupted after the write, the next run would mistake the copy for the listed file, and
+	// no event would announce it. Leave the source to the next run, whose plan records that the name is free.
 	case e.Destination == nil && v.copyMayLookListed(e):
 		e.Action = plan.NoAction
 		e.Outcome = plan.Unstable
@@ -56,7 +55,7 @@ func (v *arrivalVerifier) verify(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// adopt ends the entry if the file at its destination is a copy, and otherwise chooses its next action.
+// adopt finishes the entry if the destination file is a copy of the source, and otherwise chooses its next action.
 func (v *arrivalVerifier) adopt(ctx context.Context, e *plan.Entry) error {
 	switch err := filemove.CheckAdoptable(v.source.movable(e.Path), v.destination.movable(e.Path)); {
 	case err != nil && v.rules.MayReplace():
@@ -70,8 +69,8 @@ func (v *arrivalVerifier) adopt(ctx context.Context, e *plan.Entry) error {
 	return v.verifier.compare(ctx, e, v.verifier.newComparison(e, evidence.Proof))
 }
 
-// copyMayLookListed reports whether a new copy could get the size and the time of the file that the plan has
-// listed at the destination.
+// copyMayLookListed reports whether a new copy could get the same size and time as the destination file in the plan's
+// listing.
 func (v *arrivalVerifier) copyMayLookListed(e *plan.Entry) bool {
 	listed := v.attempt.listedDestination
 	if listed == nil || listed.Size != e.Source.Size || v.destination.Scheme.HasBuckets() {
@@ -80,8 +79,8 @@ func (v *arrivalVerifier) copyMayLookListed(e *plan.Entry) bool {
 	return listed.SameTime(e.Source) || v.rules.Now().Sub(listed.ModTime).Abs() <= listed.Precision
 }
 
-// compareWithDelivered ends the entry if the source has the content that has arrived before, and chooses
-// the action Copy if the source was only appended to and may replace its copy.
+// compareWithDelivered finishes the entry if the source has the content that was already delivered. It chooses the Copy
+// action if the source was only appended to and may replace its copy.
 func (v *arrivalVerifier) compareWithDelivered(ctx context.Context, e *plan.Entry) error {
 	was := *e.Synced
 	f, err := v.reader.openSource(ctx, e)

@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxCoveredFiles bounds the paths that [Lister.WithDeliveries] adds.
+// maxCoveredFiles limits the number of paths that [Lister.WithDeliveries] adds.
 const maxCoveredFiles = 100_000
 
 // FindDoneFiles looks up done files at the source, including those that the filter excludes.
@@ -46,7 +46,8 @@ func (l *Lister) ListSpan(ctx context.Context, span filter.Span) iter.Seq[plan.F
 	}
 }
 
-// WithDeliveries adds to sorted paths their done files, and all selected files that those cover.
+// WithDeliveries extends a sorted list of paths with their done files and all selected files that those done files
+// cover.
 func (l *Lister) WithDeliveries(ctx context.Context, paths []string) ([]string, error) {
 	pattern := l.rules.Filter.Done
 	var candidates []string
@@ -80,9 +81,9 @@ func (l *Lister) WithDeliveries(ctx context.Context, paths []string) ([]string, 
 	return slices.Compact(all), nil
 }
 
-// FailBlockedDoneFiles gives an error to each found done file that a move could not copy, because its name is
-// taken at the destination. Such a done file would stay at the source, and would mark the next data file of
-// the same name as complete while that is still being written.
+// FailBlockedDoneFiles sets an error on each done file in found that a move could not copy because its name is taken at
+// the destination. Such a done file would stay at the source and mark the next data file with the same name as complete
+// while it is still being written.
 func (l *Lister) FailBlockedDoneFiles(ctx context.Context, found map[string]plan.File) error {
 	return l.policy.checkDoneFiles(ctx, l, found)
 }
@@ -106,13 +107,13 @@ func (deliverer) checkDoneFiles(ctx context.Context, l *Lister, found map[string
 	return nil
 }
 
-// checkRoom returns an error unless the destination lacks a done file or has an equal one.
+// checkRoom returns an error unless the done file is missing from the destination or is identical there.
 func (l *Lister) checkRoom(ctx context.Context, f, existing *plan.File) *errcode.Error {
 	if existing.Err != nil || existing.Absent {
 		return existing.Err
 	}
 	switch same, err := l.sameContent(ctx, f.Path, &f.Version, &existing.Version); {
-	case same, backend.IsMissing(err): // the recipient may have just taken it
+	case same, backend.IsMissing(err): // the recipient may have just collected it
 		return nil
 	case err != nil:
 		return backend.AsError(err)

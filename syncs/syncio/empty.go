@@ -14,9 +14,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Copy creates the folders of the source that the destination lacks, if the sync copies empty
-// folders. With prune it first removes the empty folders that only the destination has. It is called
-// when no more files are written, and returns the folders that have failed.
+// Copy creates the source folders that are missing from the destination, if the sync copies empty folders. If prune is
+// set, it first removes the empty folders that exist only at the destination. It is called after all files are written,
+// and returns the folders that failed.
 func (f *Folders) Copy(ctx context.Context, prune bool) []plan.FolderError {
 	if !f.rules.EmptyDirs && !f.movesMarkers() {
 		return nil
@@ -26,7 +26,7 @@ func (f *Folders) Copy(ctx context.Context, prune bool) []plan.FolderError {
 		return f.copyMarkers(ctx)
 	}
 	want := f.lister.listFolders(ctx, f.source.Tree, nil)
-	if len(want.folders) == 0 && !prune { // a move has taken the source
+	if len(want.folders) == 0 && !prune { // a move already removed the source
 		return want.folderErrs
 	}
 	have := f.lister.listFolders(ctx, f.destination.Tree, func(folder string) bool { return !prune && !want.folders[folder] })
@@ -55,7 +55,7 @@ func (f *Folders) Copy(ctx context.Context, prune bool) []plan.FolderError {
 	return folderErrs
 }
 
-// createFolder creates a folder at the destination, unless one of the links is in its path.
+// createFolder creates a folder at the destination, unless its path goes through one of the symlinks in links.
 func (f *Folders) createFolder(ctx context.Context, folder string, links map[string]bool) error {
 	x := f.destination
 	name := strings.TrimSuffix(folder, "/")

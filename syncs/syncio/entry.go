@@ -13,19 +13,19 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// page is what all steps share while the entries of a page are executed. No step changes it.
+// page holds the read-only state shared by all steps while a page's entries are executed.
 type page struct {
 	*pair
 	guard Guard
 	// grace is [Hooks.Grace].
 	grace context.Context
-	// preview means that nothing may be changed.
+	// preview is true if nothing may be changed.
 	preview bool
 }
 
-// publishing returns the context for the requests that publish a file. If such a request were cut off, the recipient of
-// an outbox could collect a file that the run has not recorded, and the file would be delivered again. So when ctx
-// ends, no further change begins, but one that has begun gets its answer. TestFeedModel in package syncactor shows this.
+// publishing returns the context for the requests that publish a file. If such a request were canceled, an outbox's
+// recipient could collect a file that the run has not recorded, and the file would be delivered again. So once ctx is
+// done, no new change starts, but a request in flight may still complete. See TestFeedModel in package syncactor.
 func (p *page) publishing(ctx context.Context) (_ context.Context, done func()) {
 	if p.grace == nil || !p.rules.Outbox || ctx.Err() != nil {
 		return ctx, func() {}
@@ -44,23 +44,23 @@ func (p *page) publishing(ctx context.Context) (_ context.Context, done func()) 
 	}
 }
 
-// attempt is what an attempt at an entry has, besides the entry.
+// attempt holds the state of an attempt at an entry, other than the entry itself.
 type attempt struct {
-	// item has the connections.
+	// item holds the connections.
 	item *filework.Item
-	// listed and listedDestination are the versions in the listings. Those of the entry may be replaced by what
-	// the server reports for the file itself.
+	// listed and listedDestination are the versions from the listings. The entry's own versions may be replaced by
+	// those that the server reports for the individual file.
 	listed, listedDestination *content.Version
 	// maybeWritten is set if an earlier attempt may have written the destination or a temporary file.
 	maybeWritten bool
 }
 
-// target returns the place of an entry's copy.
+// target returns the write target for an entry's copy.
 func (p *pair) target(e *plan.Entry, maybeWritten bool) filecopy.Target {
 	to := p.targetIn(p.destination, e.Path)
 	to.Header = p.header
 	to.ExactMode = p.spec.Perms
-	to.TrustServer = !maybeWritten // the listing has shown that the name is free
+	to.TrustServer = !maybeWritten // the listing showed that the name is free
 	if e.Destination != nil {
 		to.Replace = true
 		to.ReplaceETag = e.Destination.ETag
@@ -68,7 +68,7 @@ func (p *pair) target(e *plan.Entry, maybeWritten bool) filecopy.Target {
 	return to
 }
 
-// succeed ends an entry successfully after its source was read to the end.
+// succeed marks an entry as successful after its source was read completely.
 func (p *pair) succeed(e *plan.Entry, source filetree.Digest, destination content.Version) {
 	synced := p.rules.InSync(filetree.Recorded(e.Source, source.Version), destination)
 	synced.CRC64 = source.CRC64
@@ -76,9 +76,8 @@ func (p *pair) succeed(e *plan.Entry, source filetree.Digest, destination conten
 	e.Succeed(e.Outcome, synced)
 }
 
-// succeedUnread ends an entry successfully without having read the source. The object that info
-// describes holds this version of the source, or a later one. An earlier attempt may have copied any
-// version since the listing.
+// succeedUnread marks an entry as successful without reading the source. The object described by info holds this
+// version of the source or a later one, because an earlier attempt may have copied any version since the listing.
 func (p *pair) succeedUnread(e *plan.Entry, source *content.Version, info backend.Info) {
 	synced := p.rules.InSync(*source, p.destination.Version(info))
 	synced.CRC64 = info.CRC64
@@ -86,15 +85,15 @@ func (p *pair) succeedUnread(e *plan.Entry, source *content.Version, info backen
 	e.Succeed(e.Outcome, synced)
 }
 
-// result returns an entry as it is recorded, after its last attempt has ended with failure or nil.
+// result returns the entry to record after its last attempt. failure is nil if that attempt succeeded.
 func (p *pair) result(e plan.Entry, listed *content.Version, failure *errcode.Error) plan.Entry {
 	if failure != nil {
 		e.Fail(failure)
 	}
 	p.rules.MarkVerified(&e)
 	if e.Outcome == plan.Failed && e.Source != nil && listed != nil {
-		// The run retries a failed entry. The retry must start from the listed version, and not from that of
-		// a response that was rejected.
+		// The run retries failed entries. The retry must start from the listed version, not from the version in a
+		// rejected response.
 		e.Source = listed
 	}
 	return e

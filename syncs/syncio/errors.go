@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// explainRefusal adds advice to status 401 if files have been copied with the same logins. Some servers
-// refuse one request too many as they refuse a wrong password.
+// explainRefusal adds a hint to a 401 error if other files were copied with the same credentials. Some servers respond
+// to too many requests as they do to a wrong password.
 func (s *Syncer) explainRefusal(e *errcode.Error) *errcode.Error {
 	if e.Status != http.StatusUnauthorized || !s.learned.hasCopied.Load() || errcode.HasAdvice(e.Message) {
 		return e
@@ -20,18 +20,17 @@ func (s *Syncer) explainRefusal(e *errcode.Error) *errcode.Error {
 	return &explained
 }
 
-// ConcernsRun reports whether the error with which a large file has failed, after all its retries,
-// would fail every other file too.
+// ConcernsRun reports whether a large file's final error, after all retries, would also fail every other file.
 func (s *Syncer) ConcernsRun(ctx context.Context, err *errcode.Error) bool {
 	if s.AwaitsRoom(err) {
 		return false
 	}
-	if err.Code == errcode.StoreDenied && err.Err == nil { // a record does not keep the cause
+	if err.Code == errcode.StoreDenied && err.Err == nil { // a stored error has no cause
 		return s.pool.IsOutage(ctx)
 	}
 	return filetree.ConcernsAll(err) || (err.Code.Class() == errcode.Transient && s.pool.IsOutage(ctx))
 }
 
-// AwaitsRoom reports whether a file that meets an error is left until the run has deleted; see
+// AwaitsRoom reports whether a file that fails with err is retried after the run's deletions; see
 // [godwit/syncs/plan.Rules.AwaitingSpace].
 func (s *Syncer) AwaitsRoom(err *errcode.Error) bool { return s.rules.AwaitingSpace(err) != nil }

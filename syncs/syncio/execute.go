@@ -12,18 +12,18 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Hooks connect the work on a page to its caller. All fields are optional. An error of a hook stops
+// Hooks let the caller control and observe the execution of a page. All fields are optional. An error from a hook stops
 // the page.
 type Hooks struct {
-	// Concurrency is how many entries use connections at a time; 0 means [Syncer.Concurrency]. More
-	// entries may wait for a local disk.
+	// Concurrency is the maximum number of entries that use connections concurrently; 0 means [Syncer.Concurrency].
+	// Additional entries may be waiting for a local disk.
 	Concurrency int
-	// Memory holds the content of small files. A file that it refuses is left to the caller, like a
-	// large one. By default the call has memory of its own.
+	// Memory provides buffers for small files. A file that it cannot buffer is left to the caller, like a large file.
+	// By default, the call uses its own buffer pool.
 	Memory filecopy.Memory
-	// Resumed reports that an earlier call with these entries may have been interrupted.
+	// Resumed is true if an earlier call with these entries may have been interrupted.
 	Resumed bool
-	// Grace ends some time after the context of the call. Until then, an outbox waits for the answers to requests
+	// Grace is canceled some time after the call's context. Until then, an outbox waits for the responses to requests
 	// that publish files.
 	Grace context.Context
 	// Connection is called before an entry uses connections, and may block.
@@ -32,14 +32,14 @@ type Hooks struct {
 	Guard Guard
 	// Transferred is called concurrently after each read of content. It may block to limit the rate.
 	Transferred func(ctx context.Context, n int) error
-	// Outflow has a meter for each entry, which counts the bytes that are sent.
+	// Outflow holds one meter per entry, which counts the bytes sent.
 	Outflow []outflow.Meter
-	// Waiting is called before the page waits to retry entries, with one of them.
+	// Waiting is called with one of the failed entries before the page waits to retry them.
 	Waiting WaitFunc
 	// Unshared is [filework.Work.Unshared].
 	Unshared func()
-	// Done is called when entry number i has ended and its result is durable. Large is called instead
-	// for an entry that the caller must copy; see [Syncer.Finish]. These calls never overlap.
+	// Done is called when entry i is finished and its result is durable. Large is called instead for an entry that the
+	// caller must copy; see [Syncer.Finish]. Calls are serialized.
 	Done, Large func(i int, e plan.Entry)
 }
 
@@ -49,8 +49,8 @@ type WaitFunc = func(path string, err *errcode.Error)
 // action makes one attempt at an entry.
 type action func(ctx context.Context) error
 
-// execute works on the entries that selects accepts, and changes them in place. It calls begin once for each
-// of them, with its index and the copy of it on which the attempts work.
+// execute processes the entries accepted by selects and updates them in place. It calls begin once per entry, with the
+// entry's index and a working copy that the attempts modify.
 func (s *Syncer) execute(
 	ctx context.Context, entries []plan.Entry, hooks Hooks, selects func(*plan.Entry) bool, begin func(int, *plan.Entry, *attempt) action,
 ) error {
@@ -112,7 +112,8 @@ func (s *Syncer) execute(
 	return s.pool.Run(hooks.Guard.fence(ctx), paths, work)
 }
 
-// Guard is called before each attempt to change a place, and may block. Its error stops the work. It may be nil.
+// Guard is called before each attempt to change the source or destination, and may block. If it returns an error, the
+// operation stops. A nil Guard allows everything.
 type Guard func(ctx context.Context) error
 
 func (g Guard) check(ctx context.Context) error {
@@ -122,7 +123,7 @@ func (g Guard) check(ctx context.Context) error {
 	return filework.Stop(g(ctx))
 }
 
-// fence returns a context in which the backends call the guard.
+// fence returns a context that makes the backends call the guard before each change.
 func (g Guard) fence(ctx context.Context) context.Context {
 	return storage.WithPrecondition(ctx, func() error { return g.check(ctx) })
 }

@@ -11,11 +11,11 @@ import (
 // feed is the [policy] of an outbox that keeps its source.
 type feed struct{ deliverer }
 
-// listOptions allows ranges, because the source of a feed is not emptied.
+// listOptions allows listing key ranges in parallel, because a feed's source is never emptied.
 func (feed) listOptions(x *filetree.Tree) backend.ListOptions { return x.ListOptions() }
 
-// markSources marks nothing. A marked file, which another move has set aside, would be renamed back, and a
-// feed must not change its source.
+// markSources marks nothing. A marked file, set aside by another move, would be renamed back, and a feed must not
+// change its source.
 func (feed) markSources(_ *filetree.Tree, yield func(plan.File) bool) func(plan.File) bool {
 	return yield
 }
@@ -26,7 +26,7 @@ func (feed) apply(ctx context.Context, a *applier, e *plan.Entry) error {
 	}
 	delivered := e.Synced
 	err := a.recovery.recoverCopy(ctx, e)
-	if e.Synced == nil { // the source is missing, and may come back with the delivered version
+	if e.Synced == nil { // the source is missing and may reappear with the delivered version
 		e.Synced = delivered
 	}
 	return err
@@ -40,6 +40,6 @@ func (f feed) verify(ctx context.Context, a *applier, e *plan.Entry) error {
 	return err
 }
 
-// mayExtend reports false, so a source that has grown does not replace its copy. The recipient may have read
-// the shorter copy and be about to remove it by name, which would remove the longer version unread.
+// mayExtend returns false, so a source that has grown does not replace its copy. The recipient may have read the
+// shorter copy and be about to remove it by name, which would remove the longer version unread.
 func (feed) mayExtend(*plan.Entry) bool { return false }

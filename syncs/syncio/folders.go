@@ -20,7 +20,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Folders creates, adjusts and removes folders when a run writes no more files.
+// Folders creates, updates and removes folders after a run has written all its files.
 type Folders struct {
 	// Waiting is called before each wait for a busy server. It may be nil.
 	Waiting WaitFunc
@@ -36,15 +36,16 @@ func (s *Syncer) Folders(guard Guard) *Folders {
 }
 
 const (
-	// ownerListing lets the sync list a folder. A copy always has it, or no later run could enter it.
+	// ownerListing lets the sync list a folder. It is always set on a copied folder, or later runs could not enter it.
 	ownerListing = 0o500
-	// ownerAccess also lets the sync change the entries of a folder.
+	// ownerAccess also lets the sync modify a folder's contents.
 	ownerAccess = 0o700
-	// othersListing is what the usual umask leaves to group and others. A folder that lacks some of it is private.
+	// othersListing is the group and other access that the usual umask allows. A folder without all these bits is
+	// private.
 	othersListing = 0o055
 )
 
-// foldersOf yields the folders above a path, each with a final slash, beginning with "" for the root.
+// foldersOf yields a path's ancestor folders, each with a trailing slash, starting with "" for the root.
 func foldersOf(path string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		more := yield("")
@@ -59,10 +60,10 @@ func foldersOf(path string) iter.Seq[string] {
 // lastFolderOf returns the last folder that foldersOf yields.
 func lastFolderOf(path string) string { return path[:strings.LastIndexByte(path, '/')+1] }
 
-// prepareFolders creates the folders above a path with the modes of those above the path original in
-// model, limited by the umask, so that no file becomes reachable for more users than its original. With
-// exact it also sets the modes of existing folders, and ignores the umask. The owner always gets full
-// access; see [Folders.Finish]. Nothing is done unless both ends have modes, or the side clones folders.
+// prepareFolders creates path's ancestor folders with the modes of original's ancestors in model, limited by the umask,
+// so that no file becomes accessible to more users than its original. If exact is set, it also sets the modes of
+// existing folders and ignores the umask. The owner always gets full access; see [Folders.Finish]. It does nothing
+// unless both sides support modes or x clones folders.
 func (x *side) prepareFolders(ctx context.Context, path string, model *side, original string, exact bool) error {
 	if x.clonesFolders && x != model {
 		if err := x.cloneFolders(ctx, path, model); err != nil {
@@ -89,11 +90,11 @@ func (x *side) hasModes() bool {
 
 func (x *side) prepareFolder(ctx context.Context, folder string, model *side, original string, exact bool) error {
 	if x.Local != nil && model.Local == nil && !exact {
-		if _, exists := x.localFolderMode(folder); exists { // the server need not be asked
+		if _, exists := x.localFolderMode(folder); exists { // no need to query the server
 			return nil
 		}
 	}
-	// The finished downloads of the folder wait for this lookup, so it must not queue behind all other downloads.
+	// The folder's finished downloads wait for this lookup, so it must not queue behind all the other downloads.
 	mode, found, err := model.folderMode(hostgate.WithClass(ctx, hostgate.Urgent), original)
 	if !found {
 		return err
@@ -114,8 +115,8 @@ func (x *side) prepareFolder(ctx context.Context, folder string, model *side, or
 	return err
 }
 
-// folderMode returns the mode of a folder, whose path is "" or ends in a slash. A folder of which a server tells no
-// mode is not found.
+// folderMode returns the mode of a folder, whose path is "" or ends in a slash. found is false if the server reports no
+// mode.
 func (x *side) folderMode(ctx context.Context, folder string) (mode fs.FileMode, found bool, err error) {
 	server, onServer := x.Backend.(backend.ModeSetter)
 	if !onServer {
@@ -132,11 +133,12 @@ func (x *side) folderMode(ctx context.Context, folder string) (mode fs.FileMode,
 	return info.Mode, info.Dir && info.Mode != 0, nil
 }
 
-// prefetchedAtATime is how many folder modes are requested at a time.
+// prefetchedAtATime is the number of folder modes requested concurrently.
 const prefetchedAtATime = 64
 
-// prefetchFolderModes requests, in the background, the modes of the folders that copying entries creates at a local
-// destination. Otherwise a downloaded file waits one round trip for each new folder above it. The caller must call stop.
+// prefetchFolderModes fetches, in the background, the modes for the folders that copying entries will create at a local
+// destination. Otherwise each downloaded file would wait one round trip per new ancestor folder. The caller must call
+// stop.
 func (x *side) prefetchFolderModes(ctx context.Context, entries []plan.Entry, destination *side) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	folders := map[string]bool{}
@@ -152,7 +154,7 @@ func (x *side) prefetchFolderModes(ctx context.Context, entries []plan.Entry, de
 			if _, exists := destination.localFolderMode(folder); exists || ctx.Err() != nil {
 				return
 			}
-			if mode, found, _ := x.folderMode(ctx, folder); found { // after an error, prepareFolder repeats the request
+			if mode, found, _ := x.folderMode(ctx, folder); found { // on error, prepareFolder retries the request
 				x.folderModes.Store(folder, mode)
 			}
 		})
@@ -172,8 +174,8 @@ func (x *side) localFolderMode(folder string) (mode fs.FileMode, found bool) {
 	return info.Mode() & backend.FolderBits, true
 }
 
-// chmodFolder sets the mode of a folder. The folder of the side itself may belong to another user, as a shared
-// folder does, and then keeps its mode.
+// chmodFolder sets a folder's mode. The root folder may belong to another user, for example if it is shared, and then
+// keeps its mode.
 func (x *side) chmodFolder(ctx context.Context, folder string, mode fs.FileMode) (err error) {
 	if server, onServer := x.Backend.(backend.ModeSetter); onServer {
 		err = server.SetMode(ctx, x.At(folder), mode)
@@ -186,8 +188,8 @@ func (x *side) chmodFolder(ctx context.Context, folder string, mode fs.FileMode)
 	return err
 }
 
-// Finish gives the folders of the destination the modes of their sources, if the sync copies
-// permissions. It is called when no more files are written, and returns the folders that have failed.
+// Finish sets the destination folders' modes to match the source, if the sync copies permissions. It is called after
+// all files are written, and returns the folders that failed.
 func (f *Folders) Finish(ctx context.Context) (folderErrs []plan.FolderError) {
 	if !f.rules.Perms {
 		return nil
@@ -220,8 +222,8 @@ func (f *Folders) Finish(ctx context.Context) (folderErrs []plan.FolderError) {
 	return folderErrs
 }
 
-// folderModes returns the known modes of the selected folders of a side that wanted accepts. The plan has reported
-// the folders that cannot be listed.
+// folderModes returns the known modes of x's selected folders that are accepted by wanted. It skips folders that cannot
+// be listed, which the plan already reported.
 func (f *Folders) folderModes(ctx context.Context, x *side, wanted func(folder string) bool) (map[string]fs.FileMode, error) {
 	mode, found, err := x.folderMode(ctx, "")
 	if !found {

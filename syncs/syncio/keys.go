@@ -11,8 +11,8 @@ import (
 
 // This file handles S3 servers that change keys.
 
-// confirmKey fails an entry that has succeeded with a path such as "a//b", if the destination has stored it
-// as "a/b". Servers that keep their objects in folders do that.
+// confirmKey fails a successful entry with a path such as "a//b" if the destination stored it as "a/b", as servers that
+// keep objects in real folders do.
 func (c *copier) confirmKey(ctx context.Context, e *plan.Entry) {
 	hasEmptyName := strings.HasPrefix(e.Path, "/") || strings.Contains(e.Path, "//")
 	written := e.Action == plan.NoAction && e.Outcome >= plan.New && e.Outcome <= plan.Repaired

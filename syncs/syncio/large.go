@@ -17,9 +17,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// prepareLarge prepares a large file to be copied by a transfer. It performs the steps that the
-// transfer would not: it gets an exact version of the source, refuses a path through a local link,
-// and creates the backup.
+// prepareLarge prepares a large file to be copied by a transfer. It performs the steps that the transfer would not: it
+// gets the source's exact version, rejects a path through a local symlink, and creates the backup.
 func (c *copier) prepareLarge(ctx context.Context, e *plan.Entry) error {
 	if !filetree.Exact(e.Source) {
 		switch info, err := c.source.Describe(ctx, e.Path); {
@@ -41,15 +40,15 @@ func (c *copier) prepareLarge(ctx context.Context, e *plan.Entry) error {
 	if e.Destination == nil {
 		return nil
 	}
-	// The new file inherits the mode of the one that it replaces, and Finish corrects that only later. A file that
-	// has become a secret must not be open to others meanwhile.
+	// The new file inherits the mode of the file that it replaces, and Finish corrects it only later. A file that was
+	// made private must not be accessible to others in the meantime.
 	_, err := c.verifier.attributes.keepModeOnServer(ctx, e, *e.Destination, fs.FileMode(e.Destination.Mode))
 	return err
 }
 
-// KeepNewer fails the entry of a large file if the run is delayed, and its transfer would replace a newer file. It is
-// called just before that transfer starts or resumes, which may be days after [Syncer.Apply]. From then on, the
-// transfer itself keeps what is written.
+// KeepNewer fails a large file's entry if the run is delayed and the transfer would replace a newer file. It is called
+// just before the transfer starts or resumes, which may be days after [Syncer.Apply]. From then on, the transfer itself
+// protects newer files.
 func (s *Syncer) KeepNewer(ctx context.Context, e *plan.Entry) error {
 	if !s.forDestination(s.rules.Submission.Submission).Delayed || e.Destination == nil {
 		return nil
@@ -57,8 +56,8 @@ func (s *Syncer) KeepNewer(ctx context.Context, e *plan.Entry) error {
 	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *plan.Entry) error { return a.newer.keepDestination(ctx, e) })
 }
 
-// Overtaken handles the transfer of a large file that has not found the version that it was to replace. As for a
-// small file, the entry ends, or is left to the caller to replace what the destination has now.
+// Overtaken handles a large file's transfer that did not find the version it was meant to replace. As for a small file,
+// the entry either finishes or is left to the caller to replace the current destination file.
 func (s *Syncer) Overtaken(ctx context.Context, e *plan.Entry, guard Guard) error {
 	return s.one(ctx, e, guard, func(a *applier, ctx context.Context, e *plan.Entry) error {
 		switch err := a.copier.lookAgain(ctx, e); {
@@ -76,8 +75,8 @@ func (s *Syncer) Overtaken(ctx context.Context, e *plan.Entry, guard Guard) erro
 	})
 }
 
-// Finish ends an entry whose large file the caller has copied. stored has the size, the ETag and the CRC-64 of
-// the copy, if the caller knows them. A returned error concerns the whole run, and leaves the entry pending.
+// Finish completes an entry whose large file the caller has copied. stored holds the copy's size, ETag and CRC-64, if
+// known. A returned error affects the whole run and leaves the entry pending.
 func (s *Syncer) Finish(ctx context.Context, e *plan.Entry, stored backend.Info) error {
 	return s.one(ctx, e, nil, func(a *applier, ctx context.Context, e *plan.Entry) error {
 		written, err := a.copier.copied(ctx, e, stored)
@@ -88,7 +87,7 @@ func (s *Syncer) Finish(ctx context.Context, e *plan.Entry, stored backend.Info)
 			return err
 		}
 		source := *e.Source
-		if !filetree.Exact(&source) { // the caller has kept the listed version; the copy has the time of its source
+		if !filetree.Exact(&source) { // still the listed version; the copy has the source's exact time
 			if v, _ := a.source.Stat(ctx, e.Path); v != nil && v.Size == written.Size && v.SameTime(&written) {
 				source = *v
 				source.Seen = e.Source.Seen
@@ -108,8 +107,8 @@ func (s *Syncer) Finish(ctx context.Context, e *plan.Entry, stored backend.Info)
 	})
 }
 
-// copied returns the version of a large file's copy. In a bucket, the ETag that the server has
-// confirmed is the whole version, as it is for a small file.
+// copied returns the version of a large file's copy. In a bucket, the ETag confirmed by the server fully identifies the
+// version, as for a small file.
 func (c *copier) copied(ctx context.Context, e *plan.Entry, stored backend.Info) (content.Version, error) {
 	if stored.ETag != "" && c.rules.DestinationScheme.HasBuckets() {
 		return c.destination.Version(stored), nil
@@ -131,13 +130,13 @@ func (a *applier) finishExisting(ctx context.Context, e *plan.Entry) error {
 	return a.verifier.existing(ctx, e, r)
 }
 
-// changeCodes are the errors with which a transfer fails if its source has changed.
+// changeCodes are the error codes of a transfer whose source changed.
 var changeCodes = []errcode.Code{errcode.SizeExceeded, errcode.SizeShort, errcode.SourceChanged}
 
-// FinishFailed is like [Syncer.Finish], for a transfer that has failed with an error that concerns only
-// its file. The entry gets the outcome that a small file would have.
+// FinishFailed is like [Syncer.Finish], for a transfer that failed with an error that affects only its file. The entry
+// gets the same outcome as a small file would.
 func (s *Syncer) FinishFailed(ctx context.Context, e *plan.Entry, cause *errcode.Error) error {
-	// The status 404 may also come from the server that an upload writes to.
+	// A 404 may also come from an upload's destination server.
 	aboutSource := s.spec.Template.Direction == request.Download || cause.Reason == errcode.AtSource
 	switch {
 	case cause.Code == errcode.DestExists:

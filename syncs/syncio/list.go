@@ -20,7 +20,7 @@ type Lister struct {
 	// SplitPoints and Retry are the same as in [backend.ListOptions], for both folders.
 	SplitPoints backend.SplitPoints
 	Retry       retry.Policy
-	// FoundPartial, unless it is nil, gets the partial files that a listing of the destination passes.
+	// FoundPartial, if not nil, is called for each partial file seen while listing the destination.
 	FoundPartial func(Partial)
 
 	rules               *plan.Rules
@@ -30,7 +30,7 @@ type Lister struct {
 	backup *filetree.Tree
 	// emptied is [Syncer.Emptied].
 	emptied bool
-	// lookups is how many paths are looked up at a time.
+	// lookups is the number of paths looked up concurrently.
 	lookups int
 }
 
@@ -39,7 +39,7 @@ func NewLister(source, destination *filetree.Tree, rules *plan.Rules) *Lister {
 	return &Lister{rules: rules, policy: policyOf(rules), source: source, destination: destination, lookups: 1}
 }
 
-// Lister returns the Lister of the run.
+// Lister returns the run's Lister.
 func (s *Syncer) Lister() *Lister {
 	l := NewLister(s.source.Tree, s.destination.Tree, s.rules)
 	l.emptied = s.Emptied
@@ -50,7 +50,7 @@ func (s *Syncer) Lister() *Lister {
 	return l
 }
 
-// readAheadFiles is how far a listing runs ahead of its reader.
+// readAheadFiles is the number of files that a listing buffers ahead of its reader.
 const readAheadFiles = 2048
 
 // ListSource yields the source's files whose paths sort after the argument after. An error that
@@ -101,7 +101,7 @@ func (l *Lister) ListDestination(ctx context.Context, after string) iter.Seq[pla
 	})
 }
 
-// readAhead runs a listing in a goroutine. A listing that is interrupted ends with an error.
+// readAhead runs a listing in a goroutine. An interrupted listing ends with an error.
 func readAhead(ctx context.Context, list func(context.Context, func(plan.File) bool)) iter.Seq[plan.File] {
 	return func(yield func(plan.File) bool) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -142,13 +142,13 @@ type listing struct {
 	after  string
 	yield  func(plan.File) bool
 	begun  bool
-	// folders also yields the folders, as paths that end in a slash.
+	// folders makes the listing also yield folders, as paths that end in a slash.
 	folders bool
-	// skips, unless it is nil, selects further folders to omit.
+	// skips, if not nil, selects additional folders to omit.
 	skips func(folder string) bool
 }
 
-// newListing returns the listing of a side. The destination is listed whole if excluded files are deleted.
+// newListing returns a listing of x. If excluded files are deleted, the destination is listed without the filter.
 func (l *Lister) newListing(x *filetree.Tree, after string, yield func(plan.File) bool) *listing {
 	ls := &listing{Tree: x, opts: l.policy.listOptions(x), filter: &l.rules.Filter, after: after, yield: yield}
 	ls.opts.SplitPoints = l.SplitPoints
@@ -177,12 +177,12 @@ func (ls *listing) list(ctx context.Context) *errcode.Error {
 			case info.Path == "", filetree.StopsRun(e):
 				return e
 			case e.Code == errcode.ListName && ls.Scheme.HasBuckets() && info.Size >= 0:
-				// Another bucket can have such a key, so the rules decide.
+				// Such a key may be valid in another bucket, so let the rules decide.
 			case e.Code == errcode.ListName && plan.CheckPath(info.Path) != nil && !ls.Scheme.HasBuckets():
 				f.Version = content.Version{Size: max(info.Size, 0)} // the rules fail this entry
 			case strings.HasSuffix(f.Path, "/"):
 				f = plan.File{Path: f.Path, Err: e}
-			default: // a name with a slash, which would pass for a path
+			default: // a name that contains a slash would be mistaken for a path
 				f = plan.File{Path: f.Path + "/", Err: e}
 			}
 		}
@@ -202,8 +202,8 @@ func (ls *listing) skipsFolder(folder string) bool {
 // another namespace.
 func (l *Lister) HidesSource(path string) bool { return l.source.HiddenPart(path) != "" }
 
-// guardWrites wraps yield to withhold the source files whose copies would be written among the
-// node's own files. In their place it yields a folder error: an entry with an error for the protected path.
+// guardWrites wraps yield to drop source files whose copies would be written among the node's own files. Instead it
+// yields one folder error for the protected path.
 func (l *Lister) guardWrites(yield func(plan.File) bool) func(plan.File) bool {
 	reported := ""
 	return func(f plan.File) bool {

@@ -10,12 +10,12 @@ import (
 	"godwit/transfer/content"
 )
 
-// folderSet has the selected folders of one side, with final slashes.
+// folderSet holds one side's selected folders, with trailing slashes.
 type folderSet struct {
 	folders map[string]bool
-	// occupied has those of the folders that have a file somewhere below them.
+	// occupied holds the folders that contain a file at any depth.
 	occupied map[string]bool
-	// links has the symbolic links, with final slashes too.
+	// links holds the symlinks, also with trailing slashes.
 	links      map[string]bool
 	folderErrs []plan.FolderError
 }
@@ -27,7 +27,7 @@ func (l *Lister) SourceFolders(ctx context.Context) func(path string) bool {
 	return func(path string) bool { return list().folders[path] }
 }
 
-// listFolders lists the folders of a side. It does not read those that skips selects, which may be nil.
+// listFolders lists x's folders. It does not read the folders selected by skips, which may be nil.
 func (l *Lister) listFolders(ctx context.Context, x *filetree.Tree, skips func(folder string) bool) folderSet {
 	t := folderSet{folders: map[string]bool{}, occupied: map[string]bool{}, links: map[string]bool{}}
 	add := func(f plan.File) bool {
@@ -37,7 +37,7 @@ func (l *Lister) listFolders(ctx context.Context, x *filetree.Tree, skips func(f
 		case f.Version.Kind == content.Link:
 			t.links[f.Path+"/"] = true
 		default:
-			for folder := range foldersOf(f.Path) { // a bucket lists only the folders that have markers
+			for folder := range foldersOf(f.Path) { // a bucket lists only folders that have placeholder objects
 				t.folders[folder] = true
 				if !strings.HasSuffix(f.Path, "/") {
 					t.occupied[folder] = true

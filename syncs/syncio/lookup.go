@@ -16,14 +16,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Paths are looked up in chunks that grow from the first size to the last, so that a run starts soon, and
-// seldom reads a large folder.
+// Paths are looked up in chunks that grow from firstChunk to lastChunk, so that a run starts quickly but rarely rereads
+// a large folder.
 const (
 	firstChunk = 256
 	lastChunk  = 16384
 )
 
-// NamedSource yields the files of the source with the given sorted paths, without a listing.
+// NamedSource yields the source files with the given sorted paths, without listing the source.
 func (l *Lister) NamedSource(ctx context.Context, paths []string) iter.Seq[plan.File] {
 	return func(yield func(plan.File) bool) {
 		yield = l.guardWrites(l.policy.markSources(l.source, yield))
@@ -35,8 +35,8 @@ func (l *Lister) NamedSource(ctx context.Context, paths []string) iter.Seq[plan.
 	}
 }
 
-// statAll returns an item for each path, or only the error that concerns all of them. Paths that a listing
-// would omit are absent.
+// statAll returns one item per path, or a single error that affects all of them. Paths that a listing would omit are
+// marked as absent.
 func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) []plan.File {
 	files := make([]plan.File, len(paths))
 	isPending := func(f *plan.File) bool { return f.Path == "" || (f.Err != nil && filetree.StopsRun(f.Err)) }
@@ -50,9 +50,9 @@ func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) 
 		files[i] = lookUpPath(ctx, x, name)
 		asked.Store(true)
 	}
-	// The first request is sent alone, because a wrong password that is sent many times may lock the account.
-	// The others are sent in parallel until one fails. A server may allow only one login, so only a failure of a
-	// request that was sent alone counts. TestLookupsNeedOneLogin shows this.
+	// Send the first request alone, because sending a wrong password many times may lock the account. Send the rest in
+	// parallel until one fails. A server may allow only one login, so a failure counts only if the request was sent
+	// alone. See TestLookupsNeedOneLogin.
 	inParallel := l.lookups > 1
 	for i := 0; i < len(paths) && ctx.Err() == nil; i++ {
 		if inParallel && asked.Load() {
@@ -84,7 +84,7 @@ func (l *Lister) statAll(ctx context.Context, x *filetree.Tree, paths []string) 
 
 // lookUpPath returns what a listing would show for a path.
 func lookUpPath(ctx context.Context, x *filetree.Tree, name string) plan.File {
-	if x.Follow { // only a listing refuses the links that lead out of the folder
+	if x.Follow { // only a listing rejects symlinks that lead outside the folder
 		for info, err := range x.ListOnly(ctx, []string{name}) {
 			if err != nil {
 				return plan.File{Path: name, Err: backend.AsError(err)}
@@ -105,8 +105,8 @@ func lookUpPath(ctx context.Context, x *filetree.Tree, name string) plan.File {
 	}
 }
 
-// LookUp returns the two listings of a plan that asks the destination only for the paths of the source.
-// One goroutine must read both, and then call stop.
+// LookUp returns the source and destination listings for a plan that looks up the source's paths at the destination
+// instead of listing it. A single goroutine must read both and then call stop.
 func (l *Lister) LookUp(ctx context.Context, files iter.Seq[plan.File]) (source, destination iter.Seq[plan.File], stop func()) {
 	next, stop := iter.Pull(files)
 	var sources, destinations []plan.File
@@ -139,7 +139,7 @@ func (l *Lister) LookUp(ctx context.Context, files iter.Seq[plan.File]) (source,
 	return drain(&sources), drain(&destinations), stop
 }
 
-// counterparts returns what the destination has at the paths of some files of the source.
+// counterparts looks up the paths of the source files in chunk at the destination.
 func (l *Lister) counterparts(ctx context.Context, chunk []plan.File) []plan.File {
 	var paths []string
 	var last string
@@ -156,16 +156,16 @@ func (l *Lister) counterparts(ctx context.Context, chunk []plan.File) []plan.Fil
 	if !l.destination.Scheme.HasBuckets() {
 		found = l.confirmByListing(ctx, found)
 	}
-	// The plan reads both listings in step. Without an item here it would keep asking for the next one of the
-	// destination, and the listing of the source would run far ahead and pile up in memory.
+	// The plan reads both listings in lockstep. Without an item here, it would keep waiting for the next destination
+	// item while the source listing ran far ahead and piled up in memory.
 	if len(paths) == 0 && last != "" {
 		found = append(found, plan.File{Path: last, Absent: true})
 	}
 	return found
 }
 
-// confirmByListing corrects the items of the destination about which a server may mislead: it follows links,
-// may ignore case, and may describe a folder like a file. Only the folders of such items are read.
+// confirmByListing uses a listing to correct destination lookups that may be misleading: a server follows symlinks, may
+// ignore case, and may describe a folder as a file. Only the folders of those items are read.
 func (l *Lister) confirmByListing(ctx context.Context, files []plan.File) []plan.File {
 	x := l.destination
 	mayMislead := func(f *plan.File) bool {

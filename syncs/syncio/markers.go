@@ -12,17 +12,17 @@ import (
 	"godwit/transfer/content"
 )
 
-// A marker is an empty object that has the name of a folder, such as "table" beside "table/part-0". Hadoop
-// and other programs write them. Where the destination has real folders, a marker is not a file of the source,
-// because its copy would take the place of the folder.
+// In this file, a marker is an empty object with the same name as a folder, such as "table" next to "table/part-0".
+// Hadoop and other programs write them. If the destination has real folders, a marker is not treated as a source file,
+// because its copy would conflict with the folder.
 
 // hasMarkers reports whether the source may have markers that must not be copied.
 func hasMarkers(source *filetree.Tree, rules *plan.Rules) bool {
 	return source.Scheme.HasBuckets() && rules.Folders
 }
 
-// omitMarkers makes a listing of the source hold back each empty object until the next entry shows whether
-// it is a marker. The caller calls flush when the listing is complete.
+// omitMarkers makes a source listing buffer each empty object until the next entry shows whether it is a folder marker.
+// The caller must call flush when the listing is complete.
 func (l *Lister) omitMarkers(ctx context.Context, ls *listing) (flush func()) {
 	if !hasMarkers(l.source, l.rules) {
 		return func() {}
@@ -59,7 +59,7 @@ func (l *Lister) omitMarkers(ctx context.Context, ls *listing) (flush func()) {
 	}
 }
 
-// isMarker reports whether a path of the source is a marker that its listing omits.
+// isMarker reports whether a source path is a folder marker that the listing omits.
 func (p *pair) isMarker(ctx context.Context, path string) (bool, error) {
 	if !hasMarkers(p.source.Tree, p.rules) {
 		return false, nil
@@ -70,8 +70,8 @@ func (p *pair) isMarker(ctx context.Context, path string) (bool, error) {
 	return p.source.HasKeysBelow(ctx, path+"/")
 }
 
-// markersAbove returns the selected markers of the folders from which a move has removed files, by folder.
-// Once such a folder is empty, the next move would take its marker for a file.
+// markersAbove returns the selected markers of the folders from which a move removed files, keyed by folder. Once such
+// a folder is empty, the next move would mistake its marker for a file.
 func (f *Folders) markersAbove(ctx context.Context, removed iter.Seq[string]) (map[string]*content.Version, error) {
 	markers := map[string]*content.Version{}
 	if !hasMarkers(f.source.Tree, f.rules) {
@@ -95,7 +95,7 @@ func (f *Folders) markersAbove(ctx context.Context, removed iter.Seq[string]) (m
 	})
 }
 
-// removeMarker removes a version of the marker of a folder of the source, if the folder is empty.
+// removeMarker removes the given version of a source folder's marker, if the folder is empty.
 func (f *Folders) removeMarker(ctx context.Context, folder string, marker *content.Version) error {
 	return retry.Do(ctx, f.whileBusy(folder, f.Waiting), func() error {
 		if occupied, err := f.source.HasKeysBelow(ctx, folder); occupied || err != nil {

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// mirror is the [policy] of a sync that keeps its source. A later run repairs what it gets wrong.
+// mirror is the [policy] for a sync that keeps its source. A later run repairs any bad copies.
 type mirror struct{}
 
 func (mirror) listOptions(x *filetree.Tree) backend.ListOptions { return x.ListOptions() }
@@ -87,7 +87,7 @@ func (mirror) correctMode(ctx context.Context, a *attributeKeeper, e *plan.Entry
 
 func (mirror) explainUnreadable(err error) error { return err }
 
-// endUncertain records the listed version, so that the next run copies the file again if it has changed since.
+// endUncertain records the listed version, so that the next run copies the file again if it changed since.
 func (mirror) endUncertain(_ context.Context, v *verifier, e *plan.Entry, _ filetree.Digest, info backend.Info) error {
 	v.succeedUnread(e, v.attempt.listed, info)
 	return nil

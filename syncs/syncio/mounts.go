@@ -15,18 +15,18 @@ import (
 	"godwit/transfer/request"
 )
 
-// Mounts knows which disks a run needs, and lets [backend.Disk.Check] judge them. Besides those of the run, these are
-// the disks of earlier runs: some are inside the folders, and a command may have found no disk.
+// Mounts tracks the disks that a run needs and checks them with [backend.Disk.Check]. Besides the run's own disks, it
+// checks those of earlier runs, because some are mounted inside the folders and a command may have found no disk.
 type Mounts struct {
 	*pair
 	// systemMounts returns all mount points.
 	systemMounts func() []string
 }
 
-// Mounts returns the check of the run's disks.
+// Mounts returns the checker for the run's disks.
 func (s *Syncer) Mounts() *Mounts { return &Mounts{pair: s.pair, systemMounts: s.systemMounts} }
 
-// AwaitRoots waits while the file root of a local folder is lost on this node. Without it, the other checks would
+// AwaitRoots waits while a local folder's file root is unavailable on this node. Without it, the other checks would
 // fail a run that another node can finish.
 func (m *Mounts) AwaitRoots(ctx context.Context) {
 	for _, x := range []*side{m.source, m.destination} {
@@ -36,10 +36,10 @@ func (m *Mounts) AwaitRoots(ctx context.Context) {
 	}
 }
 
-// maxMounts bounds the mount points that a run records.
+// maxMounts limits the number of mount points that a run records.
 const maxMounts = 100
 
-// systemMounts returns the mount points of the system, or none if the system does not tell.
+// systemMounts returns the system's mount points, or nil if they are unavailable.
 func systemMounts() (points []string) {
 	mounts, _ := mountinfo.GetMounts(nil)
 	for _, mount := range mounts {
@@ -48,19 +48,18 @@ func systemMounts() (points []string) {
 	return points
 }
 
-// Check finds out whether a disk of the local folders is missing. The argument known has the
-// mount points from the last call, and mounts has those to pass to the next. The function sample returns
-// some entries of the index below a folder.
+// Check detects whether a disk used by the local folders is missing. known holds the mount points from the previous
+// call, and mounts holds those to pass to the next call. sample returns some index entries below a folder.
 //
-// A known mount point that is not mounted counts as missing unless its files are still there. If it is
-// inside the source, it is a folder error. Otherwise it is an error, because a run would fill the wrong disk or
-// delete what is on the missing one.
+// A known mount point that is not mounted counts as missing unless its files are still there. If it is inside the
+// source, it is reported as a folder error. Otherwise it is fatal, because the run would fill the wrong disk or delete
+// the copies of the missing disk's files.
 func (m *Mounts) Check(known []string, sample func(folder string) []plan.Entry) (mounts []string, folderErrs []plan.FolderError, err *errcode.Error) {
 	if missing := m.CheckStillMounted(nil); missing != nil {
 		return known, nil, missing
 	}
-	// A file root may be a mount point on one node and a plain folder on another. If that point were recorded,
-	// the other node would take the disk for missing.
+	// A file root may be a mount point on one node and a plain folder on another. If that mount point were recorded,
+	// the other node would consider the disk missing.
 	mounts = slices.DeleteFunc(m.Points(), func(point string) bool {
 		return !slices.Contains(known, point) && (m.source.holdsRoot(point) || m.destination.holdsRoot(point))
 	})
@@ -68,7 +67,7 @@ func (m *Mounts) Check(known []string, sample func(folder string) []plan.Entry) 
 		if slices.Contains(mounts, point) {
 			continue
 		}
-		// The mount point of a request may be missing from the system's list, as a subvolume of btrfs is.
+		// A request's mount point may be missing from the system's list, as with a btrfs subvolume.
 		missing := checkPoint(point, errcode.DestUnmounted)
 		if missing == nil {
 			continue
@@ -91,26 +90,26 @@ func (m *Mounts) Check(known []string, sample func(folder string) []plan.Entry) 
 	return mounts, folderErrs, nil
 }
 
-// checkPoint fails with a code if no disk is mounted at a point.
+// checkPoint returns an error with the given code if no disk is mounted at point.
 func checkPoint(point string, code errcode.Code) *errcode.Error {
 	return backend.Disk{Disk: request.Disk{MountPoint: point}, Code: code}.Check()
 }
 
-// holdsRoot reports whether a mount point holds a file root, whose loss the backend notices.
+// holdsRoot reports whether a mount point contains a file root. The backend itself detects the loss of a file root.
 func (x *side) holdsRoot(point string) bool {
 	files, ok := x.WholeLocal.(interface{ HoldsRoot(folder string) bool })
 	return ok && files.HoldsRoot(point)
 }
 
-// hasLost reports whether a local folder lacks at least half of a sample of the files that it had. Finding
-// only a few of them does not show that the disk is there, because programs also write into a mount point
-// while nothing is mounted on it. A subfolder that does not exist at all counts as removed on purpose.
+// hasLost reports whether at least half of a sample of a local folder's known files is missing. Finding only a few does
+// not prove that the disk is mounted, because programs also write into a bare mount point. A subfolder that does not
+// exist at all is assumed to have been removed on purpose.
 func (x *side) hasLost(folder string, sample func(folder string) []plan.Entry) bool {
 	if _, exists := x.localFolderMode(folder); !exists && folder != "" {
 		return false
 	}
 	entries := sample(folder)
-	if len(entries) == 0 { // before the first run has ended, nothing can show that the disk is there
+	if len(entries) == 0 { // no files to check until the first run finishes
 		return folder == ""
 	}
 	missing := 0
@@ -122,7 +121,7 @@ func (x *side) hasLost(folder string, sample func(folder string) []plan.Entry) b
 	return 2*missing >= len(entries)
 }
 
-// Points returns the mount points that hold the local folders of the sync, or are inside them.
+// Points returns the mount points that contain the sync's local folders or are inside them.
 func (m *Mounts) Points() (mounts []string) {
 	if m.source.Local == nil && m.destination.Local == nil {
 		return nil
@@ -142,11 +141,11 @@ func (m *Mounts) Points() (mounts []string) {
 	return mounts
 }
 
-// CheckStillMounted fails if a disk of the run is missing, or if one of the mount points, which this process has
-// seen, held the source or the destination and has been unmounted since. It reports the destination first.
+// CheckStillMounted returns an error if one of the run's disks is missing, or if a mount point in seen contained the
+// source or destination and was unmounted after this process saw it. The destination is checked first.
 func (m *Mounts) CheckStillMounted(seen []string) *errcode.Error {
 	if len(seen) > 0 {
-		// A mount that a later one covers is still in the system's list, although nothing is mounted at its path.
+		// A mount hidden by a later mount is still in the system's list, although nothing is mounted at its path.
 		listed := m.Points()
 		seen = slices.DeleteFunc(slices.Clone(seen), func(point string) bool { return slices.Contains(listed, point) })
 	}
@@ -159,7 +158,7 @@ func (m *Mounts) CheckStillMounted(seen []string) *errcode.Error {
 	)
 }
 
-// checkPoints fails with a code if no disk is mounted at one of the points that hold the side.
+// checkPoints returns an error with the given code if any of the points contains x and has no disk mounted.
 func (x *side) checkPoints(points []string, code errcode.Code) *errcode.Error {
 	for _, point := range points {
 		if !x.isBelow(point) {
@@ -172,8 +171,8 @@ func (x *side) checkPoints(points []string, code errcode.Code) *errcode.Error {
 	return nil
 }
 
-// mountIn reports whether a mount point concerns the selected files of a side. The result folder is its
-// path within the side, or "" if it holds the whole side.
+// mountIn reports whether a mount point affects x's selected files. folder is its path within x, or "" if it contains
+// all of x.
 func (m *Mounts) mountIn(x *side, point string) (folder string, concerns bool) {
 	if x.Local == nil || x.isBelow(point) {
 		return "", x.Local != nil
@@ -182,7 +181,7 @@ func (m *Mounts) mountIn(x *side, point string) (folder string, concerns bool) {
 	return folder, inside && !m.rules.Filter.SkipsFolder(folder)
 }
 
-// isBelow reports whether the side is local, and is in or below a folder.
+// isBelow reports whether x is local and is at or below folder.
 func (x *side) isBelow(folder string) bool {
 	return x.Local != nil && strings.HasPrefix(x.RealPath+"/", folder+"/")
 }

@@ -9,21 +9,20 @@ import (
 	"godwit/syncs/plan"
 )
 
-// move is the [policy] of a sync that removes its source files. It adds to a [deliverer] the steps that take a
-// file from the source: [sourceRemover] and [renamer]. TestOnlyAMoveTakesSources keeps them from all other code.
+// move is the [policy] for a sync that removes its source files. It extends [deliverer] with the steps that remove a
+// source file: [sourceRemover] and [renamer]. TestOnlyAMoveTakesSources checks that no other code uses them.
 type move struct{ deliverer }
 
 func (move) listOptions(x *filetree.Tree) backend.ListOptions {
 	opts := x.ListOptions()
-	// Listing ranges of keys in parallel takes more requests, which cost money, and an inbox is listed all
-	// day.
+	// Listing key ranges in parallel takes more requests, which cost money, and an inbox is polled all day.
 	if x.Scheme.HasBuckets() {
 		opts.Concurrency = 1
 	}
 	return opts
 }
 
-// markSources marks the files that an interrupted removal has renamed.
+// markSources marks the files that were renamed by an interrupted removal.
 func (move) markSources(source *filetree.Tree, yield func(plan.File) bool) func(plan.File) bool {
 	if _, renames := source.Backend.(backend.Renamer); !renames {
 		return yield

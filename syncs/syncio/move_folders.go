@@ -17,9 +17,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// This file handles the folders of a move.
+// This file handles folders during a move.
 
-// openArchive sets the archive folder, if there is one, and hides it from the listings of the source.
+// openArchive sets the archive folder, if there is one, and hides it from source listings.
 func (s *Syncer) openArchive(backends *backend.Resolver) (err error) {
 	if s.spec.ArchiveDir == "" {
 		return nil
@@ -56,10 +56,10 @@ func (m move) isEmptied(l *Lister, err *errcode.Error) bool {
 	return m.deliverer.isEmptied(l, err)
 }
 
-// RemoveSource removes the empty folders of the source, if the sync is set to do that. With a filter it
-// removes only the folders of the removed files, and not the source folder itself. A folder that stays does
-// no harm, so the only error is that of a server that stays busy. The result mayHide reports that the
-// server's listings may omit files that the move selects.
+// RemoveSource removes the source's empty folders, if the sync is configured to. With a filter, it removes only the
+// ancestors of removed files, and not the source folder itself. A leftover folder is harmless, so the only error
+// reported is a persistently busy server. mayHide reports whether the server's listings may omit files that the move
+// selects.
 func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (mayHide bool, _ []plan.FolderError) {
 	x := f.source
 	if !f.rules.RemoveSourceDirs {
@@ -91,8 +91,7 @@ func (f *Folders) RemoveSource(ctx context.Context, removed iter.Seq[string]) (m
 		case backend.IsBusy(err):
 			return false, []plan.FolderError{{Folder: folder, Err: backend.AsError(err)}}
 		case errcode.Has(err, errcode.ListHidden) && f.rules.Filter.SelectsDotFiles(folder):
-			// A server that hides files in this folder does so in all others, so there is no need to try
-			// them.
+			// A server that hides files in this folder hides them in all folders, so skip the rest.
 			return true, nil
 		}
 	}
@@ -111,7 +110,7 @@ func foldersAbove(paths iter.Seq[string]) map[string]bool {
 	return folders
 }
 
-// listSource returns the folders of the source that can be listed. It fails only if the server stays busy.
+// listSource returns the source folders that can be listed. It fails only if the server stays busy.
 func (f *Folders) listSource(ctx context.Context) (map[string]bool, error) {
 	return retry.Get(ctx, f.whileBusy("", f.Waiting), func() (map[string]bool, error) {
 		tree := f.lister.listFolders(ctx, f.source.Tree, nil)
@@ -124,7 +123,7 @@ func (f *Folders) listSource(ctx context.Context) (map[string]bool, error) {
 	})
 }
 
-// emptiesIntoBucket reports whether the run removes all empty folders of its source, and its destination is a bucket.
+// emptiesIntoBucket reports whether the run removes all empty source folders and its destination is a bucket.
 func (f *Folders) emptiesIntoBucket() bool {
 	return f.rules.RemoveSourceDirs && !f.rules.Filter.Restricts() && f.destination.Scheme.HasBuckets()
 }
@@ -133,8 +132,8 @@ func (f *Folders) emptiesIntoBucket() bool {
 // folders must first be created at the destination.
 func (f *Folders) movesMarkers() bool { return f.emptiesIntoBucket() && f.source.Scheme.HasBuckets() }
 
-// unmovedFolders returns the innermost empty folders of the source that the destination lacks, including the source
-// itself with withRoot. The folder errors are those of the source.
+// unmovedFolders returns the innermost empty source folders that are missing from the destination, including the source
+// itself if withRoot is set. folderErrs holds the errors from listing the source.
 func (f *Folders) unmovedFolders(ctx context.Context, withRoot bool) (folders []string, folderErrs []plan.FolderError) {
 	want := f.lister.listFolders(ctx, f.source.Tree, nil)
 	maps.DeleteFunc(want.folders, func(folder string, _ bool) bool { return want.occupied[folder] || (folder == "" && !withRoot) })
@@ -153,18 +152,18 @@ func (f *Folders) unmovedFolders(ctx context.Context, withRoot bool) (folders []
 	return folders, want.folderErrs
 }
 
-// Dropped counts the empty folders that a move is about to remove, and that its destination does not get
-// because it is a bucket and the source is not. It returns 0 if a recipient may have emptied them.
+// Dropped counts the empty folders that a move is about to remove without recreating them, because the destination is a
+// bucket and the source is not. It returns 0 if a recipient may have emptied them.
 func (f *Folders) Dropped(ctx context.Context) int64 {
 	if !f.emptiesIntoBucket() || f.movesMarkers() || f.rules.MayHaveRecipient {
 		return 0
 	}
-	// The errors are ignored, because a folder that cannot be listed is not removed either.
+	// Ignore errors, because a folder that cannot be listed is not removed either.
 	folders, _ := f.unmovedFolders(ctx, false)
 	return int64(len(folders))
 }
 
-// copyMarkers makes the empty folders of the source exist at the destination, and returns those that have failed.
+// copyMarkers creates the source's empty folders in the destination bucket, and returns the folders that failed.
 func (f *Folders) copyMarkers(ctx context.Context) []plan.FolderError {
 	x := f.destination
 	store, ok := x.Backend.(backend.FolderMarker)

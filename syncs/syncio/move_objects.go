@@ -16,7 +16,7 @@ func (p *pair) movesAttributes() bool {
 	return p.rules.RemoveSource && p.source.Scheme.HasBuckets() && !p.spec.Template.NoMetadata
 }
 
-// inherit adds the attributes of a moved object to its target.
+// inherit adds a moved object's attributes to its write target.
 func (c *copier) inherit(ctx context.Context, e *plan.Entry, to *filecopy.Target) error {
 	if !c.movesAttributes() {
 		return nil
@@ -26,9 +26,8 @@ func (c *copier) inherit(ctx context.Context, e *plan.Entry, to *filecopy.Target
 	return err
 }
 
-// noteAttributes records whether the response with an object's content shows that the object has no user
-// metadata and no tags. A copy that becomes a file has then lost nothing, and keepingAttributes makes no
-// requests to check it.
+// noteAttributes records whether the download response shows that the object has no user metadata and no tags. In that
+// case a copy stored as a plain file loses nothing, and keepingAttributes makes no requests to check it.
 func (c *copier) noteAttributes(source *backend.Info) {
 	names := len(source.Metadata.User)
 	if _, dated := source.Metadata.User["mtime"]; dated {
@@ -37,9 +36,8 @@ func (c *copier) noteAttributes(source *backend.Info) {
 	c.keptAll = names == 0 && !source.Tagged
 }
 
-// keepingAttributes executes an action. If the action finds or makes the copy of a moved object, the entry
-// succeeds only if the copy has the attributes of the object, such as its metadata and tags, or is in a place
-// that cannot store them.
+// keepingAttributes executes an action. If the action finds or creates a copy of a moved object, the entry succeeds
+// only if the copy has the object's attributes, such as metadata and tags, or the destination cannot store them.
 func (c *copier) keepingAttributes(ctx context.Context, e *plan.Entry, action func() error) error {
 	if !c.movesAttributes() {
 		return action()
@@ -54,10 +52,9 @@ func (c *copier) keepingAttributes(ctx context.Context, e *plan.Entry, action fu
 		return nil
 	}
 	warning, err := filecopy.CheckAttributes(ctx, c.source.file(e.Path, &e.Synced.Source), c.target(e, c.attempt.maybeWritten), e.Synced.Destination.ETag)
-	// The copy has been written to an outbox, and the check of its attributes was interrupted or has found no
-	// file. The recipient may collect the copy before the next attempt, which would then send the file a
-	// second time. So in an outbox, only a copy that is known to lack its attributes is a failure.
-	// TestMoveModelWithPausedOutbox in actors/syncactor shows this.
+	// The copy was written to an outbox, and the attribute check was interrupted or found no file. The recipient may
+	// collect the copy before the next attempt, which would then send the file again. So in an outbox, fail only if the
+	// copy is known to be missing its attributes. See TestMoveModelWithPausedOutbox in actors/syncactor.
 	if err != nil && c.rules.Outbox && (ctx.Err() != nil || backend.IsMissing(err) || !filetree.IsRefused(err)) {
 		return nil
 	}

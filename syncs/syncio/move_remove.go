@@ -31,8 +31,8 @@ func (r *sourceRemover) removeSource(ctx context.Context, e *plan.Entry) error {
 		e.LoseCopy()
 	case errcode.Has(err, errcode.SourceChanged):
 		e.Supersede(plan.Unstable)
-	// The destination has turned out to be the source itself. The record of the copy is dropped, so that no
-	// later run removes the source because of it.
+	// The destination turned out to be the source itself. Drop the record of the copy, so that no later run removes the
+	// source because of it.
 	case errcode.Has(err, errcode.DestInvalid):
 		e.Synced = nil
 		return err
@@ -45,13 +45,13 @@ func (r *sourceRemover) removeSource(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// losesTime reports whether the modification time of a file is gone with its source. An archived source keeps its time.
+// losesTime reports whether removing the source loses the file's modification time. An archived source keeps its time.
 func (r *sourceRemover) losesTime(e *plan.Entry) bool {
 	return e.Copied && r.archive == nil && filemove.LostTime(&e.Synced.Source, &e.Synced.Destination, r.destination.Scheme)
 }
 
-// keepSource ends an entry whose copy is lost. If an earlier run has removed the source without recording
-// that, nothing is left to do.
+// keepSource finishes an entry whose copy is lost. If an earlier run removed the source without recording it, there is
+// nothing left to do.
 func (r *sourceRemover) keepSource(ctx context.Context, e *plan.Entry) error {
 	if !e.ArrivedIn(r.rules.Run) {
 		source, err := r.source.Stat(ctx, e.Path)
@@ -67,7 +67,7 @@ func (r *sourceRemover) keepSource(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// take removes or archives the source at a path, if it has the content in the field Synced.
+// take removes or archives the source at path, if its content matches e.Synced.
 func (r *sourceRemover) take(ctx context.Context, e *plan.Entry, path string) error {
 	if err := r.source.CheckDispensable(path); err != nil {
 		return err
@@ -79,8 +79,8 @@ func (r *sourceRemover) take(ctx context.Context, e *plan.Entry, path string) er
 	if e.ArrivedIn(r.rules.Run) {
 		source.Version.Seen = r.rules.Started
 	}
-	// Copy is set even if the recipient may have taken it, so that the removal notices a destination that is
-	// a link to the source.
+	// Set Copy even if the recipient may have collected it, so that the removal detects a destination that is a link to
+	// the source.
 	source.Copy = r.destination.movable(path)
 	source.CopyMayBeGone = r.rules.CopyMayBeGone(e)
 	if err := r.guard.check(ctx); err != nil {
@@ -101,10 +101,9 @@ func (r *sourceRemover) take(ctx context.Context, e *plan.Entry, path string) er
 	return filemove.Archive(ctx, source, r.targetIn(r.archive, path))
 }
 
-// finishRemoval removes a source that an earlier run has copied from a path, and has left set aside as
-// NAME.godwit-TAG.moving. It must run before anything replaces e.Synced, which is the only record of that
-// copy. Without the record, the file would be restored and delivered a second time. If the file has other
-// content than was copied, it is restored.
+// finishRemoval removes a source that an earlier run copied from path and left renamed to NAME.godwit-TAG.moving. It
+// must run before anything replaces e.Synced, which is the only record of that copy. Without the record, the file would
+// be restored and delivered again. If the file's content differs from what was copied, it is restored.
 func (r *sourceRemover) finishRemoval(ctx context.Context, e *plan.Entry, path string) (restored bool, err error) {
 	if !e.Synced.AllowsRemoval() || r.preview {
 		return false, nil
@@ -119,13 +118,13 @@ func (r *sourceRemover) finishRemoval(ctx context.Context, e *plan.Entry, path s
 	return false, err
 }
 
-// restore executes the action Restore. A file that gets its name back is left to the next run, unless the
-// entry of that name removes it.
+// restore executes the Restore action. A restored file is left to the next run, unless the entry for its original name
+// removes it.
 func (r *sourceRemover) restore(ctx context.Context, e *plan.Entry) error {
 	original, _ := filemove.Original(e.Path)
 	switch restored, err := r.finishRemoval(ctx, e, original); {
 	case errcode.Has(err, errcode.NotRemoved):
-		// The record of the copy stays in the entry of the file's original name.
+		// The record of the copy stays in the entry for the file's original name.
 		e.Synced = nil
 		return err
 	case err != nil:

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// explainObstacle returns the cause of a failed write if another name of the destination is in its
-// way, and err otherwise. Each kind of server reports that case differently.
+// explainObstacle returns a specific error if a write failed because of a conflicting destination file or folder, and
+// err otherwise. Each kind of server reports that case differently.
 func (p *preparer) explainObstacle(ctx context.Context, e *plan.Entry, err error) error {
 	if err == nil || filework.IsStop(err) || filetree.ConcernsAll(backend.AsError(err)) {
 		return err
@@ -27,8 +27,8 @@ func (p *preparer) explainObstacle(ctx context.Context, e *plan.Entry, err error
 	return err
 }
 
-// explainFailure returns the error for an entry whose write has failed with err. Most S3 servers let
-// the objects "a" and "a/b" coexist, so only the response to a write shows that one is in the way.
+// explainFailure returns the error for an entry whose write failed with err. Most S3 servers let the objects "a" and
+// "a/b" coexist, so only the response to a write reveals a conflict.
 func (p *pair) explainFailure(err *errcode.Error) *errcode.Error {
 	if !backend.IsPathTaken(err) {
 		return err
@@ -36,7 +36,7 @@ func (p *pair) explainFailure(err *errcode.Error) *errcode.Error {
 	return p.folderInTheWay("a folder where a file is expected, or a file where a parent folder is expected")
 }
 
-// inTheWay returns the error for a file whose place is taken by what.
+// inTheWay returns the error for a file whose path conflicts with the obstacle described by what.
 func inTheWay(rules *plan.Rules, what string) *errcode.Error {
 	remedy := "; remove it"
 	if rules.Delete == "" {
@@ -45,8 +45,8 @@ func inTheWay(rules *plan.Rules, what string) *errcode.Error {
 	return plan.InTheWay(errcode.PathInvalid, "the destination has "+what+remedy)
 }
 
-// folderInTheWay is like inTheWay where the obstacle may be a folder. Backups that stay beside their
-// files keep such a folder from becoming empty, and would be lost with it.
+// folderInTheWay is like inTheWay for an obstacle that may be a folder. In-place backups prevent such a folder from
+// becoming empty, and would be lost if it were removed.
 func (p *pair) folderInTheWay(what string) *errcode.Error {
 	if !p.rules.BackupsInPlace {
 		return inTheWay(p.rules, what)
@@ -56,8 +56,8 @@ func (p *pair) folderInTheWay(what string) *errcode.Error {
 		"move it elsewhere, and use --backup-dir to avoid this")
 }
 
-// obstacle returns an error if the destination has a folder in place of the file, or something else in
-// place of one of the file's folders.
+// obstacle returns an error if the destination has a folder at the file's path, or a non-folder at one of its
+// ancestors.
 func (p *preparer) obstacle(ctx context.Context, e *plan.Entry) error {
 	x := p.destination
 	switch {
@@ -71,16 +71,16 @@ func (p *preparer) obstacle(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// clearFolder handles a copy that failed with cause. If a folder without files is in the way, and the sync may replace
-// or delete files, clearFolder removes the folder and returns nil. Otherwise it returns the error of the attempt.
-// A killed run can leave such a folder, and no deletion of a file would remove it.
+// clearFolder handles a copy that failed with cause. If a folder without files is in the way and the sync may replace
+// or delete files, clearFolder removes the folder and returns nil. Otherwise it returns the attempt's error. A killed
+// run can leave such a folder behind, and no file deletion would remove it.
 func (p *preparer) clearFolder(ctx context.Context, e *plan.Entry, cause error) error {
 	mayRemove := p.rules.Delete != "" || p.rules.MayReplace()
 	if !mayRemove || !plan.IsInTheWay(cause) || !p.destination.IsFolder(ctx, e.Path) {
 		return cause
 	}
-	// The cause is permanent, so returning it after a lost connection would fail the file without a retry.
-	// TestRemovalOfEmptyFoldersIsRetried shows this.
+	// cause is permanent, so returning it after a lost connection would fail the file without a retry. See
+	// TestRemovalOfEmptyFoldersIsRetried.
 	if err := p.removeEmptyFolders(ctx, e.Path); filework.IsStop(err) || backend.IsTemporary(err) {
 		return err
 	}
@@ -90,15 +90,15 @@ func (p *preparer) clearFolder(ctx context.Context, e *plan.Entry, cause error) 
 	return nil
 }
 
-// removeEmptyFolders removes a folder of the destination, unless a file is in it or below it. A sync that deletes
-// also removes the partial files there, which no listing shows. The folder may stay although the result is nil.
+// removeEmptyFolders removes a destination folder unless it contains a file at any depth. A sync with --delete also
+// removes the partial files in it, which listings omit. The folder may remain even if the result is nil.
 func (p *preparer) removeEmptyFolders(ctx context.Context, folder string) error {
 	x := p.destination
 	remover, removes := x.Backend.(backend.Remover)
 	var partials []string
 	opts := backend.ListOptions{Recursive: true, Folders: true, Probes: true}
 	opts.Temporary = func(name string) {
-		if removes && p.rules.Delete != "" && path.Ext(name) != ".godwit-old" { // that is a file whose replacement was interrupted
+		if removes && p.rules.Delete != "" && path.Ext(name) != ".godwit-old" { // .godwit-old is a file whose replacement was interrupted
 			partials = append(partials, path.Join(folder, name))
 		}
 	}

@@ -7,10 +7,11 @@ import (
 	"godwit/syncs/internal/filework"
 )
 
-// perFolder does something once for each folder. It is safe for concurrent use.
+// perFolder runs a function successfully once per folder, deduplicating concurrent calls. It is safe for concurrent
+// use.
 type perFolder struct {
 	mu sync.Mutex
-	// calls has the calls that have succeeded or are in progress.
+	// calls holds the calls that succeeded or are in progress.
 	calls map[string]*folderCall
 }
 
@@ -20,8 +21,8 @@ type folderCall struct {
 	err  error
 }
 
-// do calls f, unless a call for the folder has succeeded or is in progress. It returns the error of
-// that call.
+// do calls f, unless a call for the folder already succeeded or is in progress. In that case it returns that call's
+// error.
 func (p *perFolder) do(ctx context.Context, folder string, f func() error) error {
 	p.mu.Lock()
 	call, begun := p.calls[folder]

@@ -11,10 +11,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Some file servers deliver a file once. An entry therefore opens a file there only if it can use the
-// content, and keeps the content for its further steps and attempts.
+// Some file servers delete a file once it is read. An entry therefore opens a file on such a server only if it can use
+// the content, and buffers the content for later steps and attempts.
 
-// beforeOpen returns the [backend.Request.BeforeOpen] for the source. It keeps the description in the field described.
+// beforeOpen returns the [backend.Request.BeforeOpen] callback for the source. The callback stores the file's version
+// in r.described.
 func (r *reader) beforeOpen(e *plan.Entry, checked *bool) func(backend.Info) *errcode.Error {
 	return func(info backend.Info) *errcode.Error {
 		r.described = new(r.source.Version(info))
@@ -28,29 +29,29 @@ func (r *reader) beforeOpen(e *plan.Entry, checked *bool) func(backend.Info) *er
 	}
 }
 
-// declines reports whether the source that the field described describes must stay unopened.
+// declines reports whether the source described by r.described must not be opened.
 func (r *reader) declines(e *plan.Entry) bool {
 	if !r.copying {
-		// An earlier run has read this version and the server still has it, so reading does not consume it.
+		// An earlier run read this version and the server still has it, so reading does not delete it.
 		wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source)
 		askedToRead := r.rules.Compare == plan.CompareChecksum && r.rules.CompareMode != plan.CompareOrOverwrite
 		mayBeUndelivered := r.source.Scheme.SSH && !wasRead && !askedToRead
 		return mayBeUndelivered && (r.preview || r.comparisonMayLose(e))
 	}
 	size := r.described.Size
-	if size < 0 && e.Source.Size <= backend.SmallFile { // the backend finds the size of such a file
+	if size < 0 && e.Source.Size <= backend.SmallFile { // the backend determines a small file's size
 		size = e.Source.Size
 	}
 	limit := int64(plan.LargeFile)
 	if r.whole || r.source.Growing { // a longer response has no size
 		limit = backend.SmallFile
 	}
-	mayBeLarge := size <= 0 || size > limit // some servers report the size 0 for all files
+	mayBeLarge := size <= 0 || size > limit // some servers report size 0 for all files
 	return mayBeLarge || r.isUnplanned(e, *r.described)
 }
 
-// comparisonMayLose reports whether the source is to be compared with a file that is too old to be its copy, and
-// could not be stored if they differ.
+// comparisonMayLose reports whether comparing could lose the source: the destination is too old to be its copy, and the
+// source could not be stored if they differ.
 func (r *reader) comparisonMayLose(e *plan.Entry) bool {
 	if e.Action != plan.Verify || e.Destination == nil || r.policy.mayExtend(e) || !r.described.NewerThan(e.Destination) {
 		return false
@@ -58,7 +59,7 @@ func (r *reader) comparisonMayLose(e *plan.Entry) bool {
 	return !r.rules.MayReplace() || e.Source.Size > plan.LargeFile
 }
 
-// compareDeclined continues a comparison after beforeOpen has declined the source.
+// compareDeclined continues a comparison after beforeOpen declined the source.
 func (r *reader) compareDeclined(e *plan.Entry) {
 	if !r.preview {
 		r.rules.Differs(e)
@@ -71,8 +72,8 @@ func (r *reader) compareDeclined(e *plan.Entry) {
 // errUnchecked is the cause of the error for a source that must not be opened before [reader.checkBeforeOpen].
 var errUnchecked = errors.New("the destination was not checked")
 
-// openWhenReady opens the source. The checks run between two requests, because they may need the connection
-// of the source.
+// openWhenReady opens the source after checking the destination if necessary. The checks run between two open requests,
+// because they may need the source's connection.
 func (r *reader) openWhenReady(ctx context.Context, e *plan.Entry) (*filetree.File, error) {
 	req := r.source.Request(e.Path, r.whole)
 	req.KeptEncoding = r.spec.Template.DeclaredEncoding()
@@ -100,7 +101,7 @@ func (r *reader) openWhenReady(ctx context.Context, e *plan.Entry) (*filetree.Fi
 	return f, nil
 }
 
-// unopenedError wraps an error of [reader.checkBeforeOpen], which says nothing about the source.
+// unopenedError wraps an error from [reader.checkBeforeOpen], to distinguish it from errors about the source.
 type unopenedError struct{ error }
 
 func (e *unopenedError) Unwrap() error { return e.error }
@@ -113,7 +114,7 @@ func (r *reader) isReady(e *plan.Entry) bool {
 	return !r.copying || (r.destination.writable.isDone(r.checkedFolder(e)) && !r.looksForObstacle(e))
 }
 
-// checkBeforeOpen returns an error if the content of the source could not be stored.
+// checkBeforeOpen returns an error if the source's content could not be stored.
 func (r *reader) checkBeforeOpen(ctx context.Context, e *plan.Entry) error {
 	if err := r.attempt.item.CheckStranded(); err != nil {
 		return err
@@ -135,18 +136,19 @@ func (r *reader) checkBeforeOpen(ctx context.Context, e *plan.Entry) error {
 			own = true
 			return r.preparer.checkWritable(ctx, e, r.attempt.maybeWritten)
 		})
-		if err == nil || own || ctx.Err() != nil || !filetree.IsRefused(err) { // a refusal may concern only the name of another entry
+		if err == nil || own || ctx.Err() != nil || !filetree.IsRefused(err) { // a rejection may be specific to another entry's name
 			return r.preparer.explainObstacle(ctx, e, err)
 		}
 	}
 }
 
-// looksForObstacle reports whether each new name is examined. That would slow down ordinary FTP servers.
+// looksForObstacle reports whether to check a new file's path for conflicts before opening the source. It is limited to
+// SFTP sources, because it would slow down ordinary FTP servers.
 func (r *reader) looksForObstacle(e *plan.Entry) bool {
 	return r.source.Scheme.SSH && e.Destination == nil && !r.destination.Scheme.HasBuckets()
 }
 
-// checkedFolder returns the folder whose check stands for the entry.
+// checkedFolder returns the folder whose writability check covers the entry.
 func (r *reader) checkedFolder(e *plan.Entry) string {
 	if r.destination.Scheme.HasBuckets() {
 		return ""

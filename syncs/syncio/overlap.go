@@ -13,23 +13,23 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// OverlapCheck finds out whether two folders of a run are one folder under two names. It is not safe for
-// concurrent use.
+// OverlapCheck detects whether two of a run's folders are aliases of the same folder. It is not safe for concurrent
+// use.
 type OverlapCheck struct {
 	*pair
-	// Probe writes the markers.
+	// Probe writes the probe files.
 	Probe filemove.Probe
 	// backup and archive may be nil.
 	backup, archive *side
-	// resolved is set once the real paths on a server have shown no overlap, and probed once a marker has.
+	// resolved is set once the real paths on a server showed no overlap, and probed once a probe file did.
 	resolved, probed bool
 }
 
-// Overlap returns the check of the run's folders.
+// Overlap returns the overlap check for the run's folders.
 func (s *Syncer) Overlap() *OverlapCheck { return s.overlap }
 
-// CheckApart fails if the source is also its destination or its archive folder, under another
-// name. It writes and removes a small file, unless [New] could tell.
+// CheckApart returns an error if the source is an alias of its destination or archive folder. It writes and removes a
+// small probe file, unless [New] already settled the question.
 func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
 	ctx = guard.fence(ctx)
 	if err := o.checkServerLinks(ctx); err != nil {
@@ -39,7 +39,7 @@ func (o *OverlapCheck) CheckApart(ctx context.Context, guard Guard) error {
 		if x == nil || (x.Local != nil && o.source.Local != nil) || (x == o.archive && o.pathInSource(o.archive) != "") {
 			continue
 		}
-		// The folder is created first, like that of the source. Writing the marker would create it with the default mode.
+		// Create the folder first with the source's mode. Writing the probe file would create it with the default mode.
 		if err := x.prepareFolders(ctx, "", o.source, "", o.rules.Perms && x == o.destination); ifStopsRun(err) != nil {
 			return err
 		}
@@ -73,20 +73,19 @@ func (o *OverlapCheck) CheckPage(ctx context.Context, guard Guard, entries []pla
 		return o.checkServerLinks(guard.fence(ctx))
 	}
 	err := o.CheckApart(ctx, guard)
-	if errcode.Has(err, errcode.NotRemoved) { // a server may refuse the marker and accept the files
+	if errcode.Has(err, errcode.NotRemoved) { // a server may reject the probe file but accept the real files
 		err = nil
 	}
 	o.probed = err == nil
 	return err
 }
 
-// sharesServer reports whether two sides are on one file server.
+// sharesServer reports whether two sides are on the same file server.
 func (x *side) sharesServer(other *side) bool {
 	return x.Scheme.ServesFiles() && other.Scheme.ServesFiles() && x.Root.Host() == other.Root.Host()
 }
 
-// checkServerLinks refuses a destination or a backup folder that overlaps the source through a symbolic link
-// on their server.
+// checkServerLinks rejects a destination or backup folder that overlaps the source through a symlink on their server.
 func (o *OverlapCheck) checkServerLinks(ctx context.Context) error {
 	if o.resolved || !o.source.sharesServer(o.destination) {
 		return nil
@@ -107,8 +106,8 @@ func (o *OverlapCheck) checkServerLinks(ctx context.Context) error {
 	return nil
 }
 
-// checkServerLink compares a side with the real path of the source. A marker confirms an overlap, because
-// two accounts may have different root folders.
+// checkServerLink compares x with the source's real path. It confirms an overlap with a probe file, because two
+// accounts may have different root folders.
 func (o *OverlapCheck) checkServerLink(ctx context.Context, from string, x *side) error {
 	to, err := filemove.RealPath(ctx, x.movable(""))
 	if to == "" {
@@ -134,8 +133,8 @@ func errOverlap(a, b string) error {
 	return errcode.Errorf(errcode.DestInvalid, "folders %s and %s overlap through a symlink or mount", a, b)
 }
 
-// separateFolders hides each folder that is inside another from that one, and refuses any other overlap of local
-// folders. No file is listed or written in a hidden folder.
+// separateFolders hides each nested folder from the folder that contains it, and rejects any other overlap between
+// local folders. No file is listed or written in a hidden folder.
 func (s *Syncer) separateFolders() error {
 	if folder := s.spec.NestedDestination(); folder != "" {
 		s.source.hide(func(path string) bool { return strings.HasPrefix(path, folder) })
@@ -151,13 +150,13 @@ func (s *Syncer) separateFolders() error {
 	return s.checkLocalFolders(s.backup)
 }
 
-// hide adds to the paths that the side treats like the node's own files.
+// hide extends the set of paths that x hides like the node's own files.
 func (x *side) hide(hides func(path string) bool) {
 	hidden := x.Hidden
 	x.Hidden = func(path string) bool { return hides(path) || (hidden != nil && hidden(path)) }
 }
 
-// checkLocalFolders calls checkApart for the source, the destination and another end, which may be nil.
+// checkLocalFolders calls checkApart for the source, the destination and other, which may be nil.
 func (p *pair) checkLocalFolders(other *side) error {
 	if p.destination.hasSubfolder(p.source, p.spec.NestedSource()) {
 		return checkApart(p.destination, other)
@@ -168,14 +167,13 @@ func (p *pair) checkLocalFolders(other *side) error {
 	return checkApart(p.source, p.destination, other)
 }
 
-// hasSubfolder reports whether inner is at a path below x, and no link or mount makes it another folder.
+// hasSubfolder reports whether inner is really at path below x, and is not redirected by a symlink or mount.
 func (x *side) hasSubfolder(inner *side, path string) bool {
 	return path != "" && inner.RealPath+"/" == x.RealPath+"/"+path && !contains(inner.RealPath, x.RealPath)
 }
 
-// checkApart refuses local folders that overlap through a symbolic link, a bind mount or a file system
-// that ignores case, which their URLs do not reveal. With such folders a sync would replace or delete
-// files of its own source.
+// checkApart rejects local folders that overlap in a way that their URLs do not reveal: through a symlink, a bind mount
+// or a case-insensitive file system. With such folders, a sync would replace or delete its own source files.
 func checkApart(ends ...*side) error {
 	var folders []string
 	for _, x := range ends {
@@ -193,7 +191,7 @@ func checkApart(ends ...*side) error {
 	return nil
 }
 
-// contains reports whether the folder inner is outer, or is below it. Both paths have no links.
+// contains reports whether the folder inner is outer or is below it. Neither path may contain symlinks.
 func contains(outer, inner string) bool {
 	outerInfo, _ := os.Stat(outer) // nil for a folder that does not exist yet
 	for at := inner; ; at = filepath.Dir(at) {

@@ -8,14 +8,14 @@ import (
 	"godwit/storage/backend"
 )
 
-// Partial is the partial file of a transfer at a local destination.
+// Partial is a transfer's partial file at a local destination.
 type Partial struct {
-	// Path is the path of the result. Mark is a [godwit/transfer/syncid.Mark] if a sync has made the transfer.
+	// Path is the final path of the file. Mark is a [godwit/transfer/syncid.Mark] if a sync created the transfer.
 	Path, Mark string
 	name       string
 }
 
-// parsePartial parses the path of a file that is named .BASE.NONCE.MARK.NUMBER.godwit-part.
+// parsePartial parses the path of a file named .BASE.NONCE.MARK.NUMBER.godwit-part.
 func parsePartial(temporary string) (_ Partial, ok bool) {
 	folder, name := path.Split(temporary)
 	inner, isPart := strings.CutSuffix(name, ".godwit-part")
@@ -28,7 +28,7 @@ func parsePartial(temporary string) (_ Partial, ok bool) {
 	return Partial{Path: folder + base, Mark: words[nonce+1], name: name}, true
 }
 
-// visitPartials returns a [backend.ListOptions.Temporary] for the listing of a folder.
+// visitPartials returns a [backend.ListOptions.Temporary] callback for listing a folder.
 func visitPartials(folder string, visit func(Partial)) func(string) {
 	return func(temporary string) {
 		if partial, ok := parsePartial(folder + temporary); ok {
@@ -37,8 +37,8 @@ func visitPartials(folder string, visit func(Partial)) func(string) {
 	}
 }
 
-// ListPartials calls visit for the partial files in one folder of a local destination. The path of the
-// folder is "" or ends in a slash. A missing folder is not an error.
+// ListPartials calls visit for the partial files in one folder of a local destination. folder is "" or ends in a slash.
+// A missing folder is not an error.
 func (s *Syncer) ListPartials(ctx context.Context, folder string, visit func(Partial)) error {
 	opts := backend.ListOptions{
 		Temporary: visitPartials(folder, visit),

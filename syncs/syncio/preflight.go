@@ -12,10 +12,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// CheckDestination is called before a run if earlier runs have left files at the destination. It
-// fails if the destination folder is gone and the nearest folder above it is empty, because a mount
-// point looks like that while its disk is not mounted. It works on servers too, and ignores what it
-// cannot list.
+// CheckDestination is called before a run if earlier runs left files at the destination. It fails if the destination
+// folder is gone and its nearest existing ancestor is empty, as a mount point is while its disk is unmounted. It also
+// works on servers, and ignores folders that it cannot list.
 func (s *Syncer) CheckDestination(ctx context.Context) *errcode.Error {
 	x := s.destination
 	if x.Scheme.HasBuckets() || s.rules.MayHaveRecipient {
@@ -30,7 +29,7 @@ func (s *Syncer) CheckDestination(ctx context.Context) *errcode.Error {
 			return errcode.Errorf(errcode.DestUnmounted, "destination no longer exists and %s is empty, so a disk may be unmounted; "+
 				"mount the disk, or create the destination folder to copy everything again", at.Redacted())
 		case err != nil && depth == 0 && filetree.StopsRun(backend.AsError(err)):
-			return backend.AsError(err) // a refused login must not be repeated
+			return backend.AsError(err) // do not repeat a rejected login
 		case !backend.IsMissing(err), !hasParent:
 			return nil
 		}
@@ -38,8 +37,8 @@ func (s *Syncer) CheckDestination(ctx context.Context) *errcode.Error {
 	}
 }
 
-// CheckChecksums fails if checksums are declared and none of them is for a selected file of the source.
-// Such a run would verify nothing, usually because the paths are relative to another folder.
+// CheckChecksums fails if checksums are declared but none is for a selected source file. Such a run would verify
+// nothing, usually because the paths are relative to a different folder.
 func (s *Syncer) CheckChecksums(ctx context.Context) *errcode.Error {
 	all := slices.Sorted(maps.Keys(s.spec.Checksums))
 	if len(all) == 0 || s.rules.Partial || s.Emptied {

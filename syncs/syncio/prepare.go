@@ -10,15 +10,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// preparer makes room for the copy of an entry, and explains what is in its way.
+// preparer prepares the destination for an entry's copy, and explains any conflicts.
 type preparer struct {
 	*page
 	backups backupMaker
 }
 
-// makeRoom prepares the destination for a write. It calls the Guard hook, creates local folders, and
-// backs up the existing file, if backups are enabled. If a file is about to replace a local symbolic
-// link, it removes the link. With maybeWritten, an earlier attempt may have replaced the file.
+// makeRoom prepares the destination for a write. It calls the Guard hook, creates local folders, and backs up the
+// existing file if backups are enabled. If a file is about to replace a local symlink, it removes the symlink.
+// maybeWritten is true if an earlier attempt may have replaced the file.
 func (p *preparer) makeRoom(ctx context.Context, e *plan.Entry, maybeWritten bool) error {
 	if err := p.prepareFolder(ctx, e); err != nil || e.Destination == nil {
 		return err
@@ -50,7 +50,7 @@ func (p *preparer) makeRoom(ctx context.Context, e *plan.Entry, maybeWritten boo
 	return nil
 }
 
-// prepareFolder is the part of makeRoom that leaves an existing file alone.
+// prepareFolder is the part of makeRoom that does not touch an existing file.
 func (p *preparer) prepareFolder(ctx context.Context, e *plan.Entry) error {
 	if err := p.guard.check(ctx); err != nil {
 		return err
@@ -66,7 +66,7 @@ func (p *preparer) checkWritable(ctx context.Context, e *plan.Entry, maybeWritte
 		return err
 	}
 	to := p.target(e, maybeWritten)
-	to.Replace = true // the write deals with a server that has no conditions
+	to.Replace = true // the real write handles servers without conditional writes
 	to.Size = content.UnknownSize
 	if p.destination.Local != nil {
 		to.Size = 0

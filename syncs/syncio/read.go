@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/content"
 )
 
-// reader opens the files of an entry, and finds out why a source cannot be read.
+// reader opens an entry's files, and determines why a source cannot be read.
 type reader struct {
 	*page
 	attempt  *attempt
@@ -18,17 +18,16 @@ type reader struct {
 	relister *relister
 	// transferred is [Hooks.Transferred].
 	transferred func(ctx context.Context, n int) error
-	// whole is set if the server has reported a wrong size for the source, so that the reported
-	// size must be ignored.
+	// whole is set if the server reported a wrong size for the source, so the reported size must be ignored.
 	whole bool
-	// copying is set while the source is opened for its copy.
+	// copying is set while the source is being opened for copying.
 	copying bool
-	// described is what the server has reported just before the last attempt to open the source. It is nil
-	// unless the server may deliver the file only once.
+	// described is the version that the server reported just before the last attempt to open the source. It is nil
+	// unless the server may delete files on read.
 	described *content.Version
 }
 
-// openSource opens the source of the entry, with the hooks and the declared checksum.
+// openSource opens the entry's source, applying the hooks and the declared checksum.
 func (r *reader) openSource(ctx context.Context, e *plan.Entry) (*filetree.File, error) {
 	if held := r.attempt.item.Held(); held != nil {
 		return held, nil
@@ -61,7 +60,7 @@ func (r *reader) readSource(ctx context.Context, e *plan.Entry) (filetree.Digest
 	return f.Drain()
 }
 
-// readDestination is readSource for the destination.
+// readDestination is like readSource for the destination.
 func (r *reader) readDestination(ctx context.Context, path string, size int64) (filetree.Digest, error) {
 	f, err := r.destination.OpenListed(ctx, path, size)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"godwit/syncs/plan"
 )
 
-// needsRecheck reports whether the destination has its recorded version, but may have been
-// rewritten so soon after it was recorded that the version does not show it.
+// needsRecheck reports whether the destination still has its recorded version, but may have been rewritten so soon
+// after being recorded that the version did not change.
 func (v *verifier) needsRecheck(e *plan.Entry) bool {
 	was := e.Synced
 	if was == nil || !was.RecentDestination || v.rules.Compare == plan.CompareChecksum {
@@ -18,14 +18,14 @@ func (v *verifier) needsRecheck(e *plan.Entry) bool {
 	return was.Destination.Same(e.Destination)
 }
 
-// recheck executes the action Verify for such a destination, by reading it.
+// recheck executes the Verify action by reading a destination for which needsRecheck is true.
 func (v *verifier) recheck(ctx context.Context, e *plan.Entry) error {
 	was := *e.Synced
 	there, err := v.reader.readDestination(ctx, e.Path, e.Synced.Destination.Size)
 	e.ComparedBytes += there.Version.Size
 	switch {
 	case err != nil && !backend.IsMissing(err) && filetree.IsRefused(err):
-		// The server accepts files but does not send them, so its version is all that is known.
+		// The server accepts uploads but not downloads, so only the version can be checked.
 		was.RecentDestination = false
 	case err != nil:
 		return v.differs(e, err)

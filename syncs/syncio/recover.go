@@ -14,15 +14,14 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// recovery finds what an interrupted attempt has written for an entry.
+// recovery finds the files that an interrupted attempt wrote for an entry.
 type recovery struct {
 	*page
 	attempt  *attempt
 	verifier *verifier
 }
 
-// recover removes the leftovers of an earlier attempt, and ends the entry if that attempt has
-// published the file.
+// recover removes an earlier attempt's temporary files, and finishes the entry if that attempt published the file.
 func (r *recovery) recover(ctx context.Context, e *plan.Entry) error {
 	if err := r.guard.check(ctx); err != nil {
 		return err
@@ -33,8 +32,8 @@ func (r *recovery) recover(ctx context.Context, e *plan.Entry) error {
 	return r.policy.findPublished(ctx, r, e)
 }
 
-// findByToken ends the entry if its destination has the token of this run. File servers keep no token, so their
-// files are written again.
+// findByToken finishes the entry if its destination has this run's token. File servers store no token, so their files
+// are written again.
 func (r *recovery) findByToken(ctx context.Context, e *plan.Entry) error {
 	x := r.destination
 	if !x.Scheme.IsStore() || (e.Action != plan.Copy && e.Action != plan.Verify) || e.Source.Kind != content.Regular {
@@ -44,9 +43,9 @@ func (r *recovery) findByToken(ctx context.Context, e *plan.Entry) error {
 	if err != nil || info.Token != r.token(e.Path) || (e.Source.Size >= 0 && info.Size != e.Source.Size) {
 		return nil //nolint:nilerr // copying reports the error
 	}
-	// The attempt has compared the files and replaced the copy. Another comparison finds that out, unless the source
-	// is gone. If the copy stayed unrecorded then, --delete would keep it as the file of another writer.
-	// TestUnrecordedReplacementIsDeletedWithItsSource shows this.
+	// The earlier attempt compared the files and replaced the copy. Comparing again detects that, unless the source is
+	// gone. In that case record the copy now, or --delete would keep it as another writer's file. See
+	// TestUnrecordedReplacementIsDeletedWithItsSource.
 	if e.Action == plan.Verify {
 		if _, err := r.source.Describe(ctx, e.Path); !backend.IsMissing(err) {
 			return nil
@@ -73,9 +72,9 @@ func (r *recovery) findByToken(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// findOwnCopy ends the entry of a move if an earlier attempt has published its file. That file counts as
-// arrived and is announced, even if the source has since changed or disappeared. The source is removed only
-// if it has the same content.
+// findOwnCopy finishes a move's entry if an earlier attempt published its file. That file counts as arrived and is
+// announced, even if the source has since changed or disappeared. The source is removed only if it has the same
+// content.
 func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 	if err := r.findRenamed(ctx, e); err != nil || e.Renamed {
 		return err
@@ -112,8 +111,8 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 	if err := r.flushCopy(ctx, e.Path); err != nil {
 		return err
 	}
-	// The earlier attempt may have ended before the copy had its mode, or because the server has refused that. A move
-	// would go on to remove the only file that has the mode. TestRepeatedMoveNeedsTheMode shows this.
+	// The earlier attempt may have stopped before setting the copy's mode, or because the server rejected the mode. A
+	// move would then remove the only file that has the right mode. See TestRepeatedMoveNeedsTheMode.
 	if result == evidence.Equal && r.rules.Perms {
 		current := plan.Entry{Path: e.Path, Source: &c.source}
 		if *found, err = r.verifier.attributes.keep(ctx, &current, *found, time.Time{}); err != nil {
@@ -128,28 +127,28 @@ func (r *recovery) findOwnCopy(ctx context.Context, e *plan.Entry) error {
 		rewritten := r.isRewrittenAfterSubmission(*e.Source, c.source)
 		r.succeed(e, filetree.Digest{Version: c.source, CRC64: c.Source.CRC64}, *found)
 		e.Synced.MarkProven()
-		// The transfer of a large file has outlived its run, and has copied what a user wrote during the outage. The order
-		// does not cover the removal of that source. TestWaitingModelWithRewrittenLargeSource shows this.
+		// A large file's transfer outlived its run and copied content that a user wrote during the outage. The
+		// submission does not authorize removing that source. See TestWaitingModelWithRewrittenLargeSource.
 		if rewritten {
 			e.Supersede(plan.Unstable)
 		}
 		return nil
 	}
 	r.succeed(e, filetree.Digest{Version: *e.Source, CRC64: c.Copy.CRC64}, *found)
-	// The recorded checksum was just computed from the copy, so the copy needs no further proof.
+	// The recorded checksum was just computed from the copy, so the copy needs no further verification.
 	e.Synced.MarkProven()
 	if !gone {
 		e.Outcome = plan.Unstable
 	}
-	// The source differs from the copy or is gone, so it must not be removed. A source that is set aside is
-	// the exception: it has not been compared yet, and its removal does that.
+	// The source differs from the copy or is gone, so it must not be removed. The exception is a source under a
+	// temporary name: it has not been compared yet, and its removal will compare it.
 	if !aside {
 		e.Supersede(e.Outcome)
 	}
 	return nil
 }
 
-// recoverCopy executes the action RecoverCopy.
+// recoverCopy executes the RecoverCopy action.
 func (r *recovery) recoverCopy(ctx context.Context, e *plan.Entry) error {
 	if err := r.findOwnCopy(ctx, e); err != nil || e.Action == plan.NoAction {
 		return err
@@ -166,8 +165,8 @@ func (r *recovery) recoverCopy(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// findRenamed ends the entry if an earlier attempt has renamed its source, unless another file has taken
-// the former name.
+// findRenamed finishes the entry if an earlier attempt renamed its source, unless another file now has the source's
+// name.
 func (r *recovery) findRenamed(ctx context.Context, e *plan.Entry) error {
 	replaced := r.attempt.listedDestination
 	wasThere := replaced != nil && !r.rules.MayReplace() && e.Source.EqualAfterRename(replaced)
@@ -199,7 +198,7 @@ func (p *pair) discard(ctx context.Context, path string) error {
 	return p.discardOne(ctx, to)
 }
 
-// discardOne removes one temporary file. If a file server refuses that, the file stays; listings ignore it.
+// discardOne removes one temporary file. If a file server rejects the removal, the file stays; listings ignore it.
 func (p *pair) discardOne(ctx context.Context, to filecopy.Target) error {
 	err := filecopy.Discard(ctx, to)
 	if err != nil && p.destination.Local == nil && filetree.IsRefused(err) {

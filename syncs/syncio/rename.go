@@ -11,15 +11,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file renames the files of a move within one place.
+// This file renames files for a move within one disk or server.
 
-// checkRenames turns renaming off if the two folders cannot do it.
+// checkRenames disables renaming if files cannot be renamed between the two folders.
 func (p *pair) checkRenames() {
 	p.rules.Renames = p.rules.Renames && filemove.CanRename(p.source.movable(""), p.destination.movable(""))
 	p.destination.clonesFolders = p.rules.Renames
 }
 
-// cloneFolders creates the missing folders above a path with the owners and modes that they have in model.
+// cloneFolders creates a path's missing ancestor folders with the owners and modes that they have in model.
 func (x *side) cloneFolders(ctx context.Context, path string, model *side) error {
 	for folder := range foldersOf(path) {
 		cloner, ok := x.fromAbove(folder).Backend.(backend.FolderCloner)
@@ -34,7 +34,7 @@ func (x *side) cloneFolders(ctx context.Context, path string, model *side) error
 	return nil
 }
 
-// fromAbove is like movable, but can also create and rename the folder of the side itself.
+// fromAbove is like movable, but can also create and rename x's root folder.
 func (x *side) fromAbove(path string) filemove.File {
 	f := x.movable(path)
 	if path == "" && x.Local != nil {
@@ -46,7 +46,7 @@ func (x *side) fromAbove(path string) filemove.File {
 // renamer moves a file by renaming it.
 type renamer struct{ *applier }
 
-// renameOrCopy executes the action Copy for a move.
+// renameOrCopy executes the Copy action for a move.
 func (r renamer) renameOrCopy(ctx context.Context, e *plan.Entry) error {
 	if r.rules.Renames {
 		if err := r.rename(ctx, e); !errcode.Has(err, errcode.NotRenamed) {
@@ -56,7 +56,7 @@ func (r renamer) renameOrCopy(ctx context.Context, e *plan.Entry) error {
 	return r.copy(ctx, e)
 }
 
-// rename ends the entry, or fails with source.not_renamed if the file is left to a copy.
+// rename finishes the entry, or fails with source.not_renamed if the file must be copied instead.
 func (r renamer) rename(ctx context.Context, e *plan.Entry) error {
 	verified, err := r.examineSource(ctx, e)
 	if err != nil || e.Action != plan.Copy {
@@ -85,7 +85,7 @@ func (r renamer) rename(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// renameFailed returns the error of a rename, unless that has succeeded in spite of a refusal.
+// renameFailed returns the rename's error, or nil if the rename took effect despite being reported as rejected.
 func (r renamer) renameFailed(ctx context.Context, e *plan.Entry, cause error) error {
 	if !errcode.Has(cause, errcode.NotRenamed) {
 		return cause
@@ -99,8 +99,8 @@ func (r renamer) renameFailed(ctx context.Context, e *plan.Entry, cause error) e
 	return cause
 }
 
-// examineSource ends the entry unless its source has the planned version. It reads the source, and returns its
-// digest, if a checksum is declared, or for the event that names a small local file.
+// examineSource finishes the entry unless its source has the planned version. It reads the source and returns its
+// digest if a checksum is declared, or if the source is a small local file that an event will list.
 func (r renamer) examineSource(ctx context.Context, e *plan.Entry) (*filetree.Digest, error) {
 	if e.Source.Kind != content.Regular {
 		return nil, nil

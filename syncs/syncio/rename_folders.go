@@ -14,13 +14,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file renames the whole folders of a move within one place. What it leaves is moved file by file.
+// This file renames whole folders for a move within one disk or server. Anything left is moved file by file.
 
-// maxRenaming is how many folders one call finds, because a record holds their paths.
+// maxRenaming limits the number of folders found per call, because their paths are stored in the record.
 const maxRenaming = 200
 
-// RenameFolders renames the folders that an earlier call has found, and returns how many have their new names.
-// It then finds the next ones: folders of the source that the destination lacks. A call may be repeated.
+// RenameFolders renames the folders found by an earlier call and returns how many were renamed. It then finds the next
+// folders to rename: source folders that are missing from the destination. It is idempotent.
 func (s *Syncer) RenameFolders(ctx context.Context, guard Guard, folders []string) (count int64, next []string, err error) {
 	if !s.rules.Renames {
 		return 0, nil, nil
@@ -49,7 +49,7 @@ func (s *Syncer) RenameFolders(ctx context.Context, guard Guard, folders []strin
 	return count, search.found, err
 }
 
-// renameFolder reports whether a folder has its new name, from this call or an earlier one.
+// renameFolder renames a folder and reports whether it was renamed, by this call or an earlier one.
 func (p *pair) renameFolder(ctx context.Context, folder string) (bool, error) {
 	if folder != "" {
 		if err := p.destination.cloneFolders(ctx, strings.TrimSuffix(folder, "/"), p.source); err != nil {
@@ -67,7 +67,7 @@ func (p *pair) renameFolder(ctx context.Context, folder string) (bool, error) {
 	return err == nil, ifStopsRun(err)
 }
 
-// ifStopsRun returns an error, which may be nil, unless it is one that the plan reports for its path.
+// ifStopsRun returns err if it should stop the run. It returns nil for a per-path error, which the plan will report.
 func ifStopsRun(err error) error {
 	if err == nil || filetree.IsRefused(err) {
 		return nil
@@ -75,11 +75,11 @@ func ifStopsRun(err error) error {
 	return err
 }
 
-// folderSearch finds folders that can be renamed, in the order of their paths.
+// folderSearch finds folders that can be renamed, in path order.
 type folderSearch struct {
 	*pair
 	mounts []string
-	// after is the last folder that an earlier search has found.
+	// after is the last folder found by an earlier search.
 	after string
 	found []string
 }
@@ -98,7 +98,7 @@ func (f *folderSearch) findsSource(ctx context.Context) (bool, error) {
 	return f.isMovable(ctx, ""), nil
 }
 
-// descend searches a folder that is not renamed itself.
+// descend searches inside a folder that is not renamed as a whole.
 func (f *folderSearch) descend(ctx context.Context, folder string) error {
 	subfolders, err := f.source.names(ctx, folder, func(name string) bool { return strings.HasSuffix(name, "/") })
 	if err != nil || len(subfolders) == 0 {
@@ -130,7 +130,7 @@ func (f *folderSearch) descend(ctx context.Context, folder string) error {
 	return nil
 }
 
-// names returns the sorted names in a folder that selects accepts. Those of folders end in a slash.
+// names returns the sorted names in a folder that are accepted by selects. Folder names end in a slash.
 func (x *side) names(ctx context.Context, folder string, selects func(name string) bool) (names []string, _ error) {
 	for info, err := range x.Lister.List(ctx, x.At(folder), backend.ListOptions{}) {
 		if err != nil && info.Path == "" {
@@ -143,13 +143,13 @@ func (x *side) names(ctx context.Context, folder string, selects func(name strin
 	return names, nil
 }
 
-// isReserved reports whether a path belongs to the node at either end.
+// isReserved reports whether a path belongs to the node, at either the source or the destination.
 func (f *folderSearch) isReserved(path string) bool {
 	return f.source.HiddenPart(path) != "" || f.destination.HiddenPart(path) != ""
 }
 
-// isMovable reports whether a folder has nothing that must stay: a mount point, or what godwit itself uses.
-// The folders of a server are not searched.
+// isMovable reports whether a folder contains nothing that must stay: no mount points and none of godwit's own files.
+// Folders on a server are not searched.
 func (f *folderSearch) isMovable(ctx context.Context, folder string) bool {
 	x := f.source
 	if x.Local == nil {

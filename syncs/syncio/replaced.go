@@ -11,18 +11,18 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// FolderWatch notices that a local destination folder was renamed or removed. The next copy creates the folder
-// again, so no file fails. It does not notice that for a subfolder, or across a restart or a takeover; the next run
-// then finds that the copies are missing. The zero value watches nothing.
+// FolderWatch detects that a local destination folder was renamed or removed. No file fails in that case, because the
+// next copy recreates the folder. It does not detect this for a subfolder, or across a restart or takeover; the next
+// run then finds that the copies are missing. The zero value watches nothing.
 type FolderWatch struct {
 	destination *side
 	// first is the folder as it was first seen, or nil.
 	first fs.FileInfo
-	// born tells it from a new folder that has the same inode.
+	// born is the folder's creation time, which distinguishes it from a new folder with the same inode.
 	born time.Time
 }
 
-// WatchDestination begins to watch the destination.
+// WatchDestination starts watching the destination.
 func (s *Syncer) WatchDestination() FolderWatch {
 	if s.destination.Local == nil {
 		return FolderWatch{}
@@ -30,7 +30,7 @@ func (s *Syncer) WatchDestination() FolderWatch {
 	return s.policy.watch(s.destination)
 }
 
-// Observe remembers the folder the first time that it exists.
+// Observe records the folder's identity the first time that it exists.
 func (w *FolderWatch) Observe() {
 	if w.destination != nil && w.first == nil {
 		w.first, w.born = w.identify()
@@ -43,8 +43,8 @@ func (w *FolderWatch) identify() (info fs.FileInfo, born time.Time) {
 	return info, disk.BirthTime(path)
 }
 
-// MayBeReplaced reports whether the path has stopped leading to the observed folder. That is no proof,
-// because overlay and network file systems can change the identity of a folder.
+// MayBeReplaced reports whether the path now leads to something other than the observed folder. This is not conclusive,
+// because overlay and network file systems can change a folder's identity.
 func (w *FolderWatch) MayBeReplaced() bool {
 	if w.first == nil {
 		return false
@@ -53,7 +53,7 @@ func (w *FolderWatch) MayBeReplaced() bool {
 	return !os.SameFile(w.first, now) || !born.Equal(w.born)
 }
 
-// CheckCopies fails if the copy of a finished entry is missing. It is called if MayBeReplaced is true.
+// CheckCopies returns an error if a finished entry's copy is missing. It is called if MayBeReplaced is true.
 func (w *FolderWatch) CheckCopies(entries []plan.Entry) *errcode.Error {
 	for _, e := range entries {
 		if !e.IsInSync() {

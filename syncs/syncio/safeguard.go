@@ -11,10 +11,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file observes what [plan.Destruction] needs to know.
+// This file collects the inputs for [plan.Destruction].
 
-// CheckNewSync applies the safeguard to a normalized spec before it is stored. The argument source is the
-// URL as the caller has written it. A server is asked only about a pattern that repeats the name of a folder.
+// CheckNewSync runs the destructive operation checks on a normalized spec before it is stored. source is the URL as the
+// caller wrote it. A server is queried only for a pattern that repeats a folder's name.
 func CheckNewSync(ctx context.Context, backends *backend.Resolver, spec *plan.Spec, source string) error {
 	if !spec.Destroys() {
 		return nil
@@ -33,13 +33,13 @@ func CheckNewSync(ctx context.Context, backends *backend.Resolver, spec *plan.Sp
 	}
 	d.Root = destroysInRoot(spec, sourceSide, destinationSide)
 	if sourceSide.Local != nil && spec.MovesFolderItself(source) {
-		d.Link, _ = sourceSide.linkName(ctx) // the run reports a source that it cannot reach
+		d.Link, _ = sourceSide.linkName(ctx) // the run reports an unreachable source
 	}
 	return filetree.SafeguardPatterns(ctx, d, sourceSide.Tree, destinationSide.Tree, spec.Delete != "")
 }
 
-// CheckSourceLink refuses a move from a symbolic link on an SFTP or FTP server. Unlike for a local link,
-// that is left to the run, because a sync can be created while its server is unreachable.
+// CheckSourceLink rejects a move whose source is a symlink on an SFTP or FTP server. Unlike for a local symlink, this
+// check is left to the run, because a sync can be created while its server is unreachable.
 func (s *Syncer) CheckSourceLink(ctx context.Context) error {
 	x := s.source
 	if !x.Scheme.ServesFiles() || x.Scheme.OverHTTP() || !s.spec.MovesFolderItself(x.Root.URL()) {
@@ -52,7 +52,8 @@ func (s *Syncer) CheckSourceLink(ctx context.Context) error {
 	return filetree.Safeguard(plan.Destruction{Link: link})
 }
 
-// checkDestruction refuses a run that would remove files in the root folder, or in another folder than it lists.
+// checkDestruction rejects a run that would remove files in the root folder, or in a different folder than the one it
+// lists.
 func (p *pair) checkDestruction() error {
 	if err := filetree.Safeguard(plan.Destruction{Root: destroysInRoot(p.spec, p.source, p.destination)}); err != nil {
 		return err
@@ -68,8 +69,8 @@ func destroysInRoot(spec *plan.Spec, source, destination *side) bool {
 	return (spec.RemoveSource && source.IsRoot()) || (spec.Delete != "" && destination.IsRoot())
 }
 
-// linkName returns the name of the folder if that is a symbolic link, and otherwise "". A file root or the
-// top of a remote has been chosen as a folder, even if it is a link.
+// linkName returns the folder's name if it is a symlink, or "" otherwise. A file root or a remote's top-level folder
+// was configured as a folder, so it does not count even if it is a symlink.
 func (x *side) linkName(ctx context.Context) (name string, err error) {
 	var info backend.Info
 	switch {
@@ -88,8 +89,8 @@ func (x *side) linkName(ctx context.Context) (name string, err error) {
 	return path.Base(x.Root.Path()), nil
 }
 
-// hasTwoMeanings reports whether the server may list one folder and remove files in another. ProFTPD follows a
-// link before ".." only when it changes the folder.
+// hasTwoMeanings reports whether the server may list one folder but remove files in another. ProFTPD resolves a symlink
+// before ".." only when changing directories.
 func (x *side) hasTwoMeanings() bool {
 	return x.Scheme.ServesFiles() && !x.Scheme.SSH && !x.Scheme.OverHTTP() && filetree.LeavesName(x.Root.Path())
 }

@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// checkSpelling fails if the file at the destination has a differently spelled name that the
-// destination treats as equal. File systems that ignore case or Unicode normalization do that.
+// checkSpelling returns an error if the destination file has a differently spelled name that the destination treats as
+// equal, as on file systems that ignore case or Unicode normalization.
 func (p *pair) checkSpelling(ctx context.Context, path string) error {
 	x := p.destination
 	if x.Scheme.HasBuckets() || !x.mayHaveAlias(ctx, path) {
@@ -29,14 +29,15 @@ func (p *pair) checkSpelling(ctx context.Context, path string) error {
 	return errOtherSpelling("name")
 }
 
-// isWantedAsAlias reports whether a file that is about to be deleted may be the copy of a source file
-// with another spelling. [pair.checkSpelling] cannot rule that out for a file that listings omit.
+// isWantedAsAlias reports whether a file about to be deleted may be the copy of a source file with a different
+// spelling. [pair.checkSpelling] cannot rule that out for a file that listings omit.
 func (d *deleter) isWantedAsAlias(ctx context.Context, path string) (bool, error) {
 	x := d.destination
 	if x.Scheme.HasBuckets() || !d.rules.MayHide(path) {
 		return false, nil
 	}
-	// A destination that distinguishes case may have the new spelling too, but hardly this one.
+	// Test for case insensitivity. A case-sensitive destination may have the source's new spelling too, but is unlikely
+	// to have this one.
 	if v, err := x.Stat(ctx, flipLastLetter(path)); err != nil || v == nil {
 		return false, err
 	}
@@ -47,7 +48,8 @@ func (d *deleter) isWantedAsAlias(ctx context.Context, path string) (bool, error
 	return wanted, err
 }
 
-// spellings reports whether a listing has a file with exactly this path, and with another spelling.
+// spellings reports whether the listing has a file with exactly this path, and whether it has one with a different
+// spelling.
 func (x *side) spellings(ctx context.Context, file string) (exact, other bool, err error) {
 	folded := filter.Fold(file)
 	opts := x.ListOptions()
@@ -67,8 +69,8 @@ func (x *side) spellings(ctx context.Context, file string) (exact, other bool, e
 	return exact, other, nil
 }
 
-// lockSpellings waits until no file with another spelling of a path is being written to a file server. Many servers
-// replace a file in a rename, so "A" and "a" could both find their name free, and one would replace the other.
+// lockSpellings waits until no other spelling of path is being written to a file server. On many servers a rename
+// overwrites, so "A" and "a" could both find their name free, and one would replace the other.
 func (x *side) lockSpellings(path string) (unlock func()) {
 	if !x.Scheme.ServesFiles() {
 		return func() {}
@@ -80,7 +82,7 @@ func (x *side) lockSpellings(path string) (unlock func()) {
 		if !taken {
 			break
 		}
-		<-other.(chan struct{}) // that write ends with the run at the latest
+		<-other.(chan struct{}) // that write stops when the run does, at the latest
 	}
 	return func() {
 		x.writing.Delete(folded)
@@ -92,15 +94,15 @@ func errOtherSpelling(what string) error {
 	return plan.InTheWay(errcode.NameCollision, "name conflicts with a destination "+what+" that differs only in case or Unicode normalization")
 }
 
-// checkFolderSpelling fails if the destination would put a new file into a folder with another spelling.
-// The next listing would then show the file under a path that the source does not have.
+// checkFolderSpelling returns an error if the destination would put a new file into a folder with a different spelling.
+// The next listing would then show the file under a path that does not exist at the source.
 func (p *preparer) checkFolderSpelling(ctx context.Context, e *plan.Entry) error {
 	x := p.destination
 	if x.Scheme.HasBuckets() || e.Destination != nil {
 		return nil
 	}
-	// Files that begin together check their own folders first, and meanwhile others check the folders above. From
-	// the top down, each level would cost all of them a round trip.
+	// Check bottom-up, so that files that start together check their own folders while others check the ancestors.
+	// Top-down, each level would cost all of them a round trip.
 	for _, folder := range slices.Backward(slices.Collect(foldersOf(e.Path))) {
 		if err := x.spelled.do(ctx, folder, func() error { return x.checkFolder(ctx, folder) }); err != nil {
 			return err
@@ -109,7 +111,7 @@ func (p *preparer) checkFolderSpelling(ctx context.Context, e *plan.Entry) error
 	return nil
 }
 
-// checkFolder checks the spelling of the last name in the path of a folder.
+// checkFolder checks the spelling of the last element of a folder's path.
 func (x *side) checkFolder(ctx context.Context, folder string) error {
 	if err := x.createFirstSpelling(ctx, folder); err != nil {
 		return err
@@ -134,8 +136,8 @@ func (x *side) checkFolder(ctx context.Context, folder string) error {
 	return collision
 }
 
-// createFirstSpelling creates the folder on a server that was checked earlier under another spelling, if any. Files
-// for "Docs" and "docs" may be in flight together, and both would pass the check while neither folder exists.
+// createFirstSpelling creates the server folder that was checked earlier under a different spelling, if any. Files for
+// "Docs" and "docs" may be in flight together, and both would pass the check while neither folder exists.
 func (x *side) createFirstSpelling(ctx context.Context, folder string) error {
 	creator, ok := x.Backend.(backend.FolderCreator)
 	if !ok || x.Local != nil || x.clonesFolders { // these folders need the modes of their sources
@@ -149,8 +151,8 @@ func (x *side) createFirstSpelling(ctx context.Context, folder string) error {
 	return creator.CreateFolders(ctx, x.At(first.(string)))
 }
 
-// hasUnlikelyFolder is HasFolder for a path that is probably missing. Over SFTP it begins with a lookup, because a
-// refused listing is repeated alone in a session, and holds up other files.
+// hasUnlikelyFolder is like HasFolder for a path that is probably missing. Over SFTP it tries a stat first, because a
+// rejected listing is retried with exclusive use of a session, which delays other files.
 func (x *side) hasUnlikelyFolder(ctx context.Context, path string) bool {
 	if x.Scheme.SSH {
 		if _, err := x.Describe(ctx, path); backend.IsMissing(err) {
@@ -160,7 +162,7 @@ func (x *side) hasUnlikelyFolder(ctx context.Context, path string) bool {
 	return x.HasFolder(ctx, path)
 }
 
-// otherSpellings returns a name in another case and in another normalization form, if it has those.
+// otherSpellings returns variants of name in a different case and in a different normalization form, if they exist.
 func otherSpellings(name string) (others []string) {
 	for _, forms := range [][]string{
 		{strings.ToUpper(name), strings.ToLower(name)},
@@ -173,7 +175,7 @@ func otherSpellings(name string) (others []string) {
 	return others
 }
 
-// mayHaveAlias reports whether the destination may know a path under another spelling.
+// mayHaveAlias reports whether the destination may resolve a different spelling of path.
 func (x *side) mayHaveAlias(ctx context.Context, path string) bool {
 	if strings.ContainsFunc(path, func(r rune) bool { return r > unicode.MaxASCII }) {
 		return true

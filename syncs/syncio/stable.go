@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/content"
 )
 
-// stability leaves an entry to a later run while its source is changing.
+// stability postpones an entry to a later run while its source is changing.
 type stability struct {
 	*page
 	attempt  *attempt
@@ -17,8 +17,8 @@ type stability struct {
 	recovery *recovery
 }
 
-// confirmStable waits until the source has had its version for the time of --stable-for, and then checks that
-// it still has that version. The plan admits a file a little early, and may also be old by now. A move also
+// confirmStable waits until the source has been unchanged for the --stable-for period, and then checks its version
+// again. This is needed because the plan admits a file slightly early, and may itself be stale by now. A move also
 // postpones a file that is open for writing.
 func (s *stability) confirmStable(ctx context.Context, e *plan.Entry) error {
 	if e.Action == plan.NoAction || e.Source.Kind != content.Regular {
@@ -42,7 +42,7 @@ func (s *stability) confirmStable(ctx context.Context, e *plan.Entry) error {
 	return s.postponeIfChanged(ctx, e)
 }
 
-// postponeIfChanged ends the entry unless its source still has the planned version.
+// postponeIfChanged postpones the entry unless its source still has the planned version.
 func (s *stability) postponeIfChanged(ctx context.Context, e *plan.Entry) error {
 	info, err := s.source.Backend.Stat(ctx, s.source.At(e.Path))
 	if err != nil {
@@ -59,12 +59,12 @@ func (p *pair) isUnplanned(e *plan.Entry, now content.Version) bool {
 	return p.rules.CopiesListedVersion() && p.rules.SourceChanged(*e.Source, now)
 }
 
-// leaveUnstable ends the entry of a source that has changed.
+// leaveUnstable finishes an entry whose source changed.
 func (s *stability) leaveUnstable(ctx context.Context, e *plan.Entry, now content.Version) error {
 	return s.policy.postpone(ctx, s.recovery, e, now)
 }
 
-// leaveOpened is like leaveUnstable, for a source that was opened and may be gone for that reason.
+// leaveOpened is like leaveUnstable, for a source that was opened and may have been deleted on read.
 func (s *stability) leaveOpened(ctx context.Context, e *plan.Entry, now content.Version) error {
 	if _, err := s.source.Describe(ctx, e.Path); backend.IsMissing(err) {
 		return s.reader.sourceFailed(ctx, e, err)

@@ -16,13 +16,13 @@ import (
 	"godwit/transfer/place"
 )
 
-// Syncer connects the two ends of a sync for one run. It is safe for concurrent use.
+// Syncer connects a sync's source and destination for one run. It is safe for concurrent use.
 type Syncer struct {
-	// Backoff returns how long to wait after files have failed this many times in a row. If it is
-	// nil, they are retried at once. It must be set before the Syncer is used.
+	// Backoff returns the delay after the given number of consecutive failures. If it is nil, files are retried
+	// immediately. It must be set before the Syncer is used.
 	Backoff func(failures int) time.Duration
-	// Emptied means that earlier runs of a move may have left nothing of the source. It must be set before
-	// the Syncer is used.
+	// Emptied is true if earlier runs of a move may have removed the entire source. It must be set before the Syncer is
+	// used.
 	Emptied bool
 	// Previewed limits what a run that is bound to a preview may destroy. It must be set before the Syncer is used.
 	Previewed plan.Previewed
@@ -39,21 +39,20 @@ type Syncer struct {
 	overlap      *OverlapCheck
 }
 
-// learned is what a run has found out about its servers.
+// learned caches what a run has discovered about its servers.
 type learned struct {
-	// noServerCopy is set once the server has refused a server-side copy.
+	// noServerCopy is set once the server rejects a server-side copy.
 	noServerCopy atomic.Bool
-	// hasCopied is set once a file has been copied, which shows that both ends have accepted their logins.
+	// hasCopied is set once a file is copied, which shows that both sides accepted their credentials.
 	hasCopied atomic.Bool
-	// delayed is set once a file of a long-retry run has to be retried; see [plan.Spec.AfterFailure].
+	// delayed is set once a file in a long-retry run has to be retried; see [plan.Spec.AfterFailure].
 	delayed atomic.Bool
-	// keepsSlashes is set once the destination has listed a key with an empty name.
+	// keepsSlashes is set once the destination lists a key with an empty path element, such as "a//b".
 	keepsSlashes atomic.Bool
 }
 
-// New returns the Syncer for a run of a normalized spec, whose URLs have passed the access rules. New
-// sends no request, and refuses local folders that overlap, and a root folder that would lose files. It gives
-// the rules the real clock.
+// New returns the Syncer for a run of a normalized spec whose URLs passed the access rules. It sends no requests. It
+// rejects overlapping local folders and removing files from the root folder. It sets rules.Now to the real clock.
 func New(backends *backend.Resolver, spec *plan.Spec, rules *plan.Rules) (*Syncer, error) {
 	if e := rules.Filter.Err(); e != nil {
 		return nil, e
@@ -62,7 +61,7 @@ func New(backends *backend.Resolver, spec *plan.Spec, rules *plan.Rules) (*Synce
 	t := &spec.Template
 	from := backend.LocationOf(t, t.Source)
 	to := backend.LocationOf(t, t.Destination)
-	// A template has no network settings for the second end unless both are on servers.
+	// A template has network settings for both sides only if both are on servers.
 	from.Network.FirstByteTimeout = cmp.Or(from.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
 	to.Network.FirstByteTimeout = cmp.Or(to.Network.FirstByteTimeout, t.Server().Network.FirstByteTimeout)
 	s := &Syncer{pair: &pair{spec: spec, rules: rules, policy: policyOf(rules), header: http.Header{}}, systemMounts: systemMounts}
@@ -119,7 +118,7 @@ func (s *Syncer) ListDestination(ctx context.Context, after string) iter.Seq[pla
 	return s.Lister().ListDestination(ctx, after)
 }
 
-// VerifyContent reads a file of the destination and returns its CRC-64/NVME.
+// VerifyContent reads a destination file and returns its CRC-64/NVME.
 func (p *pair) VerifyContent(ctx context.Context, path string) (uint64, error) {
 	f, err := p.destination.Open(ctx, path, true)
 	if err != nil {
@@ -132,6 +131,6 @@ func (p *pair) VerifyContent(ctx context.Context, path string) (uint64, error) {
 	return read.CRC64, nil
 }
 
-// SetHostRules makes [Syncer.Concurrency] follow the stated limits of servers. It must be called before the Syncer
+// SetHostRules makes [Syncer.Concurrency] respect the configured per-host limits. It must be called before the Syncer
 // is used.
 func (s *Syncer) SetHostRules(rules *hostlimit.Rules) { s.pool.Hosts = rules }

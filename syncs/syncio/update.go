@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// mayKeep reports whether an entry is about to replace a file that the sync keeps if it is newer.
+// mayKeep reports whether an entry is about to replace a file that --update would keep if it is newer.
 func (p *pair) mayKeep(e *plan.Entry) bool {
 	if !p.rules.Update || e.Action != plan.Copy || e.Destination == nil {
 		return false
@@ -21,7 +21,7 @@ func (p *pair) mayKeep(e *plan.Entry) bool {
 
 // keepIfNewer skips the entry if its destination was modified later than its source.
 func (r *reader) keepIfNewer(ctx context.Context, e *plan.Entry) error {
-	// Many servers date a file by its upload. The sync's own copy has the time that its source had.
+	// Many servers report the upload time. For the sync's own copy, use the source's time when it was copied.
 	if was := e.Synced; was != nil && was.Destination.Same(e.Destination) {
 		if was.Source.NewerThan(e.Source) {
 			e.Skip()
@@ -46,8 +46,8 @@ func (r *reader) keepIfNewer(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// dated returns a listed version with the best modification time that the place has. The listing of a
-// bucket has the time of the upload, and that of a server may be coarse or in an unknown zone.
+// dated returns a listed version with the most accurate modification time available. A bucket listing has the upload
+// time, and a server listing may be coarse or in an unknown time zone.
 func (x *side) dated(ctx context.Context, path string, listed *content.Version) (*content.Version, error) {
 	if !x.timeOf(listed).IsZero() {
 		return listed, nil
@@ -63,17 +63,18 @@ func (x *side) dated(ctx context.Context, path string, listed *content.Version) 
 	return &v, nil
 }
 
-// errNewer is the error for a source that was not opened, because the sync keeps its destination.
+// errNewer is the error for a source that was not opened because its destination is newer.
 var errNewer = errors.New("the destination is newer")
 
-// mayKeepUnread reports whether a comparison could take a file from a mailbox that the sync would then skip.
+// mayKeepUnread reports whether a comparison could consume a file on a delete-on-read server that the sync would then
+// skip.
 func (r *reader) mayKeepUnread(e *plan.Entry) bool {
-	// An earlier run has read this version and the server still has it, so reading does not consume it.
+	// An earlier run read this version and the server still has it, so reading does not delete it.
 	wasRead := e.Synced != nil && e.Synced.Source.Same(e.Source)
 	return r.rules.Update && e.Action == plan.Verify && !wasRead && e.Destination != nil && e.Destination.Kind == content.Regular
 }
 
-// checkNotNewer returns errNewer if the entry would be skipped after its files were found to differ.
+// checkNotNewer returns errNewer if the entry would be skipped even if its files differ.
 func (r *reader) checkNotNewer(ctx context.Context, e *plan.Entry) error {
 	trial := *e
 	switch err := new(*r).keepIfNewer(ctx, &trial); {

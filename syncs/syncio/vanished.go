@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// sourceFailed ends the entry as vanished if its source is gone, or as skipped if the source is archived
-// and the sync skips such objects. It returns any other error.
+// sourceFailed marks the entry as vanished if its source is gone, or as skipped if the source is archived and the sync
+// skips such objects. It returns any other error.
 func (r *reader) sourceFailed(ctx context.Context, e *plan.Entry, err error) error {
 	if unopened, ok := errors.AsType[*unopenedError](err); ok {
 		if errors.Is(err, errNewer) {
@@ -60,15 +60,15 @@ func (r *reader) sourceFailed(ctx context.Context, e *plan.Entry, err error) err
 	return nil
 }
 
-// restoreDestination gives an entry whose source is gone the destination of the listing. The steps may have seen
-// the copy of an interrupted attempt, which the next run recognizes by the difference.
+// restoreDestination resets the destination of an entry whose source is gone to the listed version. The steps may have
+// seen an interrupted attempt's copy, which the next run can recognize only by how it differs from the listed version.
 func (r *reader) restoreDestination(e *plan.Entry) {
 	if e.Unrecorded {
 		e.Destination = r.attempt.listedDestination
 	}
 }
 
-// noteOpened records a request for the content of the source, which has ended with err or nil.
+// noteOpened records a request for the source's content. err is the request's result.
 func (r *reader) noteOpened(e *plan.Entry, err error) {
 	if err == nil {
 		e.Opened = true
@@ -77,11 +77,11 @@ func (r *reader) noteOpened(e *plan.Entry, err error) {
 	}
 }
 
-// relister lists the paths of a page at the source again, at most once.
+// relister lists a page's paths at the source a second time, and caches the result.
 type relister struct {
 	*pair
 	paths []string
-	// relisted is nil until relisting has succeeded.
+	// relisted is nil until the second listing succeeds.
 	relisted  *plan.Relisting
 	relisting perFolder
 }

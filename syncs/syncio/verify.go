@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// verifier finds out whether the destination of an entry has the content of its source.
+// verifier checks whether an entry's destination has the same content as its source.
 type verifier struct {
 	*page
 	attempt    *attempt
@@ -22,8 +22,8 @@ type verifier struct {
 	attributes *attributeKeeper
 }
 
-// statBoth executes the action Stat. It asks for the exact version of each file whose listing was imprecise,
-// and then chooses the next action.
+// statBoth executes the Stat action. It fetches the exact version of each file whose listing was imprecise, and then
+// chooses the next action.
 func (v *verifier) statBoth(ctx context.Context, e *plan.Entry) error {
 	source := e.Source
 	destination := e.Destination
@@ -38,7 +38,8 @@ func (v *verifier) statBoth(ctx context.Context, e *plan.Entry) error {
 			was.Source.Size == source.Size && evidence.TimeShowsCopy(&was.Source, source, v.rules.Started) {
 			source.ETag = was.Source.ETag
 		}
-		// Neither the listing nor a compressed response has a size. Without the recorded one, every run would copy the file.
+		// Neither the listing nor a compressed response has a size. Use the recorded size, or every run would copy the
+		// file.
 		if info.Decoded && source.Size < 0 && e.Synced != nil && e.Synced.Source.Compare(source) == content.Equal {
 			source.Size = e.Synced.Source.Size
 		}
@@ -68,10 +69,10 @@ func (v *verifier) decideExactly(ctx context.Context, e *plan.Entry) error {
 	v.rules.DecideExactly(&decided)
 	inSync := decided.Action == plan.NoAction && (decided.Outcome == plan.Unchanged || decided.Outcome == plan.Adopted)
 	unrecorded := e.Synced == nil && (v.attempt.maybeWritten || v.rules.MayHide(e.Path))
-	// The two files have the same size and time, and the index has no record of the copy. An interrupted
-	// attempt or a canceled run may have written it, and the source may have been rewritten within the same
-	// second. Accepting the copy by its time would leave the old content there forever, so the content is
-	// compared. TestResumedRunDoesNotAdoptAFileByItsTime shows this.
+	// The files have the same size and time, but the index has no record of the copy. An interrupted attempt or a
+	// canceled run may have written it, and the source may have been rewritten within the same second. Accepting the
+	// copy by its time would keep the old content forever, so compare the content. See
+	// TestResumedRunDoesNotAdoptAFileByItsTime.
 	if inSync && unrecorded && e.Source.Kind == content.Regular {
 		e.Action = plan.Verify
 		e.Outcome = plan.Adopted
@@ -87,8 +88,8 @@ func (v *verifier) decideExactly(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// verify executes the action Verify for a mirror. If the index shows that a file has changed, and comparing
-// the two files would cost as much as a copy, they are treated as different.
+// verify executes the Verify action for a mirror. If the index shows that a file changed, and comparing the files would
+// cost as much as a copy, they are treated as different.
 func (v *verifier) verify(ctx context.Context, e *plan.Entry) error {
 	was := e.Synced
 	declared := v.spec.Checksums[e.Path]
@@ -102,10 +103,10 @@ func (v *verifier) verify(ctx context.Context, e *plan.Entry) error {
 	if !mustReadSource && (hashed || (showsNoChange && !thorough)) {
 		return v.adopt(ctx, e)
 	}
-	// A cp with --if-exists overwrite compares only to save a write. Here the source is on an SFTP or FTP
-	// server, which may deliver it only once, and is too large to keep in memory. A comparison would consume
-	// the file, and if the two differ, the copy would find nothing left to download. So the file is copied
-	// without a comparison. TestOverwritingCopyLeavesALargeFileToItsTransfer shows this.
+	// With --if-exists overwrite, cp compares files only to save a write. This source is too large to buffer and is on
+	// an SFTP or FTP server, which may delete it on read. If a comparison consumed it and the files differed, there
+	// would be nothing left to download, so copy it without comparing. See
+	// TestOverwritingCopyLeavesALargeFileToItsTransfer.
 	if v.rules.CompareMode == plan.CompareOrOverwrite && v.source.Scheme.ReadsUnchecked() && e.Source.Size > plan.LargeFile {
 		v.rules.Differs(e)
 		return nil
@@ -116,8 +117,8 @@ func (v *verifier) verify(ctx context.Context, e *plan.Entry) error {
 	return v.compare(ctx, e, v.comparisonAfterChange(e))
 }
 
-// adopt executes the action Verify for files about which the index tells nothing. Files of one size are
-// most likely equal then, so they are compared even if that costs as much as a copy.
+// adopt executes the Verify action for files that the index has no information about. Such files are most likely equal
+// if their sizes match, so they are compared even if that costs as much as a copy.
 func (v *verifier) adopt(ctx context.Context, e *plan.Entry) error {
 	c := v.newComparison(e, evidence.Likely)
 	v.acceptTimes(e, c)
@@ -129,7 +130,7 @@ func (v *verifier) adopt(ctx context.Context, e *plan.Entry) error {
 	return v.compare(ctx, e, c)
 }
 
-// compare runs a comparison. It ends the entry if the files are equal, and otherwise chooses its next action.
+// compare runs a comparison. It finishes the entry if the files are equal, and otherwise chooses its next action.
 func (v *verifier) compare(ctx context.Context, e *plan.Entry, c *comparison) error {
 	result, err := c.Run(ctx)
 	e.ComparedBytes += c.downloaded()
@@ -143,10 +144,9 @@ func (v *verifier) compare(ctx context.Context, e *plan.Entry, c *comparison) er
 	case result == evidence.Equal, result == evidence.EqualByTime:
 		return v.confirm(ctx, e, c)
 	}
-	// The files differ, or the comparison was optional and has failed. The destination may be on a server
-	// that accepts files but does not send them, and failing the entry would then keep the file from ever
-	// being updated. Copying needs no readable destination, and for a large source it can resume after a
-	// failed read. TestUnreadableDestinationIsReplaced shows this.
+	// The files differ, or an optional comparison failed. The destination server may accept uploads but not downloads,
+	// and failing the entry would then prevent the file from ever being updated. Copying does not need a readable
+	// destination, and for a large source it can resume after a failed read. See TestUnreadableDestinationIsReplaced.
 	v.rules.Differs(e)
 	return nil
 }
@@ -163,7 +163,7 @@ func (v *verifier) differs(e *plan.Entry, err error) error {
 	return err
 }
 
-// confirm ends the entry successfully, once a comparison has found its files equal.
+// confirm marks the entry as successful after a comparison found its files equal.
 func (v *verifier) confirm(ctx context.Context, e *plan.Entry, c *comparison) error {
 	destination, err := v.attributes.keep(ctx, e, c.destination, v.source.timeOf(&c.source))
 	if err != nil {
@@ -172,9 +172,9 @@ func (v *verifier) confirm(ctx context.Context, e *plan.Entry, c *comparison) er
 	synced := v.rules.InSync(c.source, destination)
 	synced.CRC64, synced.HasCRC64 = c.CRC64()
 	synced.MarkProven()
-	// A node has replaced the destination with new content of the same size, and has died before it recorded
-	// that. The next node finds the two files equal. Without this branch, the run would report the file as
-	// unchanged although it has replaced it. TestUnrecordedReplacementCountsAsChanged shows this.
+	// A node replaced the destination with new content of the same size and died before recording it, so the next node
+	// finds the files equal. Report the file as changed rather than unchanged. See
+	// TestUnrecordedReplacementCountsAsChanged.
 	if synced.HasCRC64 && v.wasReplaced(e, synced.CRC64) {
 		e.Outcome = plan.Changed
 	}
@@ -182,15 +182,15 @@ func (v *verifier) confirm(ctx context.Context, e *plan.Entry, c *comparison) er
 	return nil
 }
 
-// wasReplaced reports whether an interrupted attempt of this run has copied the file: the destination
-// was listed as the index has it, and now has another checksum.
+// wasReplaced reports whether an interrupted attempt in this run copied the file: the listed destination matched the
+// index, but now has a different checksum.
 func (v *verifier) wasReplaced(e *plan.Entry, crc uint64) bool {
 	was := e.Synced
 	return v.attempt.maybeWritten && was != nil && was.HasCRC64 && was.CRC64 != crc && was.Destination.Same(e.Destination)
 }
 
-// existing handles a destination file that was expected to be new but already exists. It ends the
-// entry if that file has the content of the source, and returns an error otherwise.
+// existing handles a destination file that was expected to be new but already exists. It finishes the entry if that
+// file has the source's content, and returns an error otherwise.
 func (v *verifier) existing(ctx context.Context, e *plan.Entry, source filetree.Digest) error {
 	if err := v.checkSpelling(ctx, e.Path); err != nil {
 		return err
@@ -200,10 +200,9 @@ func (v *verifier) existing(ctx context.Context, e *plan.Entry, source filetree.
 	switch result, err := c.Run(ctx); {
 	case err != nil:
 		return v.policy.explainUnreadable(err)
-	// The name was free in the listing, and the write has found a file there. If an interrupted attempt has
-	// written that file, it is equal and the entry succeeds. This one has other content, so another program
-	// has stored it. Accepting it would record a copy that does not exist, and a move would go on to remove
-	// the source. TestRepeatedPage shows this, with the file "taken".
+	// The name was free in the listing, but the write found a file there. A file written by an interrupted attempt
+	// would be equal, so another program must have stored this one. Accepting it would record a copy that does not
+	// exist, and a move would then remove the source. See the file "taken" in TestRepeatedPage.
 	case result != evidence.Equal:
 		return errcode.Errorf(errcode.DestExists, "a different file appeared at the destination after the listing; run the sync again")
 	}
@@ -218,8 +217,8 @@ func (v *verifier) existing(ctx context.Context, e *plan.Entry, source filetree.
 	return err
 }
 
-// refresh executes the action Verify for an object that was stored again with the same content. A local
-// copy gets the object's modification time. Any other copy is replaced, to give it the new metadata.
+// refresh executes the Verify action for an object that was re-uploaded with the same content. A local copy gets the
+// object's modification time. Any other copy is replaced, to give it the new metadata.
 func (v *verifier) refresh(ctx context.Context, e *plan.Entry) error {
 	if v.destination.Local == nil {
 		v.rules.Differs(e)

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// refuseLargePage is [filetree.Expected.RefusePage] for a file that a transfer will copy. A transfer does not
-// know the listing, and would save a page under a name without an extension.
+// refuseLargePage applies [filetree.Expected.RefusePage] to a file that a transfer will copy. A transfer has no access
+// to the listing, and would accept a web page for a file name without an extension.
 func (r *reader) refuseLargePage(ctx context.Context, e *plan.Entry) error {
 	if !r.source.Scheme.OverHTTP() {
 		return nil
@@ -28,7 +28,8 @@ func (r *reader) refuseLargePage(ctx context.Context, e *plan.Entry) error {
 	return r.expected(e).RefusePage(ctx, resp)
 }
 
-// noteEncoding drops the size check of a compressed response, whose listing may have either size.
+// noteEncoding disables the size check for a compressed response, because the listing may show either the compressed or
+// the uncompressed size.
 func noteEncoding(e *plan.Entry, info backend.Info) {
 	if info.Decoded || info.Validator.Encoding != "" {
 		e.SizeCheck = nil

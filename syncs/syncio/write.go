@@ -17,14 +17,14 @@ import (
 
 var errTruncated = errors.New("server stored fewer bytes than were sent")
 
-// leftTruncated returns the error for a truncated copy that stays at the destination. Its code is permanent,
-// because another attempt would store the truncated copy as the backup of the old file.
+// leftTruncated returns the error for a truncated copy that remains at the destination. The error is permanent, because
+// another attempt would back up the truncated copy in place of the old file.
 func leftTruncated() error {
 	return errcode.Errorf(errcode.DestExists, "file on the server is truncated; unless another program wrote it, "+
 		"remove it so that the next run does not keep it or back it up")
 }
 
-// write publishes a small file at the destination, and ends the entry.
+// write publishes a small file at the destination and finishes the entry.
 func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, read filetree.Digest, metadata content.Metadata) error {
 	check := func(ctx context.Context) error { return c.newer.keepDestination(ctx, e) }
 	if err := check(ctx); err != nil {
@@ -41,8 +41,8 @@ func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, 
 		return err
 	}
 	if x.Local != nil && !to.Replace && !to.TrustServer {
-		// Without extended attributes the backend would take an equal file for the result of an earlier
-		// attempt, even if it has another spelling and is about to be deleted.
+		// Without extended attributes, the backend would mistake an identical file for the result of an earlier
+		// attempt, even if that file has a different spelling and is about to be deleted.
 		if there, _ := x.Stat(ctx, e.Path); there != nil {
 			return &storage.Error{Op: "put", Name: x.Name(e.Path), Kind: storage.ErrExists}
 		}
@@ -53,7 +53,7 @@ func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, 
 	}
 	ctx, done := c.publishing(c.forWrite(ctx, e, check))
 	defer done()
-	// A truncated copy is written again at once or not at all.
+	// A truncated copy is rewritten immediately or not at all.
 	repairing := false
 	for {
 		to.Alternate = c.alternate
@@ -72,24 +72,24 @@ func (c *copier) write(ctx context.Context, e *plan.Entry, file *filecopy.File, 
 		if !errors.Is(err, errTruncated) {
 			return err
 		}
-		if repairing || e.Destination == nil { // a short file at a free name may be that of another writer
+		if repairing || e.Destination == nil { // a short file at a new path may belong to another writer
 			return errTruncated
 		}
 		repairing = true
 	}
 }
 
-// noteWrite records a write of the copy, which has ended with err or nil. A refused write has published nothing.
+// noteWrite records an attempt to write the copy, whose result is err. A rejected write published nothing.
 func noteWrite(e *plan.Entry, err error) {
 	refused := err != nil && (storage.KindOf(err) == storage.ErrMismatch || filetree.IsRefused(err))
 	e.Unrecorded = e.Unrecorded || !refused
 }
 
-// published ends the entry after a write that the backend has confirmed with info.
-// resent is the size of the file if an earlier attempt may have sent it too, and otherwise 0.
+// published finishes the entry after the backend confirmed a write with info. resent is the file's size if an earlier
+// attempt may have sent it too, or 0 otherwise.
 func (c *copier) published(ctx context.Context, e *plan.Entry, read filetree.Digest, info backend.Info, resent int64) error {
 	x := c.destination
-	// An attempt that a rollback of the state store has forgotten may have written the listed version.
+	// An attempt that was lost in a state store rollback may have written the listed version.
 	changed := c.attempt.listed != nil && c.rules.SourceChanged(*c.attempt.listed, read.Version)
 	uncertain := (c.attempt.maybeWritten || changed) && x.Scheme.HasBuckets() && !info.HasCRC64
 	switch {
@@ -101,12 +101,12 @@ func (c *copier) published(ctx context.Context, e *plan.Entry, read filetree.Dig
 		if x.isTruncated(written, resent) {
 			return errTruncated
 		}
-		if written, err = c.verifier.attributes.keepModeOnServer(ctx, e, written, fs.ModePerm); err != nil { // --inplace ignores a refusal
+		if written, err = c.verifier.attributes.keepModeOnServer(ctx, e, written, fs.ModePerm); err != nil { // an --inplace write ignores a rejected mode
 			return err
 		}
 		c.succeed(e, read, written)
-	// The bucket may have answered with the object of an earlier attempt, because all attempts of a run share
-	// one token. That object may have other content than was just sent.
+	// The bucket may have responded with an earlier attempt's object, because all attempts in a run share one token.
+	// That object's content may differ from what was just sent.
 	case uncertain:
 		return c.policy.endUncertain(ctx, c.verifier, e, read, info)
 	default:
@@ -116,9 +116,9 @@ func (c *copier) published(ctx context.Context, e *plan.Entry, read filetree.Dig
 	return nil
 }
 
-// overtaken handles a write that was refused because another writer has changed the destination. It returns a
-// temporary error, and the next attempt replaces what the destination has now. If that writer is a node that
-// has taken over the run, the Guard hook stops this node before its next attempt.
+// overtaken handles a write that was rejected because another writer changed the destination. It returns a temporary
+// error, and the next attempt replaces the current destination file. If the other writer is a node that took over the
+// run, the Guard hook stops this node before its next attempt.
 func (c *copier) overtaken(ctx context.Context, e *plan.Entry) error {
 	if err := c.lookAgain(ctx, e); err != nil {
 		return err
@@ -126,12 +126,12 @@ func (c *copier) overtaken(ctx context.Context, e *plan.Entry) error {
 	return KeepsChanging()
 }
 
-// KeepsChanging returns the error for a file whose writes are overtaken again and again.
+// KeepsChanging returns the error for a file whose writes repeatedly conflict with another writer.
 func KeepsChanging() *errcode.Error {
 	return errcode.Errorf(errcode.StatusRetry, "destination object is repeatedly being modified by another writer")
 }
 
-// lookAgain gives the entry the version that another writer has left at the destination.
+// lookAgain updates the entry with the destination version left by another writer.
 func (c *copier) lookAgain(ctx context.Context, e *plan.Entry) error {
 	now, err := c.destination.Stat(ctx, e.Path)
 	if err != nil {
@@ -144,15 +144,16 @@ func (c *copier) lookAgain(ctx context.Context, e *plan.Entry) error {
 	return nil
 }
 
-// isTruncated reports whether a file server has published less than it was sent. The attempts of a run share two
-// temporary names, so a late write may still truncate a file after its check.
+// isTruncated reports whether a file server published fewer bytes than were sent. A run's attempts share two temporary
+// names, so a delayed write may still truncate a file after it was checked.
 func (x *side) isTruncated(written content.Version, sent int64) bool {
-	hasSize := written.Size > 0 || (written.Size == 0 && !x.Scheme.SSH) // SFTP may report 0 for no size
+	hasSize := written.Size > 0 || (written.Size == 0 && !x.Scheme.SSH) // SFTP may report 0 for an unknown size
 	return x.Scheme.ServesFiles() && !x.inPlace && hasSize && written.Size < sent
 }
 
-// written returns the version of a file of this size, whose write the destination has just confirmed. The recipient of
-// an outbox may have collected the file already, and an error would make the next attempt deliver it again.
+// written returns the version of a file of the given size whose write the destination just confirmed. For an outbox it
+// never fails, because the recipient may have collected the file already and an error would make the next attempt
+// deliver it again.
 func (p *pair) written(ctx context.Context, path string, size int64) (content.Version, error) {
 	v, err := p.destination.Stat(ctx, path)
 	switch {

@@ -8,12 +8,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// eachRetries is how often a single file is retried while a user waits for the result.
+// eachRetries is the number of retries per file while a user is waiting for the result.
 const eachRetries = 3
 
-// Each is like [Pool.Run], for a command whose user waits. It returns the failure of each path, or nil. If all
-// further paths would fail in the same way, it returns that error too, and it is the failure of those paths.
-// Waiting for a busy server is left to the caller, which can tell its user.
+// Each is like [Pool.Run] for an interactive command. It returns each path's error, or nil. If an error would fail all
+// remaining paths, Each returns it separately and also as the error of those paths. Waiting for a busy server is left
+// to the caller, which can inform the user.
 func (p *Pool) Each(ctx context.Context, paths []string, attempt func(context.Context, *Item) error) ([]*errcode.Error, error) {
 	failures := make([]*errcode.Error, len(paths))
 	finished := make([]bool, len(paths))

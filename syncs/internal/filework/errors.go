@@ -2,12 +2,12 @@ package filework
 
 import "errors"
 
-// stopError wraps an error that stops [Pool.Run] whatever its code is.
+// stopError wraps an error that stops [Pool.Run] regardless of its code.
 type stopError struct{ error }
 
 func (e stopError) Unwrap() error { return e.error }
 
-// Stop marks an error, which may be nil, as one that stops [Pool.Run].
+// Stop wraps err so that it stops [Pool.Run]. It returns nil if err is nil.
 func Stop(err error) error {
 	if err == nil {
 		return nil

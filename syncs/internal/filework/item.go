@@ -10,22 +10,22 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Item is one file of [Pool.Run], with what its attempts share.
+// Item is one file processed by [Pool.Run], with the state shared by its attempts.
 type Item struct {
-	// Index is the position of the file's path.
+	// Index is the index of the file's path.
 	Index int
 
 	path     string
 	run      *run
 	finished bool
-	// failure is the temporary error of the last attempt.
+	// failure is the temporary error from the last attempt.
 	failure *errcode.Error
 	// release releases the item's connections. It is nil if the item has none.
 	release func()
-	// waitsIn counts the item while it waits for a disk, and is nil otherwise.
+	// waitsIn is the semaphore that the item holds while waiting for a disk, or nil.
 	waitsIn *semaphore.Weighted
-	// mailbox is the tree that has opened the file and may not deliver it again, and held is the content.
-	// Both may be nil.
+	// mailbox is the tree that opened the file, if its server may delete files on read, and held is the buffered
+	// content. Both may be nil.
 	mailbox *filetree.Tree
 	held    *heldFile
 }
@@ -35,7 +35,7 @@ func (it *Item) Connect(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil || it.release != nil {
 		return Stop(err)
 	}
-	it.Disconnect() // an item with a connection may be waiting for its place at the disk
+	it.Disconnect() // a connected item may be waiting for this item's disk permit
 	var err error
 	if size, small := backend.SmallFileSize(ctx); small {
 		it.release, err = it.run.shares.join(ctx, it.run.weight(size), it.run.reserve)
@@ -57,9 +57,9 @@ func (it *Item) Disconnect() {
 	}
 }
 
-// AwaitDisk releases the connections of an item that needs only a local disk from now on. If too many files are
-// waiting, the item keeps its connections, which bounds the open files. Packed files are too many for that, so they
-// block until there is room or ctx ends.
+// AwaitDisk releases the connections of an item that needs only the local disk from now on. If too many files are
+// already waiting, the item keeps its connections, which limits the number of open files. With packing there are too
+// many files for that, so the item blocks until there is capacity or ctx is done.
 func (it *Item) AwaitDisk(ctx context.Context) {
 	own := it.run.waiters
 	switch {
@@ -79,7 +79,7 @@ func (it *Item) waitIn(waiters *semaphore.Weighted) {
 	it.run.addWorker()
 }
 
-// reserve waits for one of the connections.
+// reserve waits for a free connection.
 func (r *run) reserve(ctx context.Context) (release func(), err error) {
 	select {
 	case r.slots <- struct{}{}:

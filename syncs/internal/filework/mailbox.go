@@ -13,19 +13,19 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A mailbox is a file server that delivers a file once. An item keeps such a file for its further attempts, and
-// no other file is opened while one is stranded.
+// A mailbox is a delete-on-read server, which delivers each file only once. An item buffers such a file for later
+// attempts. While any file is stranded (deleted by the server but not yet stored), no other file is opened.
 
-// heldFile is the whole content of a source, with the response that has delivered it.
+// heldFile is a source file's buffered content and the response that delivered it.
 type heldFile struct {
 	file    filetree.File
 	content []byte
 }
 
-// Took records that a mailbox has opened the item's file.
+// Took records that the item's file was opened on a delete-on-read server.
 func (it *Item) Took(mailbox *filetree.Tree) { it.mailbox = mailbox }
 
-// Hold reads and closes a file, and returns one with the same content. It returns a large file unread.
+// Hold buffers and closes f, and returns a file that reads from the buffer. A large file is returned unread.
 func (it *Item) Hold(f *filetree.File) (*filetree.File, error) {
 	if f.Size < 0 || f.Size > plan.LargeFile {
 		return f, nil
@@ -39,7 +39,7 @@ func (it *Item) Hold(f *filetree.File) (*filetree.File, error) {
 	return it.Held(), nil
 }
 
-// Held returns a file with the content that [Item.Hold] has read, or nil.
+// Held returns a file with the content buffered by [Item.Hold], or nil.
 func (it *Item) Held() *filetree.File {
 	if it.held == nil {
 		return nil
@@ -48,14 +48,14 @@ func (it *Item) Held() *filetree.File {
 	response := *file.Response
 	response.Body = io.NopCloser(bytes.NewReader(it.held.content))
 	file.Response = &response
-	file.Transferred = nil // the bytes have been counted
+	file.Transferred = nil // the bytes were already counted
 	return &file
 }
 
 // OtherIsStranded reports whether [Item.CheckStranded] would fail.
 func (it *Item) OtherIsStranded() bool { return it.run.stranded.other(it.path) != nil }
 
-// CheckStranded returns an error if the item's file must stay unopened, because another file is stranded.
+// CheckStranded returns an error if the item's file must not be opened because another file is stranded.
 func (it *Item) CheckStranded() error {
 	other := it.run.stranded.other(it.path)
 	if other == nil {
@@ -68,7 +68,7 @@ func (it *Item) CheckStranded() error {
 	return errcode.Errorf(errcode.StatusRetry, "file not opened because %s cannot be stored: %s", other.path, other.cause.Message)
 }
 
-// noteStranded records the result of an attempt, which has failed with cause unless that is nil.
+// noteStranded updates the set of stranded files after an attempt. cause is nil if the attempt succeeded.
 func (it *Item) noteStranded(ctx context.Context, cause *errcode.Error, final bool) {
 	if it.mailbox == nil {
 		return
@@ -82,28 +82,28 @@ func (it *Item) noteStranded(ctx context.Context, cause *errcode.Error, final bo
 	it.run.stranded.byPath.Delete(it.path)
 }
 
-// strandedFile is a file that its server has delivered and removed, and that is not at the destination.
+// strandedFile is a file that its server delivered and deleted, but that is not yet stored at the destination.
 type strandedFile struct {
 	path  string
 	cause *errcode.Error
-	// lost means that no further attempt can store the file.
+	// lost is true if no further attempt can store the file.
 	lost bool
 }
 
-// explain returns the error that stops a run after the loss of the file.
+// explain returns the error that stops a run after the file is lost.
 func (f *strandedFile) explain() *errcode.Error {
 	return errcode.Errorf(errcode.SourceMissing, "%s was not copied and is gone from the source, which may delete files once they are read, "+
 		"so no further files were opened; ask the sender to resend it after fixing this error: %s", f.path, f.cause.Message)
 }
 
-// strandedFiles has the stranded files of a run. It is safe for concurrent use.
+// strandedFiles is the set of a run's stranded files. It is safe for concurrent use.
 type strandedFiles struct {
 	byPath sync.Map
-	// heldBack is set once another file was left unopened.
+	// heldBack is set once a stranded file has prevented another file from being opened.
 	heldBack atomic.Bool
 }
 
-// other returns a file with another path, preferably a lost one, or nil.
+// other returns a stranded file other than path, preferably a lost one, or nil.
 func (s *strandedFiles) other(path string) (found *strandedFile) {
 	for _, value := range s.byPath.Range {
 		if f, _ := value.(*strandedFile); f.path != path && (found == nil || f.lost) {

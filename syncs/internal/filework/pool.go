@@ -14,23 +14,23 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// defaultConcurrency applies between local folders.
+// defaultConcurrency is the concurrency between local folders.
 const defaultConcurrency = 32
 
 // probeName is the name of a nonexistent file, which IsOutage looks up to test whether a server responds.
 const probeName = ".godwit-probe-absent"
 
-// Pool works on the files of one or two trees. It is safe for concurrent use once its fields are set.
+// Pool processes the files of one or two trees. It is safe for concurrent use once its fields are set.
 type Pool struct {
-	// Trees has the places that the work uses. The last one is the destination, if there is one.
+	// Trees holds the locations involved. The last is the destination, if there is one.
 	Trees []*filetree.Tree
 	// Connections is the user's limit, or 0.
 	Connections int
-	// Hosts has the stated limits of hosts. It may be nil.
+	// Hosts holds the configured per-host limits. It may be nil.
 	Hosts *hostlimit.Rules
-	// Unshared gives each small file a connection of its own.
+	// Unshared gives each small file its own connection.
 	Unshared bool
-	// LoggedIn is set once the servers have accepted their logins. Until then one file is attempted at a time.
+	// LoggedIn is set once the servers accept the credentials. Until then, only one file is attempted at a time.
 	LoggedIn atomic.Bool
 
 	// packs is set by [Pool.PrepareUploads] and [Pool.PrepareDownloads].
@@ -46,7 +46,7 @@ func (p *Pool) Concurrency() int {
 	for _, tree := range p.Trees {
 		if tree.Scheme.HasHost() {
 			stated := p.Hosts.For(hostlimit.KeyOf(tree.Root.Place))
-			limit = min(limit, cmp.Or(tree.Scheme.Connections, max(stated.Connections, hostlimit.ServerConnections))) // the gate applies a lower limit
+			limit = min(limit, cmp.Or(tree.Scheme.Connections, max(stated.Connections, hostlimit.ServerConnections))) // the host limiter enforces lower limits
 		}
 	}
 	return min(limit, cmp.Or(p.Connections, limit))

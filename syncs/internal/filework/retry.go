@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	// restartDelay is the unit of the short waits before a changed or damaged file is read again.
+	// restartDelay is the base delay before a changed or corrupt file is read again.
 	restartDelay = 50 * time.Millisecond
-	// probeStreak is how many files in a row may fail before the servers are probed.
+	// probeStreak is the number of consecutive failed files after which the servers are probed.
 	probeStreak = 16
 )
 
-// errFilesFailed is the result of a round in which some files have failed while their servers are available.
+// errFilesFailed is the result of a round in which some files failed although their servers are available.
 var errFilesFailed = errors.New("some files failed")
 
-// rounds attempts items until each is finished. A round repeats the items that have failed with a temporary
-// error in the round before. All of them share one wait, so that many failing files take hardly longer than one.
+// rounds attempts items until all are finished. Each round retries the items that failed with a temporary error in the
+// previous round. They share one backoff delay, so many failing files take barely longer than one.
 func (r *run) rounds(ctx context.Context, items []*Item) error {
 	policy := retry.Policy{
 		Retries:   r.Retries,
@@ -60,7 +60,7 @@ func (r *run) rounds(ctx context.Context, items []*Item) error {
 	return nil
 }
 
-// try finishes an item, leaves it to the next round, or returns an error that stops the run.
+// try attempts an item. It finishes the item, defers it to the next round, or returns an error that stops the run.
 func (r *run) try(ctx context.Context, it *Item) error {
 	restarts := retry.Policy{Retries: errcode.MaxRestarts, Retryable: startsOver, Backoff: restartBackoff}
 	err := retry.Do(ctx, restarts, func() error {
@@ -97,7 +97,7 @@ func (r *run) try(ctx context.Context, it *Item) error {
 
 func stopsAll(e *errcode.Error) bool { return filetree.ConcernsAll(e) || e.RetryAfter > 0 }
 
-// startsOver reports whether an attempt has read a changed or damaged file.
+// startsOver reports whether err indicates that the attempt read a changed or corrupt file.
 func startsOver(err error) bool {
 	e := backend.AsError(err)
 	return !IsStop(err) && !stopsAll(e) && (e.Code.Class() == errcode.Restart || e.Code == errcode.Mismatch)
@@ -108,8 +108,8 @@ func restartBackoff(failures int) time.Duration {
 	return restartDelay * time.Duration(restarts*restarts)
 }
 
-// postpone leaves an item to the next round. It returns the error if a server is unavailable, so
-// that the other items are not attempted in vain.
+// postpone defers an item to the next round. If a server is unavailable, it returns the error instead, to avoid
+// attempting the other items in vain.
 func (r *run) postpone(ctx context.Context, it *Item, e *errcode.Error) error {
 	suspect := r.streak.Add(1)%probeStreak == 0 || !r.pool.LoggedIn.Load()
 	if suspect && r.pool.IsOutage(ctx) {

@@ -17,37 +17,37 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// extraWorkers is how many more files may wait for a local disk, so that many share each flush.
+// extraWorkers is the number of additional files that may wait for a local disk, so that many files share each flush.
 const extraWorkers = 128
 
-// spareWaiters bounds the files of all pools that wait for a disk beyond those that each run may have. Each may have
-// three files open, and the limit of open files is one for the whole process.
+// spareWaiters limits, across all pools, the number of files waiting for a disk beyond each run's own allowance. Each
+// waiter may hold three open files, and the open file limit is process-wide.
 var spareWaiters = semaphore.NewWeighted(min(16*extraWorkers, disk.OpenFileLimit()/16))
 
-// Work says what to do with each file. Attempt and Done are required.
+// Work specifies what to do with each file. Attempt and Done are required.
 type Work struct {
-	// Attempt works on a file, and is called again after a temporary error.
+	// Attempt processes a file. It is called again after a temporary error.
 	Attempt func(ctx context.Context, it *Item) error
-	// Done is called when a file has succeeded, or has failed for good. These calls never overlap.
+	// Done is called when a file succeeds or fails permanently. Calls are serialized.
 	Done func(it *Item, failure *errcode.Error)
-	// Concurrency is how many files use connections at a time; 0 means [Pool.Concurrency]. More files may
-	// wait for a local disk.
+	// Concurrency is the maximum number of files that use connections concurrently; 0 means [Pool.Concurrency].
+	// Additional files may be waiting for a local disk.
 	Concurrency int
 	// Connection is called before a file uses connections, and may block.
 	Connection func(ctx context.Context) (release func(), err error)
-	// Retries is how many rounds may follow the first.
+	// Retries is the maximum number of rounds after the first.
 	Retries int
-	// Final selects temporary errors that get no other round.
+	// Final selects temporary errors that are not retried.
 	Final func(error) bool
-	// Backoff returns the delay after so many rounds. If it is nil, files are retried at once.
+	// Backoff returns the delay after the given number of failed rounds. If it is nil, files are retried immediately.
 	Backoff func(failures int) time.Duration
-	// Waiting is called before such a delay, with one of the failed files.
+	// Waiting is called before each backoff delay, with one of the failed files.
 	Waiting func(path string, err *errcode.Error)
 	// Unshared is called concurrently for small files that cannot share connections, because an SFTP server is not recognized.
 	Unshared func()
 }
 
-// run is the state of one call of [Pool.Run].
+// run is the state of one call to [Pool.Run].
 type run struct {
 	Work
 	pool  *Pool
@@ -56,19 +56,19 @@ type run struct {
 	shares shares
 	// packs is set by [Item.SourceKeepsFiles].
 	packs atomic.Bool
-	// waiters bounds the files that wait for a disk, apart from spareWaiters.
+	// waiters limits the number of files waiting for a disk, not counting spareWaiters.
 	waiters *semaphore.Weighted
-	// addWorker is called by a worker that begins to wait for a disk. Each round sets it.
+	// addWorker is called when a worker starts waiting for a disk. It is set by each round.
 	addWorker func()
-	// streak counts the files in a row that have failed with a temporary error.
+	// streak counts consecutive files that failed with a temporary error.
 	streak atomic.Int32
-	// stranded keeps further files on a mailbox unopened.
+	// stranded prevents opening more files on a delete-on-read server.
 	stranded strandedFiles
-	mu       sync.Mutex // orders the calls of Done
+	mu       sync.Mutex // serializes calls to Done
 }
 
-// Run works on the files with the given paths. A returned error concerns all of them, and Done has not been
-// called for those that are unfinished.
+// Run processes the files with the given paths. A returned error applies to all of them, and Done is not called for the
+// unfinished files.
 func (p *Pool) Run(ctx context.Context, paths []string, work Work) error {
 	if work.Concurrency <= 0 {
 		work.Concurrency = p.Concurrency()
@@ -83,7 +83,7 @@ func (p *Pool) Run(ctx context.Context, paths []string, work Work) error {
 	if err := r.rounds(ctx, items); err != nil {
 		return err
 	}
-	if f := r.stranded.other(""); f != nil && r.stranded.heldBack.Load() { // the next call must not lose another file
+	if f := r.stranded.other(""); f != nil && r.stranded.heldBack.Load() { // fail so that the next call does not lose another file
 		return f.explain()
 	}
 	return nil
@@ -105,7 +105,7 @@ func (r *run) round(ctx context.Context, items []*Item) error {
 		err := r.try(ctx, items[i])
 		return err == nil, err
 	}
-	// After an error in one item the other items still finish, so that they leave nothing behind.
+	// After an error in one item, let the items in progress finish so that they clean up.
 	var group errgroup.Group
 	work := func() (err error) {
 		defer next.Store(int64(len(items)))
@@ -114,8 +114,8 @@ func (r *run) round(ctx context.Context, items []*Item) error {
 		}
 		return err
 	}
-	// Spare workers use the connections of those that wait for a disk. They start on demand, because each grows a
-	// large stack, and a round that only compares files needs none.
+	// Spare workers use the connections released by workers that are waiting for a disk. They start on demand, because
+	// each grows a large stack and a round that only compares files needs none.
 	var spare atomic.Int64
 	r.addWorker = func() {
 		if int(next.Load()) < len(items) && spare.Add(-1) >= 0 {
@@ -124,7 +124,7 @@ func (r *run) round(ctx context.Context, items []*Item) error {
 	}
 	trees := r.pool.Trees
 	hasHost := func(tree *filetree.Tree) bool { return tree.Scheme.HasHost() }
-	// The first item runs alone, because a wrong password that is sent many times may lock the account.
+	// Run the first item alone, because sending a wrong password many times may lock the account.
 	if !r.pool.LoggedIn.Load() && slices.ContainsFunc(trees, hasHost) {
 		if more, err := step(); !more {
 			return err
@@ -144,7 +144,7 @@ func (r *run) round(ctx context.Context, items []*Item) error {
 	return group.Wait()
 }
 
-// finish reports an item that needs no other attempt.
+// finish reports an item's final result.
 func (r *run) finish(it *Item, failure *errcode.Error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -11,17 +11,18 @@ import (
 	"godwit/transfer/content"
 )
 
-// filesPerConnection is how many small files use one connection together, if the protocol
-// allows that. They have no more bytes in flight than one large file.
+// filesPerConnection is the number of small files that share one connection, if the protocol allows it. Together they
+// have no more bytes in flight than one large file.
 const filesPerConnection = 8
 
-// packing is how many tiny files may take the place of one small file; see [Item.SourceKeepsFiles].
+// packing is the number of tiny files that may take one small file's share of a connection; see
+// [Item.SourceKeepsFiles].
 const packing = 8
 
-// packedOpenFiles is the limit of open files from which uploads are packed. All of their sources may be open at once.
+// packedOpenFiles is the minimum open file limit for packing uploads, whose sources may all be open at once.
 const packedOpenFiles = 4096
 
-// sharing returns how many small files use one connection together.
+// sharing returns the number of small files that share one connection.
 func (p *Pool) sharing() int {
 	if p.Unshared || p.Connections > 0 {
 		return 1
@@ -44,13 +45,14 @@ func (p *Pool) sharing() int {
 	return shared
 }
 
-// mayPack reports whether the files go between shared connections and a local folder.
+// mayPack reports whether files are copied between shared connections and a local folder.
 func (p *Pool) mayPack() bool {
 	return p.packs.Load() || (p.sharing() > 1 && p.Trees[len(p.Trees)-1].Local != nil)
 }
 
-// PrepareUploads lets many files from a local folder begin together, if their server accepts the login and shares
-// connections. It finds that out by looking up one of them. Copying the first file alone takes at least five round trips.
+// PrepareUploads lets many uploads from a local folder start at once, if the server accepts the login and supports
+// shared connections. It tests this by looking up one of the files. Copying the first file alone would take at least
+// five round trips.
 func (p *Pool) PrepareUploads(ctx context.Context, files int, path string) {
 	if files <= filesPerConnection || p.sharing() == 1 || p.Trees[0].Local == nil || disk.OpenFileLimit() < packedOpenFiles {
 		return
@@ -63,8 +65,8 @@ func (p *Pool) PrepareUploads(ctx context.Context, files int, path string) {
 	}
 }
 
-// PrepareDownloads lets many files start together if their server has a session that they can share, usually from the
-// listing, and reports whether it has. Copying the first file alone takes three round trips.
+// PrepareDownloads lets many downloads start at once if the server has a session that they can share, usually from the
+// listing, and reports whether it does. Copying the first file alone would take three round trips.
 func (p *Pool) PrepareDownloads(files int) bool {
 	source := p.Trees[0]
 	server, ok := source.Backend.(interface{ HasSharedSession(backend.Location) bool })
@@ -76,11 +78,11 @@ func (p *Pool) PrepareDownloads(files int) bool {
 	return true
 }
 
-// SourceKeepsFiles records that the source is no mailbox. Further downloads then take a part of a connection
-// that fits their size, so that more of them share each round trip.
+// SourceKeepsFiles records that the source is not a delete-on-read server. Later downloads then take a share of a
+// connection proportional to their size, so that more of them share each round trip.
 func (it *Item) SourceKeepsFiles() { it.run.packs.Store(it.run.pool.mayPack()) }
 
-// weight returns the bytes that a small file takes of a connection.
+// weight returns a small file's share of a connection, in bytes.
 func (r *run) weight(size int64) int64 {
 	if r.packs.Load() || r.pool.packs.Load() {
 		return max(size, backend.SmallFile/packing)
@@ -88,8 +90,8 @@ func (r *run) weight(size int64) int64 {
 	return backend.SmallFile
 }
 
-// Share returns the context for an attempt that reads or writes the files of an entry. It marks small files,
-// which share a connection.
+// Share returns the context for an attempt that reads or writes an entry's files. If the files are small, the context
+// marks them for sharing a connection.
 func (it *Item) Share(ctx context.Context, e *plan.Entry) context.Context {
 	large := func(v *content.Version) bool { return v != nil && (v.Size < 0 || v.Size > backend.SmallFile) }
 	if it.run.pool.sharing() == 1 || large(e.Source) || large(e.Destination) {
@@ -104,8 +106,8 @@ func (r *run) noteUnshared(stated bool) {
 	}
 }
 
-// shares divides connections among small files. A connection is given to files of a fixed total weight and
-// then released, so that large files and a lowered limit get their turn.
+// shares divides connections among small files. A connection serves files up to a fixed total weight and is then
+// released, so that large files are not starved and a lowered limit takes effect.
 type shares struct {
 	// capacity is the total weight for one connection.
 	capacity int64
@@ -113,19 +115,19 @@ type shares struct {
 	mutex chan struct{}
 
 	mu sync.Mutex // guards current and its fields
-	// current is the connection that was reserved last, or nil.
+	// current is the most recently reserved connection, or nil.
 	current *share
 }
 
-// share is a connection of several small files.
+// share is a connection shared by several small files.
 type share struct {
-	// room is the weight of the files that may still join, and active counts those that have not finished.
+	// room is the remaining capacity, as a weight, and active is the number of unfinished files.
 	room    int64
 	active  int
 	release func()
 }
 
-// join waits for a part of a connection, of which reserve returns a new one.
+// join waits for a share of a connection, calling reserve if it needs a new connection.
 func (s *shares) join(ctx context.Context, weight int64, reserve func(context.Context) (func(), error)) (leave func(), err error) {
 	select {
 	case s.mutex <- struct{}{}:
