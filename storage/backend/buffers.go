@@ -10,11 +10,11 @@ import (
 	"godwit/storage"
 )
 
-// BufferPool lends buffers from one budget of bytes. It provides the back-pressure of a node:
-// callers wait, in the order of their calls, until the budget has capacity.
+// BufferPool hands out buffers from a shared memory budget. It provides back-pressure for a node: callers wait in FIFO
+// order until enough of the budget is free.
 //
-// Returned buffers are kept for reuse and count against the budget, so that used and idle buffers
-// together never exceed it. A pool is safe for concurrent use.
+// Returned buffers are kept for reuse and count against the budget, so that used and idle buffers together never exceed
+// it. A pool is safe for concurrent use.
 type BufferPool struct {
 	budget, largest int64
 	sem             *semaphore.Weighted
@@ -25,14 +25,15 @@ type BufferPool struct {
 	inUse, idle int64
 	// free holds the idle buffers by their capacity, guarded by mu.
 	free map[int][][]byte
-	// overhead is nil or the argument of SetOverhead, and withheld the part of sem that it has; guarded by mu.
+	// overhead is the function passed to SetOverhead, or nil. withheld is the number of bytes of sem held back for the
+	// overhead and the reserve. Both are guarded by mu.
 	overhead func() int64
 	withheld int64
-	// reserve is the argument of SetReserve, guarded by mu.
+	// reserve is the size passed to SetReserve. It is guarded by mu.
 	reserve int64
 }
 
-// NewBufferPool returns a pool that lends at most budgetBytes at a time.
+// NewBufferPool returns a pool that hands out at most budgetBytes at a time.
 func NewBufferPool(budgetBytes int64) *BufferPool {
 	return &BufferPool{
 		budget:  budgetBytes,
@@ -42,22 +43,22 @@ func NewBufferPool(budgetBytes int64) *BufferPool {
 	}
 }
 
-// Budget is the number of bytes the pool lends at most.
+// Budget returns the pool's memory budget in bytes.
 func (p *BufferPool) Budget() int64 { return p.budget }
 
-// SetLargest allows a buffer of up to size bytes, which is lent alone if it exceeds the budget. It must be called
-// before the pool is used.
+// SetLargest sets the maximum buffer size in bytes. A buffer larger than the budget is handed out only while no other
+// buffer is in use. SetLargest must be called before the pool is used.
 func (p *BufferPool) SetLargest(size int64) { p.largest = size }
 
-// SetOverhead makes memory outside the pool count against the budget. The function returns its current size in
-// bytes, and must not block. Buffers are never taken back, and a single buffer may have the whole budget.
+// SetOverhead counts memory outside the pool against the budget. The size function returns the current amount in bytes
+// and must not block. Buffers in use are never reclaimed, and a single buffer may still use the whole budget.
 func (p *BufferPool) SetOverhead(size func() int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.overhead = size
 }
 
-// SetReserve leaves size bytes of the budget unused, in the same way as an overhead, and drops idle buffers for that.
+// SetReserve keeps size bytes of the budget unused, as SetOverhead does, and drops idle buffers if necessary.
 func (p *BufferPool) SetReserve(size int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -65,12 +66,12 @@ func (p *BufferPool) SetReserve(size int64) {
 	p.dropIdle()
 }
 
-// release returns bytes to the budget, except those that the overhead and the reserve need.
+// release returns freed bytes to the budget, holding back enough to cover the overhead and the reserve.
 func (p *BufferPool) release(freed int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var needed int64
-	if p.inUse > 0 { // otherwise no Put would end a wait
+	if p.inUse > 0 { // with no buffer in use, no Put would wake a waiter
 		needed = p.reserve
 		if p.overhead != nil {
 			needed += p.overhead()
@@ -94,9 +95,9 @@ func (p *BufferPool) InUse() int64 {
 	return p.inUse
 }
 
-// Get waits until the budget has capacity and returns a buffer of length n, whose content is
-// arbitrary. It returns [storage.ErrInvalid] if n is negative or exceeds the largest size, and
-// [storage.ErrUnavailable] if ctx ends first.
+// Get waits until enough of the budget is free and returns a buffer of length n with arbitrary contents. It returns
+// [storage.ErrInvalid] if n is negative or exceeds the maximum buffer size, and [storage.ErrUnavailable] if ctx is done
+// first.
 func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 	if n < 0 || int64(n) > p.largest {
 		return nil, &storage.Error{
@@ -120,8 +121,8 @@ func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 	return make([]byte, n, size), nil
 }
 
-// Put returns a buffer from Get to the pool; the caller must not use it any more. The slice may be
-// shortened at its end, never at its start.
+// Put returns a buffer obtained from Get to the pool. The caller must not use it afterwards. The slice may have been
+// truncated, but must start at the same address.
 func (p *BufferPool) Put(buf []byte) {
 	size := cap(buf)
 	if size == 0 {
@@ -135,7 +136,7 @@ func (p *BufferPool) Put(buf []byte) {
 	p.release(min(int64(size), p.budget))
 }
 
-// minOutgrown is the size in bytes from which idle buffers are dropped when one of twice their size is allocated.
+// minOutgrown is the minimum size in bytes at which idle buffers are dropped when a buffer twice as large is allocated.
 const minOutgrown = 16 << 20
 
 // take adds size to the bytes in use and returns an idle buffer of that size. If there is none, it
@@ -148,7 +149,7 @@ func (p *BufferPool) take(size int) []byte {
 		p.idle -= int64(size)
 		return p.pop(size)
 	}
-	// The parts of a stream double in size, and their earlier buffers would stay idle until it ends.
+	// A stream's part size keeps doubling, so the smaller buffers would otherwise sit idle until the stream finishes.
 	for size >= minOutgrown*2 && len(p.free[size/2]) > 0 {
 		p.pop(size / 2)
 		p.idle -= int64(size / 2)
@@ -157,7 +158,7 @@ func (p *BufferPool) take(size int) []byte {
 	return nil
 }
 
-// dropIdle drops idle buffers until the pool is within its budget; mu is held.
+// dropIdle drops idle buffers until the pool is within its budget. p.mu must be held.
 func (p *BufferPool) dropIdle() {
 	for class := range p.free {
 		for len(p.free[class]) > 0 && p.inUse+p.idle+max(p.withheld, p.reserve) > p.budget {
@@ -167,7 +168,7 @@ func (p *BufferPool) dropIdle() {
 	}
 }
 
-// pop removes one idle buffer; mu is held.
+// pop removes and returns an idle buffer. p.mu must be held.
 func (p *BufferPool) pop(class int) []byte {
 	list := p.free[class]
 	last := len(list) - 1

@@ -6,10 +6,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// ErrDeclined is the cause of the error for a file that was described, but not opened.
+// ErrDeclined is the cause of the error returned when [Decline] prevents a file from being opened.
 var ErrDeclined = errors.New("file was not opened")
 
-// Decline is a [Request.BeforeOpen] that keeps every file unopened.
+// Decline is a [Request.BeforeOpen] callback that prevents any file from being opened.
 func Decline(Info) *errcode.Error {
 	return &errcode.Error{Code: errcode.State, Message: ErrDeclined.Error(), Err: ErrDeclined}
 }

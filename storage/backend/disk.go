@@ -9,15 +9,17 @@ import (
 	"godwit/transfer/request"
 )
 
-// Disk is the disk that work needs for a local end. The zero value is a disk that is always there.
+// Disk is the disk that must be mounted to access a job's local source or destination. The zero value is always
+// considered mounted.
 type Disk struct {
 	request.Disk
 	// Code is dest.unmounted or source.unmounted.
 	Code errcode.Code
 }
 
-// Check is the one judge of whether a disk is missing. It fails if nothing is mounted at the mount point, or a disk
-// that is provably another. After an error such as EIO the disk counts as mounted, and the work meets that error itself.
+// Check is the only place that decides whether a disk is missing. It fails if nothing is mounted at the mount point, or
+// if the mounted disk is known to be a different one. On errors such as EIO it assumes that the disk is mounted, so
+// that the job itself reports the error.
 func (d Disk) Check() *errcode.Error {
 	if d.MountPoint == "" {
 		return nil

@@ -7,8 +7,8 @@ import (
 
 type dotFilesKey struct{}
 
-// WatchDotFiles returns a context in which listings call hidden if their server is known to omit the names that
-// begin with a dot. The function is called at most once, before the listing ends, and possibly in another goroutine.
+// WatchDotFiles returns a context that makes listings call hidden if the server is known to omit dotfiles. The function
+// is called at most once, before the listing finishes, and possibly from another goroutine.
 func WatchDotFiles(ctx context.Context, hidden func()) context.Context {
 	return context.WithValue(ctx, dotFilesKey{}, sync.OnceFunc(hidden))
 }

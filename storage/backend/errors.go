@@ -13,12 +13,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// IsMissing reports whether an error means that a file does not exist.
+// IsMissing reports whether err indicates that a file does not exist.
 func IsMissing(err error) bool {
 	return errcode.IsMissing(err) || errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder) || errors.Is(err, fs.ErrNotExist)
 }
 
-// StoreError converts an error of a store.
+// StoreError converts a storage error to an *errcode.Error.
 func StoreError(err error) *errcode.Error {
 	e := &errcode.Error{Code: errcode.StoreUnavailable, Err: err, Message: "store is not responding"}
 	var se *storage.Error
@@ -51,7 +51,7 @@ func StoreError(err error) *errcode.Error {
 		}
 		if errors.Is(err, ErrLapsed) {
 			e.Reason = errcode.Lapsed
-			if !errcode.HasAdvice(e.Message) { // the advice of the code is about permissions
+			if !errcode.HasAdvice(e.Message) { // the code's default hint is about permissions
 				e.Message += "; renew the credentials"
 			}
 		}
@@ -95,8 +95,8 @@ func StoreError(err error) *errcode.Error {
 	return e
 }
 
-// keepsCode reports whether the cause of an error of some kind says more than the store could. Such a cause comes from
-// a remote, an account, the egress rules, a disk or TLS.
+// keepsCode reports whether cause's error code is more specific than the storage error kind and should be preserved.
+// Such causes come from remotes, accounts, egress rules, disks or TLS.
 func keepsCode(kind storage.Kind, cause *errcode.Error) bool {
 	switch cause.Code {
 	case errcode.DestUnmounted, errcode.SourceUnmounted, errcode.TLSVerify, errcode.TLSHandshake:
@@ -105,20 +105,20 @@ func keepsCode(kind storage.Kind, cause *errcode.Error) bool {
 	return kind == storage.ErrDenied || kind == storage.ErrInvalid
 }
 
-// Convert gives an error of a store its code, as [StoreError] does. The methods of a [PartWriter]
-// defer it for their result.
+// Convert applies [StoreError] to *err in place, unless it is nil or already converted. [PartWriter] methods defer it
+// on their error result.
 func Convert(err *error) {
 	if _, converted := (*err).(*errcode.Error); *err != nil && !converted { //nolint:errorlint // a cause may have a code of its own
 		*err = StoreError(*err)
 	}
 }
 
-// IsPathTaken reports whether an error comes from [ErrPathTaken]. Unlike the cause, the reason is stored
-// with a failed transfer.
+// IsPathTaken reports whether e was caused by [ErrPathTaken]. It checks the reason, which, unlike the cause, is
+// persisted with a failed transfer.
 func IsPathTaken(e *errcode.Error) bool { return e.Reason == errcode.PathTaken }
 
-// storeMessage describes an error of a store without the internal name of the operation, and a system
-// error without the system call and its temporary file.
+// storeMessage formats a storage error for users. It omits the internal operation name and, for system errors, the
+// system call and the temporary file's name.
 func storeMessage(e *storage.Error) string {
 	if errno, ok := errors.AsType[syscall.Errno](e.Err); ok && path.IsAbs(e.Name) {
 		return e.Name + ": " + errno.Error()
@@ -132,7 +132,7 @@ func storeMessage(e *storage.Error) string {
 	return e.Name + ": " + e.Kind.Error() + ": " + e.Err.Error()
 }
 
-// MissingSource returns the error for a source that its store did not find.
+// MissingSource returns the error for a source that was not found in its store.
 func MissingSource(err error) *errcode.Error {
 	if errors.Is(err, ErrNoBucket) {
 		return errcode.Errorf(errcode.SourceMissing, "bucket does not exist")
@@ -140,7 +140,7 @@ func MissingSource(err error) *errcode.Error {
 	return errcode.Errorf(errcode.SourceMissing, "source does not exist")
 }
 
-// ErrNoKeys is the cause of the error for listing a prefix that no key of an existing bucket has.
+// ErrNoKeys is the cause of the error returned when a bucket exists but no key matches the listed prefix.
 var ErrNoKeys = errors.New("listing is empty")
 
 // ErrFolder is the cause of the errors that [IsFolder] returns.
@@ -155,13 +155,14 @@ func IsFolder() *errcode.Error {
 	}
 }
 
-// IsTemporary reports whether a transfer would retry an error, which may be nil.
+// IsTemporary reports whether a transfer would retry after err. It returns false for nil.
 func IsTemporary(err error) bool { return err != nil && AsError(err).Code.Retryable() }
 
-// IsTransient is like [IsTemporary], but excludes the errors after which a transfer starts over.
+// IsTransient is like [IsTemporary], but excludes errors that restart a transfer from the beginning.
 func IsTransient(err error) bool { return err != nil && AsError(err).Code.Class() == errcode.Transient }
 
-// IsBusy reports whether a server has responded that it cannot serve a request now. The error may be nil.
+// IsBusy reports whether err is a response from a server that is temporarily unable to serve requests. It returns false
+// for nil.
 func IsBusy(err error) bool {
 	if !IsTemporary(err) {
 		return false
@@ -170,7 +171,7 @@ func IsBusy(err error) bool {
 	return e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable || e.RetryAfter > 0 || errors.Is(err, ErrBusy)
 }
 
-// AsError returns err as an error with a code.
+// AsError returns the *errcode.Error in err's chain, or converts err with [StoreError].
 func AsError(err error) *errcode.Error {
 	if te, ok := errors.AsType[*errcode.Error](err); ok {
 		return te
@@ -178,9 +179,9 @@ func AsError(err error) *errcode.Error {
 	return StoreError(err)
 }
 
-// UnknownHostError is the cause of ssh.host_key for a server of which no key is known.
+// UnknownHostError is the cause of an ssh.host_key error for a server with no known host key.
 type UnknownHostError struct {
-	// Fingerprint is that of the key that the server has shown, in the form SHA256:….
+	// Fingerprint identifies the key that the server presented, in the form SHA256:….
 	Fingerprint string
 }
 

@@ -16,13 +16,13 @@ import (
 	"godwit/transfer/request"
 )
 
-// gateAccess is how the requests for one location pass the gates. With the zero value they pass none.
+// gateAccess holds the host limiter settings for a location's requests. With the zero value, requests are not limited.
 type gateAccess struct {
 	gates      *hostgate.Gates
 	user       hostgate.Login
 	side       hostgate.Side
 	maxBanWait time.Duration
-	// limits are those of the work itself.
+	// limits are the job's own host limits.
 	limits hostlimit.Limits
 }
 
@@ -40,8 +40,8 @@ func (r *Resolver) gateAccess(at Location) gateAccess {
 	}
 }
 
-// tokenKey tells the credentials in headers apart, so that the pause for one token does not hold the others. Other
-// nodes get the key, which is therefore too short to identify a secret.
+// tokenKey returns a short hash of the credentials in headers, so that pausing requests for one token does not block
+// other tokens. The key is shared with other nodes, so it is deliberately too short to identify a secret.
 func tokenKey(headers []place.Header) string {
 	var values []byte
 	for _, h := range headers {
@@ -56,7 +56,7 @@ func tokenKey(headers []place.Header) string {
 	return hex.EncodeToString(sum[:2])
 }
 
-// maxBanWaitOf returns how long the requests for an end wait for the end of a ban.
+// maxBanWaitOf returns how long requests to a source or destination wait for a server's temporary ban to be lifted.
 func maxBanWaitOf(spec *request.Spec, end place.End) time.Duration {
 	if len(spec.Mirrors) > 0 && end.URL() != spec.Destination.URL() {
 		return time.Second // another source may work
@@ -64,7 +64,7 @@ func maxBanWaitOf(spec *request.Spec, end place.End) time.Duration {
 	return hostlimit.MaxBanWait(spec.Retries)
 }
 
-// sideOf tells the ends of a copy within one host apart.
+// sideOf distinguishes the source from the destination when both are on the same host.
 func sideOf(spec *request.Spec, end place.End) hostgate.Side {
 	switch {
 	case end.Host() == "", hostlimit.KeyOf(spec.Source.Place) != hostlimit.KeyOf(spec.Destination.Place):
@@ -75,14 +75,14 @@ func sideOf(spec *request.Spec, end place.End) hostgate.Side {
 	return hostgate.Source
 }
 
-// gated returns the context in which the requests of a call pass the gates of their hosts. The remote may be nil.
+// gated returns a context that subjects a call's requests to the per-host limiters. r may be nil.
 func (g Guard) gated(ctx context.Context, use Access, url string, r *remote.Remote) context.Context {
 	if g.gates == nil {
 		return ctx
 	}
 	host := hostlimit.KeyOf(place.Of(url))
 	c := hostgate.Call{Host: host, Login: g.user, Side: g.side, Writes: use != Read, MaxBanWait: g.maxBanWait}
-	if c.Writes && !host.IsBucket() { // the transport of a bucket checks each request behind the gate
+	if c.Writes && !host.IsBucket() { // bucket transports already recheck each request after the limiter
 		c.Recheck = mayChange
 	}
 	ctx = g.gates.Context(ctx, c)

@@ -14,9 +14,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// The calls of a backend whose login is in the headers and network settings of each call.
+// This file guards calls to backends that take their credentials from each call's headers and network settings.
 
-// login returns headers and network settings with the login of a remote, which may be nil.
+// login adds r's credentials to the given headers and network settings. r may be nil.
 func (g Guard) login(r *remote.Remote, headers []place.Header, n place.Network) ([]place.Header, place.Network) {
 	if r == nil {
 		return headers, n
@@ -29,18 +29,18 @@ func (g Guard) login(r *remote.Remote, headers []place.Header, n place.Network) 
 	return r.Apply(headers, n)
 }
 
-// dropsRouting reports whether only the network settings of a remote apply, and not those of the caller.
+// dropsRouting reports whether the caller's routing settings are ignored in favor of the remote's.
 func (g Guard) dropsRouting(r *remote.Remote) bool { return r != nil && r.HasLogin() && !g.personal }
 
-// adviseOfHostKey returns another error for an unknown host key if only the remote can accept that key, or else nil.
-// The original advises --host-key, which would be dropped.
+// adviseOfHostKey replaces an unknown host key error if the key can be accepted only in the remote's configuration.
+// Otherwise it returns nil. The original error suggests --host-key, which would be ignored.
 func (g Guard) adviseOfHostKey(r *remote.Remote, err error) *errcode.Error {
 	unknown, ok := errors.AsType[*UnknownHostError](err)
 	if !ok || !g.dropsRouting(r) {
 		return nil
 	}
 	command := "godwit remote set " + r.Name + " --host-key " + unknown.Fingerprint
-	if r.Secret != (remote.Secret{}) { // a new host key needs the secret again
+	if r.Secret != (remote.Secret{}) { // changing the host key requires re-entering the secret
 		command += " --secret-file FILE"
 	}
 	e := *AsError(err)
@@ -48,7 +48,7 @@ func (g Guard) adviseOfHostKey(r *remote.Remote, err error) *errcode.Error {
 	return &e
 }
 
-// renewed reports whether the server refused a login that has since been replaced in the remote.
+// renewed reports whether the server rejected credentials that have since been updated in the remote.
 func (g Guard) renewed(ctx context.Context, used *remote.Remote, err error) bool {
 	e, ok := errors.AsType[*errcode.Error](err)
 	if used == nil || !ok {
@@ -61,7 +61,7 @@ func (g Guard) renewed(ctx context.Context, used *remote.Remote, err error) bool
 	return err == nil && (now.User != used.User || now.Secret != used.Secret)
 }
 
-// call makes an idempotent call, and repeats it once if the login was renewed in the meantime.
+// call runs an idempotent operation. It retries once if the credentials were rejected and have since been updated.
 func call[T any](ctx context.Context, g Guard, use Access, at Location, do func(context.Context, Location) (T, error)) (T, error) {
 	for repeated := false; ; repeated = true {
 		permitted, r, e := g.permit(ctx, use, at.URL())
@@ -113,7 +113,7 @@ func (g Guard) Open(ctx context.Context, req Request, open OpenFunc) (*Response,
 	})
 }
 
-// List guards [Lister.List]. With a renewed login, the listing continues after its last entry.
+// List guards [Lister.List]. If it retries with updated credentials, the listing resumes after the last entry.
 func (g Guard) List(ctx context.Context, dir Location, opts ListOptions, list func(context.Context, Location, ListOptions) iter.Seq2[Info, error]) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
 		opts := opts
@@ -143,7 +143,7 @@ func (g Guard) Remove(ctx context.Context, at Location, remove func(context.Cont
 	return err
 }
 
-// Rename guards [Renamer.Rename]. Both locations get the login of from.
+// Rename guards [Renamer.Rename]. The credentials of from are used for both locations.
 func (g Guard) Rename(ctx context.Context, from, to Location, rename func(ctx context.Context, from, to Location) error) error {
 	if _, err := g.Permit(ctx, Stage, to.URL()); err != nil {
 		return err
@@ -176,12 +176,11 @@ func (g Guard) SetModTime(ctx context.Context, at Location, change TimeChange, s
 
 // SetMode guards [ModeSetter.SetMode].
 func (g Guard) SetMode(ctx context.Context, at Location, set func(context.Context, Location) error) error {
-	return g.CreateFolders(ctx, at, set) // the same right is needed
+	return g.CreateFolders(ctx, at, set) // requires the same access
 }
 
-// step makes one call of an upload, with a copy of the upload. The call is not repeated here, because
-// the session may have advanced. If a refused login was renewed in the meantime, the failure is
-// temporary.
+// step runs one upload operation on a copy of u. It does not retry, because the session may have advanced. If the
+// credentials were rejected and have since been updated, it returns a temporary failure.
 func step[T any](ctx context.Context, g Guard, use Access, u *upload.Upload, do func(context.Context, *upload.Upload) (T, *upload.Failure)) (T, *upload.Failure) {
 	permitted, r, e := g.permit(ctx, use, u.URL)
 	if e != nil {
@@ -219,8 +218,8 @@ func (g Guard) FindSession(ctx context.Context, u *upload.Upload, find func(cont
 	return step(ctx, g, Stage, u, find)
 }
 
-// Send guards [StreamWriter.Send]. Servers do not refuse a stale owner, so the lease is checked again
-// whenever the content is opened for a request.
+// Send guards [StreamWriter.Send]. Servers provide no fencing against a stale owner, so the lease is rechecked whenever
+// the content is opened for a request.
 func (g Guard) Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress, send func(context.Context, *upload.Upload, int64, upload.Progress) (*upload.Answer, *upload.Failure)) (*upload.Answer, *upload.Failure) {
 	return step(ctx, g, Change, u, func(permitted context.Context, own *upload.Upload) (*upload.Answer, *upload.Failure) {
 		if g.lease != nil {

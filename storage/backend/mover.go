@@ -2,31 +2,32 @@ package backend
 
 import "context"
 
-// Mover is a Backend whose renames can take the place of a copy. Its Rename also accepts two folders, whose
-// URLs end in a slash.
+// Mover is a Backend that can move files by renaming instead of copying them. Its Rename also accepts two folder URLs,
+// which end in a slash.
 type Mover interface {
 	Renamer
-	// Replace is like Rename, but replaces the file at to, which is reached through other. The caller must know
-	// that both are files, and not one file under two names.
+	// Replace is like Rename, but overwrites the destination file, which is accessed through other. The caller must
+	// ensure that both paths are files, and not two names for the same file.
 	Replace(ctx context.Context, from Location, other Backend, to Location) error
 }
 
 // FolderCloner is a Backend whose folders have owners and modes.
 type FolderCloner interface {
-	// CloneFolder creates an empty folder with the attributes of a model in the same place, as far as this user
-	// may set them, unless its name exists. The user gets full access. Missing folders above it get the defaults.
+	// CloneFolder creates an empty folder at the given location, unless the name already exists. It copies as many
+	// attributes from the model folder in the same store as the user is permitted to set, and gives the user full
+	// access. Missing parents get default attributes.
 	CloneFolder(ctx context.Context, model, at Location) error
 }
 
-// LinkDescriber is a Backend that tells a symbolic link from its target without a listing.
+// LinkDescriber is a Backend that can distinguish a symlink from its target without listing the folder.
 type LinkDescriber interface {
-	// Lstat describes an entry of any type, and does not follow a link.
+	// Lstat returns information about an entry of any type, without following symlinks.
 	Lstat(ctx context.Context, at Location) (Info, error)
 }
 
-// LinkResolver is a Backend whose server can resolve the symbolic links in the path of a folder.
+// LinkResolver is a Backend whose server can resolve symlinks in a folder's path.
 type LinkResolver interface {
-	// RealPath returns the absolute path that the server reports for a folder. It returns "" if the folder is
-	// missing, or if the server does not tell.
+	// RealPath returns the absolute path that the server reports for a folder. It returns "" if the folder is missing
+	// or the server does not report its path.
 	RealPath(ctx context.Context, at Location) (string, error)
 }

@@ -11,11 +11,11 @@ import (
 	"godwit/transfer/parts"
 )
 
-// abortTimeout bounds the removal of an upload that has failed.
+// abortTimeout is the timeout for aborting a failed upload.
 const abortTimeout = 30 * time.Second
 
-// Multipart publishes a file from parts that are stored one after the other. Unlike a transfer it has no record and
-// never resumes, so it aborts its upload after any failure, including a cancellation.
+// Multipart uploads a file in sequential parts and publishes it. Unlike a transfer, it has no persistent state and
+// never resumes, so it aborts the upload on any failure, including cancellation.
 type Multipart struct {
 	Store PartWriter
 	At    Location
@@ -23,16 +23,17 @@ type Multipart struct {
 	Options CompleteOptions
 	// Retry is the same as in BeginOptions.
 	Retry bool
-	// PartSize, if not 0, replaces the preferred size of the store, in bytes.
+	// PartSize, if nonzero, overrides the store's preferred part size in bytes.
 	PartSize int64
 	// Abort, if not nil, is called instead of Store.Abort.
 	Abort func(context.Context, Upload)
 }
 
-// StorePartFunc stores the part with a planned number, offset and size. A shorter result ends the file.
+// StorePartFunc stores a part with the planned number, offset and size. Returning a shorter part signals the end of the
+// file.
 type StorePartFunc func(up Upload, planned Part) (Part, error)
 
-// PublishFrom publishes the content of r. Errors of r are returned as they are.
+// PublishFrom uploads and publishes the content of r. Errors from r are returned unchanged.
 func (m Multipart) PublishFrom(ctx context.Context, r io.Reader) (Info, error) {
 	return m.Publish(ctx, func(up Upload, planned Part) (Part, error) {
 		sink, err := m.Store.OpenPart(ctx, up, planned.Number, planned.Offset, planned.Size)
@@ -103,7 +104,7 @@ func (m Multipart) storeParts(up Upload, plan parts.Plan, store StorePartFunc) (
 	}
 }
 
-// complete publishes the parts. The store refuses them unless they add up to a size that was known beforehand.
+// complete publishes the parts. If the size was known in advance, the store rejects parts that do not add up to it.
 func (m Multipart) complete(ctx context.Context, up Upload, stored []Part) (Info, error) {
 	var size int64
 	var crc uint64
@@ -128,5 +129,5 @@ func (m Multipart) abort(ctx context.Context, up Upload) {
 		m.Abort(ctx, up)
 		return
 	}
-	_ = m.Store.Abort(ctx, up) // the first error is the cause
+	_ = m.Store.Abort(ctx, up) // the caller reports the original error
 }

@@ -212,7 +212,7 @@ type ConditionChecker interface {
 	CheckConditions(ctx context.Context, at Location) error
 }
 
-// Discarder is a [PartWriter] that can free the space of bytes that are not needed any more.
+// Discarder is a [PartWriter] that can free the space used by data that is no longer needed.
 type Discarder interface {
 	// DiscardStart frees the first size bytes of an upload, which then read as zeros. size is a multiple of 1 MiB.
 	DiscardStart(ctx context.Context, up Upload, size int64) error
@@ -222,12 +222,12 @@ type Discarder interface {
 
 // LeftoverFinder is a [PartWriter] that can find the partial files of other uploads.
 type LeftoverFinder interface {
-	// Leftovers returns the partial files for a location that were last written before a time, and that no process is
-	// known to have open for writing. It examines about maxNames entries of the folder, and omits what it cannot read.
+	// Leftovers returns the partial files for at that were last written before the given time and that no process is
+	// known to have open for writing. It examines about maxNames folder entries, and skips any it cannot read.
 	Leftovers(ctx context.Context, at Location, before time.Time, maxNames int64) []Pending
 }
 
-// Skip moves to an offset of a stream, by seeking if possible.
+// Skip advances r to offset n, by seeking if possible and otherwise by discarding n bytes.
 func Skip(r io.Reader, n int64) error {
 	if s, ok := r.(io.Seeker); ok {
 		_, err := s.Seek(n, io.SeekStart)

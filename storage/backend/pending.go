@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// Pending is an upload that was begun, and neither published nor aborted.
+// Pending is an upload that was started, but neither published nor aborted.
 type Pending struct {
-	// Upload is the argument for Abort. If the store has truncated the object's name, Upload.Name
-	// is only a prefix of that name.
+	// Upload is the handle to pass to Abort. If the store truncated the object's name, Upload.Name is only a prefix of
+	// it.
 	Upload Upload
-	// Names lists the objects that the upload may become; see [PendingLister].
+	// Names lists the possible names of the destination object; see [PendingLister].
 	Names []string
 	// Changed is the time of the last change, by the store's clock.
 	Changed time.Time
@@ -18,26 +18,27 @@ type Pending struct {
 	Size int64
 }
 
-// Published is an object that is stored directly in a folder.
+// Published describes a published object in a folder.
 type Published struct {
 	Name    string
 	Changed time.Time
 	Size    int64
 }
 
-// PendingLister lists unfinished uploads and published objects. The argument place of its methods
-// names a folder: "bucket/", "bucket/prefix/" or an absolute path. ListPending is recursive,
-// ListPublished is not. It serves the check of the state store, which opens its backends itself, so
-// its own methods ask no guard and return a *storage.Error.
+// PendingLister lists unfinished uploads and published objects. The place argument of its methods is a folder:
+// "bucket/", "bucket/prefix/" or an absolute path. ListPending is recursive; ListPublished is not.
+//
+// It is used by the state store check, which opens its own backends, so these methods do not consult a guard and return
+// errors of type *storage.Error.
 type PendingLister interface {
 	PartWriter
-	// Clock is the store's time.
+	// Clock returns the store's current time.
 	Clock(ctx context.Context, place string) (time.Time, error)
-	// ListPending calls visit for the uploads whose objects are below a place.
+	// ListPending calls visit for each unfinished upload under place.
 	ListPending(ctx context.Context, place string, visit func(Pending) error) error
 	// LastModified returns when an upload or one of its parts was last changed. It returns
 	// ErrNoUpload if the upload is gone.
 	LastModified(ctx context.Context, up Upload) (time.Time, error)
-	// ListPublished calls visit for the objects that are directly in a place.
+	// ListPublished calls visit for each object directly in place.
 	ListPublished(ctx context.Context, place string, visit func(Published) error) error
 }

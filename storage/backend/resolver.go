@@ -11,32 +11,33 @@ import (
 	"godwit/transfer/request"
 )
 
-// A Driver returns the backend for a location, with the settings and credentials of the location, and
-// bound to a guard. A Driver does not block. Its errors are of type *errcode.Error.
+// A Driver returns the backend for a location, configured with the location's settings and credentials and bound to
+// guard. It must not block. Its errors are of type *errcode.Error.
 type Driver func(at Location, guard Guard) (Backend, error)
 
 // Resolver finds the backend for a location. A service has one Resolver. A node that is shared by
 // several commands has one Resolver for each command, with that command's settings. The zero value
 // has no backends. After the last call to Register, a Resolver is safe for concurrent use.
 type Resolver struct {
-	// Rules returns an error for a URL that users may not name. If Rules is nil, all are allowed.
+	// Rules returns an error for a URL that users are not allowed to access. If Rules is nil, all URLs are allowed.
 	Rules func(url string) *errcode.Error
-	// Reaches, if not nil, returns an error if this process would not find at a place what the requester does.
+	// Reaches, if not nil, returns an error if a location would refer to something different in this process than it
+	// does for the requester.
 	Reaches func(place.Place) error
 	// Hidden returns a function that reports whether a path below a folder belongs to the node
 	// itself, such as the node's state. Hidden may be nil, and may return nil.
 	Hidden func(folderURL string) func(path string) bool
-	// NeedsLink reports whether a local path is a symbolic link through which the node reaches its own
-	// files. Such a link can be read, but must stay. NeedsLink may be nil.
+	// NeedsLink reports whether a local path is a symlink through which the node accesses its own files. Such a symlink
+	// can be read, but must not be removed. NeedsLink may be nil.
 	NeedsLink func(path string) bool
 	// Remotes may be nil if there are none.
 	Remotes Remotes
-	// Personal means that the remotes belong to the user who makes the request, so the request's
-	// network settings may be used together with the remotes' secrets.
+	// Personal indicates that the remotes belong to the requesting user, so the request's network settings may be used
+	// together with the remotes' secrets.
 	Personal bool
-	// Endpoints has the server that the current settings name for each scheme with a provider.
+	// Endpoints maps each scheme that has a provider to its currently configured endpoint.
 	Endpoints map[string]string
-	// Gates, if not nil, has the gates that all requests pass, as those of Namespace.
+	// Gates, if not nil, holds the host limiters for all requests. The requests are attributed to Namespace.
 	Gates     *hostgate.Gates
 	Namespace string
 
@@ -55,9 +56,9 @@ func (r *Resolver) Register(d Driver, schemes ...string) {
 	}
 }
 
-// Client reaches many servers and keeps idle connections to them.
+// Client is a protocol client that connects to many servers and pools its connections.
 type Client interface {
-	// Bind is the [Driver] of the client. Its results share the connections.
+	// Bind is the client's [Driver]. The backends it returns share the client's connections.
 	Bind(at Location, guard Guard) (Backend, error)
 	// Close closes the idle connections.
 	Close()
@@ -104,7 +105,7 @@ func (r *Resolver) Resolve(at Location) (Backend, error) {
 	return driver(at, guard)
 }
 
-// SiteLines returns the part of the site of new work that names the servers of providers.
+// SiteLines returns the provider endpoints to record in a new job's Site field.
 func (r *Resolver) SiteLines(spec *request.Spec) string {
 	var lines []string
 	for _, p := range spec.DefaultPlaces() {

@@ -19,10 +19,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// What every PartWriter needs to implement Stat and Open.
+// This file contains helpers that PartWriters use to implement Stat and Open.
 
-// StoredResponse returns the response to a request for a stored file. The stream begins at the offset
-// of the request, and is closed if the file does not have the requested version.
+// StoredResponse returns the response to a request for a stored file. The stream must start at the request's offset. It
+// is closed if the file is not the requested version.
 func StoredResponse(req Request, info Info, stream io.ReadCloser) (*Response, error) {
 	r := responseFor(req, info)
 	otherSize := req.Offset > 0 && req.Size > 0 && req.Size != info.Size
@@ -34,15 +34,15 @@ func StoredResponse(req Request, info Info, stream io.ReadCloser) (*Response, er
 	return r, nil
 }
 
-// ReadError converts the error of describing a stored file, or of opening it.
+// ReadError converts an error from statting or opening a stored file.
 func ReadError(err error) *errcode.Error {
 	var e *errcode.Error
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
 		e = MissingSource(err)
-	case errors.Is(err, ErrBeyondEnd): // the file has become shorter
+	case errors.Is(err, ErrBeyondEnd): // the file shrank
 		e = errChanged()
-	case errors.Is(err, ErrKeyUnusable): // in a write, it is the key of all new objects
+	case errors.Is(err, ErrKeyUnusable): // object-specific only on reads; on writes, all new objects use the key
 		e = StoreError(err)
 		e.Code = errcode.StoreKey
 	default:
@@ -52,7 +52,7 @@ func ReadError(err error) *errcode.Error {
 	return e
 }
 
-// BeyondEnd returns the error for opening a file at an offset after its end.
+// BeyondEnd returns the error for opening a file at an offset past its end.
 func BeyondEnd(name string) error {
 	return &storage.Error{Op: "open", Name: name, Kind: storage.ErrInvalid, Err: ErrBeyondEnd}
 }
@@ -120,7 +120,7 @@ func MediaType(name string) string {
 	return cmp.Or(mediaTypes[strings.ToLower(extension)], mime.TypeByExtension(extension))
 }
 
-// mediaTypes has the types that are missing or unsuitable in the tables of Go and of many systems.
+// mediaTypes overrides types that are missing or wrong in Go's table and in many system tables.
 var mediaTypes = map[string]string{
 	".ts":          "video/mp2t",
 	".webm":        "video/webm",
@@ -130,7 +130,7 @@ var mediaTypes = map[string]string{
 // storedBody reads a range of an object, and fails if the object changes meanwhile.
 type storedBody struct {
 	io.ReadCloser
-	// size and modTime are those of the file when it was opened.
+	// size and modTime are the file's attributes at the time it was opened.
 	size    int64
 	modTime time.Time
 	left    int64
@@ -155,8 +155,8 @@ func (b *storedBody) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// brokenRead returns the error for a read that has failed within the content. The result wraps no
-// *storage.Error, which the writer of the content would take for an outage of the destination.
+// brokenRead returns the error for a read that failed partway through the content. The result does not wrap a
+// *storage.Error, because the code writing the content would mistake that for a destination outage.
 func brokenRead(err error) *errcode.Error {
 	e := *StoreError(err)
 	if cause, ok := errors.AsType[*storage.Error](err); ok {

@@ -56,7 +56,7 @@ func Identify(rawURL string) string {
 	return IdentifyURL(u)
 }
 
-// IdentifyURL is [Identify] for the parsed URL of an HTTP server.
+// IdentifyURL is like [Identify], but takes a parsed HTTP URL.
 func IdentifyURL(u *url.URL) string {
 	query := u.Query()
 	maps.DeleteFunc(query, func(name string, _ []string) bool { return !slices.Contains(selectors, strings.ToLower(name)) })

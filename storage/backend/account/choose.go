@@ -8,26 +8,26 @@ import (
 	"godwit/transfer/place"
 )
 
-// wish is what a location and its remote say about their account.
+// wish holds the account settings requested by a location and its remote.
 type wish struct {
 	Settings
 	authorities string
-	// site is the server that the environment had when the work was created, or "".
+	// site is the endpoint that was set in the environment when the job was created, or "".
 	site string
 }
 
-// choice is the account with which a wish is served.
+// choice is the account selected for a wish.
 type choice struct {
 	Settings
-	// restricted means that a caller of a service has named a server, so that the egress rules apply.
+	// restricted is true if the egress rules apply, because a client of the service specified the server.
 	restricted bool
 }
 
-// errNoCommand is the only temporary error of choose.
+// errNoCommand is the only temporary error that choose returns.
 var errNoCommand = errors.New("transfer settings are not available from any running command; run the original command again")
 
-// choose decides which server and credentials serve a wish. The secret of the environment goes only to the
-// environment's own endpoint, and so does the token of a service.
+// choose selects the server and credentials for w. The environment's secret and the service's token are only ever sent
+// to the environment's own endpoint.
 func (c *Config) choose(w wish) (choice, error) {
 	env := cmp.Or(c.Environment, &Environment{})
 	named := w.Endpoint != ""
@@ -47,7 +47,7 @@ func (c *Config) choose(w wish) (choice, error) {
 		w.Endpoint = env.Settings.Endpoint
 	}
 
-	// A secret can name the server that issues tokens.
+	// A secret can specify its own token server, so it is restricted too.
 	chosen := choice{Settings: w.Settings, restricted: !c.Personal && (named || w.Secret != "")}
 	ownServer := w.Endpoint == env.Settings.Endpoint && (c.Personal || w.authorities == "")
 	switch {

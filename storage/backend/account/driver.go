@@ -13,38 +13,37 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Config has the settings of the service, the namespace or the command that a driver works for.
+// Config holds a driver's settings, which come from a service, a namespace or a command.
 type Config struct {
 	Provider Provider
-	// Pool has the memory for parts.
+	// Pool provides the buffers for parts.
 	Pool *backend.BufferPool
-	// Environment is nil if the command is not running. Work that needs it then waits.
+	// Environment is nil if the command is not running, in which case jobs that need it wait.
 	Environment *Environment
-	// FindToken calls Provider.FindToken in the process of the environment.
+	// FindToken calls Provider.FindToken in the process that supplied Environment.
 	FindToken func(context.Context) (Token, error)
-	// Personal means that the environment belongs to the user who names the endpoints.
+	// Personal is true if the environment belongs to the same user who specifies the endpoints.
 	Personal bool
-	// NoIdentity means that the credentials of the environment are never used.
+	// NoIdentity prevents the environment's credentials from being used.
 	NoIdentity bool
-	// Network has the trusted CAs, and the egress rules and the proxy for servers that callers of a
-	// service name.
+	// Network holds the trusted CAs. Its egress rules and proxy apply to servers specified by clients of the service.
 	Network network.Config
 	// Transport, if not nil, replaces the network in tests.
 	Transport *http.Transport
 }
 
-// Login is all that a client needs. Exactly one of Anonymous, Secret and Tokens is set.
+// Login holds everything needed to create a client. Exactly one of Anonymous, Secret and Tokens is set.
 type Login struct {
 	Settings
-	// Tokens has the tokens of the default credential chain.
+	// Tokens supplies tokens from the default credential chain.
 	Tokens *Tokens
-	// Transport is for all requests, including those that exchange the secret for a token. A connection
-	// that the egress rules refuse fails with an *errcode.Error.
+	// Transport is used for all requests, including those that exchange the secret for a token. Connections denied by
+	// the egress rules fail with an *errcode.Error.
 	Transport *http.Transport
 }
 
-// Driver returns the driver of a store. It calls open, which must not block, to create the client of an
-// account, and bind to create the backend of a location.
+// Driver returns a driver for an object store. The driver calls open, which must not block, to create a client for each
+// account, and bind to create a backend for each location.
 func Driver[C any](cfg Config, open func(Login) (C, error), bind func(Binding[C]) backend.Backend) backend.Driver {
 	shared := &clients[C]{cfg: cfg, open: open, tokens: NewTokens(cfg.FindToken), known: map[wish]C{}}
 	return func(at backend.Location, guard backend.Guard) (backend.Backend, error) {
@@ -52,7 +51,7 @@ func Driver[C any](cfg Config, open func(Login) (C, error), bind func(Binding[C]
 	}
 }
 
-// Binding ties a backend to the guard and the account of its location.
+// Binding ties a backend to its location's guard and account.
 type Binding[C any] struct {
 	clients  *clients[C]
 	guard    backend.Guard
@@ -60,7 +59,7 @@ type Binding[C any] struct {
 	site     string
 }
 
-// Permit is like [backend.Guard.Permit], and also returns the client for the current state of the account.
+// Permit is like [backend.Guard.Permit], but also returns a client with the account's current settings.
 func (b Binding[C]) Permit(ctx context.Context, use backend.Access, url string) (context.Context, C, error) {
 	ctx, r, err := b.guard.PermitWithRemote(ctx, use, url)
 	if err != nil {
@@ -81,10 +80,10 @@ func (b Binding[C]) Permit(ctx context.Context, use backend.Access, url string) 
 	return ctx, client, backend.StoreError(cause)
 }
 
-// maxClients limits how many clients a driver keeps in order to reuse their connections and tokens.
+// maxClients limits how many clients a driver caches to reuse their connections and tokens.
 const maxClients = 256
 
-// clients has the clients of one driver.
+// clients is a driver's client cache.
 type clients[C any] struct {
 	cfg    Config
 	open   func(Login) (C, error)

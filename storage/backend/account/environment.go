@@ -13,10 +13,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// Environment is what the environment of a process says about a store. A command sends it to the node that
-// it attaches to.
+// Environment holds the store settings found in a process's environment variables. A command sends it to the node it
+// attaches to.
 type Environment struct {
-	// Settings are complete, unless Problem says why there are none.
+	// Settings is complete, unless Problem holds an error message.
 	Settings Settings
 	Problem  string
 	// Identity is a hash of the variables that select the credentials.
@@ -35,7 +35,7 @@ func (p Provider) Environment() *Environment {
 		env.Problem = err.Error()
 		return env
 	}
-	// The endpoint is compared with those of remotes, so it needs their canonical form.
+	// Normalize the endpoint so that it can be compared with the endpoints of remotes.
 	endpoint, e := place.NormalizeEndpoint(s.Endpoint, "")
 	if e != nil {
 		env.Problem = "invalid endpoint in the environment: " + e.Message
@@ -47,7 +47,7 @@ func (p Provider) Environment() *Environment {
 }
 
 func (p Provider) identity() string {
-	prefixes := append([]string{"HOME="}, p.Variables...) // the tools of a cloud keep their logins there
+	prefixes := append([]string{"HOME="}, p.Variables...) // cloud CLIs store their logins under HOME
 	variables := slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		return !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(variable, prefix) })
 	})
@@ -55,6 +55,6 @@ func (p Provider) identity() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", variables)))
 }
 
-// Site returns the server that is recorded with new work. Work that is created without one must not run
-// later, because its record would not say where.
+// Site returns the endpoint to record with a new job. If there is none, it returns a placeholder that keeps the job
+// from running later against a server that was never recorded.
 func (e *Environment) Site() string { return cmp.Or(e.Settings.Endpoint, "no account") }

@@ -15,34 +15,34 @@ import (
 
 // Provider describes a kind of object store.
 type Provider struct {
-	// Scheme is the name of the store's row in the table of schemes.
+	// Scheme is the store's name in the scheme table.
 	Scheme string
-	// FromEnvironment reads the environment variables of this process. It runs at every start, so it uses
-	// neither files nor the network. Its error is reported when the settings are needed.
+	// FromEnvironment reads this process's environment variables. It runs on every startup, so it must not access files
+	// or the network. Its error is reported only when the settings are needed.
 	FromEnvironment func() (Settings, error)
-	// Variables has the prefixes of the environment variables that select an identity.
+	// Variables lists the prefixes of the environment variables that select an identity.
 	Variables []string
 	// SecretFiles returns the files and folders from which FindToken may read credentials, given the home
 	// folder. It may be nil.
 	SecretFiles func(home string) []string
-	// Complete checks settings, and derives an empty Endpoint or User from the other fields. Its result
-	// always has an endpoint. Its errors never quote the secret.
+	// Complete validates settings and fills in an empty Endpoint or User from the other fields. The result always has
+	// an endpoint. Errors never include the secret.
 	Complete func(Settings) (Settings, error)
 	// FindToken runs the default credential chain of this process. An error is permanent unless it is a
 	// temporary [*TokenError].
 	FindToken func(ctx context.Context) (Token, error)
-	// Driver calls [Driver] with the constructors of the backend.
+	// Driver calls [Driver] with the backend's constructors.
 	Driver func(Config) backend.Driver
 }
 
-// Settings select a server and the credentials for it. They print without the secret.
+// Settings specifies a server and its credentials. The secret is omitted when Settings is printed.
 type Settings struct {
-	// Endpoint is the URL of the server, without a final slash. It identifies the store: two buckets with
-	// the same name are the same only if their endpoints are.
+	// Endpoint is the server's URL, without a trailing slash. It identifies the store: two buckets with the same name
+	// are the same bucket only if their endpoints match.
 	Endpoint string
 	// User is the name of the account or the project.
 	User string
-	// Secret is in any form that the provider knows, such as a key or the content of a key file.
+	// Secret is a credential in any form the provider supports, such as a key or the contents of a key file.
 	Secret string
 	// Anonymous sends requests without credentials.
 	Anonymous bool
@@ -56,7 +56,7 @@ func (s Settings) String() string { return s.User + " at " + s.Endpoint }
 // GoString hides the secret from %#v.
 func (s Settings) GoString() string { return s.String() }
 
-// CompleteRemote checks a remote in the store, and returns it with its endpoint and user.
+// CompleteRemote validates a remote for this store and fills in its endpoint and user.
 func (p Provider) CompleteRemote(r remote.Remote) (remote.Remote, *errcode.Error) {
 	s, err := p.Complete(settingsOf(&r))
 	if err != nil {
@@ -67,8 +67,8 @@ func (p Provider) CompleteRemote(r remote.Remote) (remote.Remote, *errcode.Error
 	return r.Normalize()
 }
 
-// ChangeRemote applies a change to a complete remote. If the change gives it another user and leaves an endpoint
-// that was derived from the old one, the result has no endpoint, so that it is derived again.
+// ChangeRemote applies a change to a completed remote. If the user changes and the endpoint is still the one derived
+// from the old user, the endpoint is cleared so that it is derived again.
 func (p Provider) ChangeRemote(r remote.Remote, change func(*remote.Remote)) remote.Remote {
 	user := r.User
 	derived, err := p.Complete(Settings{User: user})
@@ -90,7 +90,7 @@ func settingsOf(r *remote.Remote) Settings {
 	}
 }
 
-// DriverWith returns the driver of a command whose environment has the given settings.
+// DriverWith returns the driver that a command would use if its environment contained the given settings.
 func (p Provider) DriverWith(s Settings, pool *backend.BufferPool) backend.Driver {
 	p.FromEnvironment = func() (Settings, error) { return s, nil }
 	return p.Driver(Config{

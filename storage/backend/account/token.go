@@ -14,18 +14,18 @@ type Token struct {
 	Value string
 	// Expires is zero if it is not known.
 	Expires time.Time
-	// QuotaProject is the project that the credentials name for quotas, or "".
+	// QuotaProject is the quota project specified by the credentials, or "".
 	QuotaProject string
 }
 
-// TokenError says why there is no token. Unlike other errors, it can be sent to another process.
+// TokenError describes a failure to obtain a token. Unlike other errors, it can be sent to another process.
 type TokenError struct {
 	Message   string
 	Temporary bool
-	// Busy marks a temporary error with which the token service has responded.
+	// Busy is true if the temporary error was a response from the token service.
 	Busy bool
-	// Missing means that no source of tokens was found. That is temporary if an earlier search has found one,
-	// because the token service of a machine is not found while it restarts.
+	// Missing is true if no token source was found. The error is temporary if an earlier lookup succeeded, because a
+	// machine's token service cannot be detected while it restarts.
 	Missing bool
 	// cause is backend.ErrLapsed, backend.ErrMaybeLapsed or nil.
 	cause error
@@ -33,7 +33,8 @@ type TokenError struct {
 
 func (e *TokenError) Error() string { return e.Message }
 
-// Is makes commands wait for a busy token service as they do for a busy store, and a long-retry job for a new login.
+// Is matches backend.ErrBusy and the error's cause, so that commands wait for a busy token service as they do for a
+// busy store, and long-retry jobs wait for a new login.
 func (e *TokenError) Is(target error) bool {
 	return (e.Busy && target == backend.ErrBusy) || errors.Is(e.cause, target)
 }
@@ -41,11 +42,11 @@ func (e *TokenError) Is(target error) bool {
 const (
 	// renewAhead is how long before its expiry a token is renewed.
 	renewAhead = 2 * time.Minute
-	// searchInterval is the least time between two searches, each of which may start a program.
+	// searchInterval is the minimum time between token lookups, since each one may start a subprocess.
 	searchInterval = 5 * time.Second
 )
 
-// Tokens shares one token among all requests. Its errors are of type *storage.Error.
+// Tokens caches a token that is shared by all requests. Its errors are of type *storage.Error.
 type Tokens struct {
 	find func(context.Context) (Token, error)
 
@@ -53,7 +54,7 @@ type Tokens struct {
 	mutex chan struct{}
 	token Token
 	err   error
-	// searched is the time of the last search, and renewed that of the last one after a refusal.
+	// searched is the time of the last lookup. renewed is the time of the last lookup caused by a rejected token.
 	searched, renewed time.Time
 }
 
@@ -79,8 +80,9 @@ func (c *Tokens) Get(ctx context.Context) (Token, error) {
 	return Token{}, c.failure()
 }
 
-// Renew replaces a token that a server has refused, and reports whether Get now returns another one. Requests
-// that were refused together cause one search. If that fails, the token stays, because other servers may accept it.
+// Renew replaces a token that a server rejected, and reports whether Get will return a different one. Concurrent
+// rejections share a single lookup. If the lookup fails, the old token is kept, because other servers may still accept
+// it.
 func (c *Tokens) Renew(ctx context.Context, refused string) (bool, error) {
 	if err := c.lock(ctx); err != nil {
 		return false, err
@@ -109,7 +111,7 @@ func (c *Tokens) lock(ctx context.Context) error {
 
 func (c *Tokens) unlock() { <-c.mutex }
 
-// search calls find and stores the outcome. It fails only if ctx has ended.
+// search calls find and stores the result. It fails only if ctx is done.
 func (c *Tokens) search(ctx context.Context) error {
 	token, err := c.find(ctx)
 	if ctx.Err() != nil {
@@ -123,7 +125,7 @@ func (c *Tokens) search(ctx context.Context) error {
 	return nil
 }
 
-// failure returns the error of the last search, or nil.
+// failure returns the error from the last lookup, or nil.
 func (c *Tokens) failure() error {
 	if c.err == nil {
 		return nil

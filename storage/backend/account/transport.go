@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// transport returns the transport of one client. A restricted client is treated like that of a web server; any
-// other uses the proxy of the environment.
+// transport returns the transport for a client. A restricted client follows the same network rules as a client for a
+// web server. Other clients use the environment's proxy.
 func (c *Config) transport(restricted bool, authorities string) (*http.Transport, error) {
 	if c.Transport != nil {
 		return c.Transport, nil

@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/content"
 )
 
-// accountScope is the encryption scope of a blob that has none of its own.
+// accountScope is the default encryption scope, reported for blobs without an explicit one.
 const accountScope = "$account-encryption-key"
 
 // otherTypes names the types of blobs that godwit does not write.
@@ -82,8 +82,8 @@ func (o object) describe(ctx context.Context) (d content.Object, err error) {
 	return d, nil
 }
 
-// spellings returns the names of the blob's metadata by their lower case, or nil if the blob is not listed. Only
-// the text of a listing has them, because net/http and the library both change their case.
+// spellings maps the blob's lowercased metadata names to their stored spelling. It returns nil if the blob is not
+// listed. It parses a raw listing, because net/http and the SDK both change the case of the names.
 func (o object) spellings(ctx context.Context) (map[string]string, error) {
 	containerName, key, _ := strings.Cut(o.name, "/")
 	opts := &container.ListBlobsFlatOptions{Include: container.ListBlobsInclude{Metadata: true}, Prefix: &key, MaxResults: new(int32(1))}
@@ -109,7 +109,7 @@ func (o object) spellings(ctx context.Context) (map[string]string, error) {
 	}
 }
 
-// parseSpellings returns the names of the metadata of the first blob in a listing, by their lower case.
+// parseSpellings maps the lowercased metadata names of the first blob in a listing to their stored spelling.
 func parseSpellings(document []byte) map[string]string {
 	var listing struct {
 		Blobs []struct {
@@ -141,7 +141,7 @@ func (o object) tags(ctx context.Context) (map[string]string, error) {
 	return tags, err
 }
 
-// scopeNamed returns the option for an encryption scope, which is nil for "".
+// scopeNamed returns the SDK option for an encryption scope, or nil if name is empty.
 func scopeNamed(name string) *blob.CPKScopeInfo {
 	if name == "" {
 		return nil

@@ -41,7 +41,7 @@ func secretFiles(home string) []string {
 
 const (
 	scheme = "az"
-	// urlPrefix turns the name of a blob into its URL.
+	// urlPrefix is prepended to a blob name to form its URL.
 	urlPrefix = scheme + "://"
 )
 
@@ -64,7 +64,7 @@ var _ interface {
 	backend.Guarded
 } = (*Backend)(nil)
 
-// permit asks the guard, and returns the blob at a URL.
+// permit checks access with the guard and returns a handle for the blob at url.
 func (b *Backend) permit(ctx context.Context, use backend.Access, url string) (context.Context, object, error) {
 	ctx, c, err := b.account.Permit(ctx, use, url)
 	if err != nil {
@@ -81,5 +81,5 @@ func (b *Backend) Permits(ctx context.Context, use backend.Access, at backend.Lo
 	return err
 }
 
-// Site implements [backend.PartWriter]. Package account keeps track of the server.
+// Site implements [backend.PartWriter]. It returns "", because package account tracks which server a transfer uses.
 func (*Backend) Site() string { return "" }

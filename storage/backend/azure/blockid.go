@@ -16,46 +16,46 @@ import (
 	"godwit/storage/backend"
 )
 
-// Azure has no uploads: the uncommitted blocks of all writers share the name of the blob, and the last block with an
-// id wins. So an id names the attempt, the position and the content of its block. No other attempt can then replace
-// a block, and the list of blocks is all that is needed to resume.
+// Azure has no upload sessions: all writers stage their uncommitted blocks under the blob's name, and the last block
+// written with a given ID wins. A block ID therefore encodes the attempt, the offset and the content checksum. This
+// keeps attempts from overwriting each other's blocks, and the block list alone is enough to resume.
 //
-// These are the offsets of the fields of an id. It begins with the number of the part.
+// These are the field offsets within an ID. The first field is the part number.
 const (
 	idAttempt = 2 // a hash of the token
 	idOffset  = 19
-	idTag     = 27 // the ETag of the part
-	// idLength is the same as in AzCopy.
+	idTag     = 27 // the part's ETag
+	// idLength matches the block ID length of AzCopy.
 	idLength = 36
 )
 
-// The limits for the length of an id in bytes: Azure's, and what keeps attempts apart.
+// Block ID length limits in bytes. The maximum is set by Azure; the minimum is needed to tell attempts apart.
 const (
 	maxIDLength = 64
 	minIDLength = 6
-	// minSingleIDLength applies to the only block of a blob, whose id is all hash.
+	// minSingleIDLength is the minimum for a single-block blob, whose ID can be just a hash.
 	minSingleIDLength = 3
 )
 
 // sentTag returns the ETag of a part that was sent with a checksum.
 func sentTag(crc uint64) string { return fmt.Sprintf("00%016x", crc) }
 
-// copiedTag returns the ETag of a part that the server has copied.
+// copiedTag returns the ETag of a part created by a server-side copy.
 func copiedTag(from backend.CopySource) string {
 	return fmt.Sprintf("01%016x", crc64nvme.Checksum([]byte(from.URL+from.ETag)))
 }
 
-// blockIDs makes the ids of one attempt.
+// blockIDs generates the block IDs for one upload attempt.
 type blockIDs struct {
 	token string
-	// length is idLength, unless another tool has left blocks with ids of another length. Azure accepts only one
-	// length at a time, and such blocks cannot be removed without a write to the blob.
+	// length is idLength, unless another tool left blocks with a different ID length. Azure requires all IDs of a blob
+	// to have the same length, and leftover blocks can only be removed by writing the blob.
 	length int
-	// scope is the encryption scope that each block must name, or "" for that of the container.
+	// scope is the encryption scope to send with each block, or "" for the container's default.
 	scope string
 }
 
-// suffice reports whether the ids are long enough for a blob of a size, which may be unknown.
+// suffice reports whether the IDs are long enough for a blob of the given size, which may be unknown.
 func (ids blockIDs) suffice(size int64) bool {
 	if size > 0 && size <= preferredBlock {
 		return ids.length >= minSingleIDLength
@@ -63,7 +63,7 @@ func (ids blockIDs) suffice(size int64) bool {
 	return size == 0 || ids.length >= minIDLength
 }
 
-// uploadID returns the Upload.ID from which idsOf restores ids.
+// uploadID encodes ids as an Upload.ID. idsOf decodes it.
 func (ids blockIDs) uploadID() string {
 	return strings.TrimSuffix(ids.token+":"+strconv.Itoa(ids.length)+":"+ids.scope, ":")
 }
@@ -78,18 +78,18 @@ func idsOf(up backend.Upload) (blockIDs, error) {
 	return blockIDs{token: token, length: length, scope: scope}, nil
 }
 
-// of returns the id of a part, in base64. An id that is too short for the fields has their hash instead.
+// of returns the base64 block ID for part. If the ID is too short to hold the fields, it holds their hash.
 func (ids blockIDs) of(part backend.Part) string {
 	id := make([]byte, maxIDLength)
 	attempt := sha256.Sum256([]byte(ids.token))
-	tag, _ := hex.DecodeString(part.ETag) // the server has no block for an invalid tag
+	tag, _ := hex.DecodeString(part.ETag) // an invalid tag matches no block on the server
 	binary.BigEndian.PutUint16(id, uint16(part.Number))
 	copy(id[idAttempt:idOffset], attempt[:])
 	binary.BigEndian.PutUint64(id[idOffset:], uint64(part.Offset))
 	copy(id[idTag:idLength], tag)
 	sum := sha256.Sum256(id)
 	switch {
-	case ids.length < minIDLength: // the only block of a blob needs no number
+	case ids.length < minIDLength: // a single-block blob needs no part number
 		copy(id, sum[:])
 	case ids.length < idLength:
 		copy(id[idAttempt:], sum[:])
@@ -97,7 +97,8 @@ func (ids blockIDs) of(part backend.Part) string {
 	return base64.StdEncoding.EncodeToString(id[:ids.length])
 }
 
-// parse returns the part in a block. The length of ids is not used.
+// parse decodes the part from a block's ID and reports whether the block belongs to this attempt. It ignores
+// ids.length.
 func (ids blockIDs) parse(block *blockblob.Block) (part backend.Part, ours bool) {
 	id := rawID(block)
 	if len(id) < idLength || len(id) > maxIDLength {

@@ -22,9 +22,9 @@ import (
 
 const (
 	maxBlock = 4000 << 20
-	// maxParts is a fifth of Azure's limit, because the record of a transfer lists all parts.
+	// maxParts is a fifth of Azure's limit, because a transfer's record lists every part.
 	maxParts = 10000
-	// preferredBlock is small, because an interruption loses the current block of each connection.
+	// preferredBlock is small, because an interruption loses the block in flight on each connection.
 	preferredBlock = 5 << 20
 )
 
@@ -42,7 +42,7 @@ func (*Backend) Limits() backend.Limits {
 	}
 }
 
-// Begin implements [backend.PartWriter]. It changes nothing.
+// Begin implements [backend.PartWriter]. It does not modify anything on the server.
 func (b *Backend) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (_ backend.Upload, err error) {
 	defer backend.Convert(&err)
 	ctx, o, err := b.permit(ctx, backend.Change, at.URL())
@@ -59,12 +59,13 @@ func (b *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 	return backend.Upload{Name: o.name, ID: ids.uploadID()}, nil
 }
 
-// newIDs returns the ids of an attempt, with the length of the uncommitted blocks if the name has any.
+// newIDs returns the block ID generator for an attempt. If the blob already has uncommitted blocks, it adopts their ID
+// length.
 func (o object) newIDs(ctx context.Context, token, scope string) (blockIDs, error) {
 	ids := blockIDs{token: token, length: idLength, scope: scope}
 	list, err := o.blocks(ctx, blockblob.BlockListTypeUncommitted)
 	switch {
-	case errors.Is(err, backend.ErrNotPermitted): // a writer need not be allowed to read
+	case errors.Is(err, backend.ErrNotPermitted): // the credentials may be write-only
 	case err != nil:
 		return ids, explainArchived(err)
 	case len(list.UncommittedBlocks) > 0:
@@ -73,8 +74,8 @@ func (o object) newIDs(ctx context.Context, token, scope string) (blockIDs, erro
 	return ids, nil
 }
 
-// blockedError returns the error for a name whose uncommitted blocks have ids that are too short. The user has to
-// discard them, because that removes the blob or shows an empty one.
+// blockedError returns the error for a blob whose existing uncommitted blocks have IDs that are too short. Discarding
+// them is left to the user, because it deletes the blob or creates an empty one.
 func (o object) blockedError(ctx context.Context) error {
 	advice := "use another name, or rename the existing blob first"
 	switch _, err := o.head(ctx); {
@@ -86,12 +87,12 @@ func (o object) blockedError(ctx context.Context) error {
 	return objstore.Invalid("begin", o.name, "blob has an unfinished upload from another program; "+advice)
 }
 
-// discardAdvice says how to remove the uncommitted blocks of a name.
+// discardAdvice tells the user how to discard a blob's uncommitted blocks.
 const discardAdvice = "use another name, or discard the blocks: upload an empty file (this replaces any " +
 	"existing blob) and then retry, both with --if-exists overwrite"
 
-// explainOtherBlocks makes the refusal of a block's id final if the login may not list the other blocks, because
-// a new attempt could not adapt its ids.
+// explainOtherBlocks turns a rejected block ID into a permanent error if the credentials cannot list the existing
+// blocks, because a retry could not match their ID length.
 func (o object) explainOtherBlocks(ctx context.Context, err error) error {
 	if !errors.Is(err, backend.ErrNoUpload) {
 		return err
@@ -103,7 +104,7 @@ func (o object) explainOtherBlocks(ctx context.Context, err error) error {
 		"blob has uncommitted blocks from another program; grant read permission (r), "+discardAdvice)
 }
 
-// explainArchived rewords the error for writing blocks to the name of an archived blob.
+// explainArchived rewords the error returned when writing blocks to an archived blob.
 func explainArchived(err error) error {
 	if e, ok := errors.AsType[*responseError](err); ok && errors.Is(e, backend.ErrArchived) {
 		e.meaning = notPermitted("cannot overwrite an archived blob; remove it or move it to another tier")
@@ -111,7 +112,7 @@ func explainArchived(err error) error {
 	return err
 }
 
-// blocks lists the blocks of a name. A free name has none.
+// blocks returns the blob's block list. The list is empty if the blob does not exist.
 func (o object) blocks(ctx context.Context, which blockblob.BlockListType) (list blockblob.GetBlockListResponse, err error) {
 	_, err = retry(ctx, "list parts", o.name, requestTimeout, func(ctx context.Context) (err error) {
 		list, err = o.api.GetBlockList(ctx, which, nil)
@@ -123,7 +124,7 @@ func (o object) blocks(ctx context.Context, which blockblob.BlockListType) (list
 	return list, err
 }
 
-// permitUpload is like permit, for an upload.
+// permitUpload is like permit, but takes an upload and also returns its block IDs.
 func (b *Backend) permitUpload(ctx context.Context, use backend.Access, up backend.Upload) (context.Context, object, blockIDs, error) {
 	ctx, o, err := b.permit(ctx, use, urlPrefix+up.Name)
 	if err != nil {
@@ -148,7 +149,7 @@ func (b *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, o
 	return objstore.NewSink(ctx, b.pool, up.Name, backend.Part{Number: number, Offset: offset, Size: size}, store)
 }
 
-// storePart sends a block, whose checksum the server verifies. An empty part has no block.
+// storePart uploads a part as one block, with a checksum for the server to verify. Empty parts are not sent.
 func (b *Backend) storePart(ctx context.Context, up backend.Upload, part backend.Part, data []byte) (etag string, err error) {
 	part.ETag = sentTag(part.CRC64)
 	ctx, o, ids, err := b.permitUpload(ctx, backend.Stage, up)
@@ -179,8 +180,9 @@ func (b *Backend) storePart(ctx context.Context, up backend.Upload, part backend
 	return part.ETag, err
 }
 
-// ListParts implements [backend.PartWriter]. An upload whose blocks were discarded has no parts. A part that was stored
-// with different contents is omitted, because the list does not tell which is the last.
+// ListParts implements [backend.PartWriter]. It returns no parts if the upload's blocks were discarded. A part that was
+// stored more than once with different contents is omitted, because the block list does not show which version is
+// newest.
 func (b *Backend) ListParts(ctx context.Context, up backend.Upload) (parts []backend.Part, err error) {
 	defer backend.Convert(&err)
 	ctx, o, ids, err := b.permitUpload(ctx, backend.Read, up)
@@ -205,21 +207,21 @@ func (b *Backend) ListParts(ctx context.Context, up backend.Upload) (parts []bac
 	return slices.DeleteFunc(parts, func(part backend.Part) bool { return versions[part.Number] > 1 }), nil
 }
 
-// Abort implements [backend.PartWriter]. It leaves the blocks to Azure, which discards them after a week or at the
-// next write of the blob. Each request that would do so earlier can destroy the work of another writer.
+// Abort implements [backend.PartWriter]. It does not delete the blocks; Azure discards them after a week or when the
+// blob is next written. Any request that discards them sooner could destroy another writer's data.
 func (b *Backend) Abort(ctx context.Context, up backend.Upload) error {
 	return b.Permits(ctx, backend.CleanUp, backend.At(urlPrefix+up.Name))
 }
 
-// Sync implements [backend.PartWriter]: a stored block is durable.
+// Sync implements [backend.PartWriter]. It does nothing, because stored blocks are already durable.
 func (*Backend) Sync(context.Context, backend.Upload) error { return nil }
 
-// ContinuePart implements [backend.PartWriter]: blocks are stored whole.
+// ContinuePart implements [backend.PartWriter]. It is unsupported, because a block must be written in one request.
 func (*Backend) ContinuePart(_ context.Context, up backend.Upload, _ backend.Part, _ int64) (backend.PartSink, error) {
 	return nil, backend.StoreError(&storage.Error{Op: "continue part", Name: up.Name, Kind: storage.ErrUnsupported})
 }
 
-// ReadBack implements [backend.PartWriter]: uncommitted blocks cannot be read.
+// ReadBack implements [backend.PartWriter]. It is unsupported, because uncommitted blocks cannot be read.
 func (*Backend) ReadBack(_ context.Context, up backend.Upload, _ int64) (io.ReadCloser, error) {
 	return nil, backend.StoreError(&storage.Error{Op: "read back", Name: up.Name, Kind: storage.ErrUnsupported})
 }

@@ -25,27 +25,29 @@ import (
 )
 
 const (
-	// requestTimeout bounds a request that moves no content.
+	// requestTimeout is the timeout for requests that transfer no file data.
 	requestTimeout = time.Minute
-	// maxDocument bounds a response in XML, in bytes. A page of a listing has up to 8 KiB of metadata for each blob.
+	// maxDocument is the maximum size of an XML response in bytes. A listing page can hold up to 8 KiB of metadata per
+	// blob.
 	maxDocument = 128 << 20
 )
 
-// client sends the requests of one login. The library builds and signs them; it neither retries nor interprets errors.
+// client sends requests with one set of credentials. The SDK only builds and signs the requests; retries and error
+// classification are done in this package.
 type client struct {
 	service   *service.Client
 	transport http.RoundTripper
-	// key and tokens are nil unless the login is of their kind.
+	// key is set only for shared key authentication, and tokens only for token authentication.
 	key     *service.SharedKeyCredential
 	tokens  *account.Tokens
 	version apiVersion
-	// namespace holds a namespaceKind once the server has been asked.
+	// namespace caches the account's namespaceKind after the first successful query.
 	namespace atomic.Value
-	// ignoresCRC is set when the server has accepted a block without confirming its CRC, as Azurite does.
+	// ignoresCRC is set once the server accepts a block without confirming its CRC, as Azurite does.
 	ignoresCRC atomic.Bool
 	// hasWorked is set after the first successful response.
 	hasWorked atomic.Bool
-	// relays is objstore.Duplicator.Relays.
+	// relays is the semaphore used as objstore.Duplicator.Relays.
 	relays chan struct{}
 }
 
@@ -81,12 +83,13 @@ func newClient(login account.Login) (*client, error) {
 	return c, err
 }
 
-// sender is a function that is a transport of the library.
+// sender adapts a function to the SDK's transport interface.
 type sender func(*http.Request) (*http.Response, error)
 
 func (s sender) Do(req *http.Request) (*http.Response, error) { return s(req) }
 
-// gatePolicy makes a request wait at its gate before it is signed, because a signature expires.
+// gatePolicy waits for the host limiter before a request is signed, so that the signature cannot expire during the
+// wait.
 type gatePolicy struct{}
 
 func (gatePolicy) Do(req *policy.Request) (*http.Response, error) {
@@ -103,42 +106,42 @@ func (gatePolicy) Do(req *policy.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// exchange has the details of one request that the library does not pass on. It travels in the context.
+// exchange holds per-request state that the SDK does not pass through. It is carried in the context.
 type exchange struct {
 	pass *hostgate.Pass
-	// payload, if not nil, replaces the body, which has the same bytes.
+	// payload, if not nil, is sent in place of the request body. Both contain the same bytes.
 	payload *objstore.Payload
-	// wrote is set when a request that changes something may have reached the server.
+	// wrote is set once a mutating request may have reached the server.
 	wrote atomic.Bool
-	// header is that of the response.
+	// header is the response header.
 	header http.Header
-	// document, if not nil, receives the body of the response as it is read.
+	// document, if not nil, receives a copy of the response body as it is read.
 	document io.Writer
-	// repeat is set when the server has refused the request, and the correction has changed.
+	// repeat is set if the server rejected the request and it should be resent with the updated correction.
 	repeat bool
 	correction
 }
 
-// correction is what has changed in a request since the server first refused it.
+// correction records the adjustments made to a request since the server first rejected it.
 type correction struct {
 	newToken bool
-	// version is an index of apiVersions.
+	// version is an index into apiVersions.
 	version int
 }
 
 type exchangeKey struct{}
 
-// exchangeOf returns the exchange in the context of a [request].
+// exchangeOf returns the exchange stored in a [request]'s context.
 func exchangeOf(ctx context.Context) *exchange { return ctx.Value(exchangeKey{}).(*exchange) }
 
-// A request makes one call of the library.
+// A request makes one SDK call.
 type request func(context.Context) error
 
-// errorOf returns the error of a call whose result is not needed.
+// errorOf discards a call's result and returns its error.
 func errorOf[T any](_ T, err error) error { return err }
 
-// attempt makes a request once, and returns the header of the response. The payload may be nil. A request
-// whose token or version is refused has no effect, and does not count.
+// attempt performs a request once and returns the response header. The payload may be nil. If the server rejects the
+// token or API version, the request had no effect and is resent with a corrected one.
 func attempt(ctx context.Context, op, name string, payload *objstore.Payload, do request) (http.Header, error) {
 	x := &exchange{payload: payload}
 	err := do(context.WithValue(ctx, exchangeKey{}, x))
@@ -153,14 +156,14 @@ func attempt(ctx context.Context, op, name string, payload *objstore.Payload, do
 	return x.header, nil
 }
 
-// once is like attempt, for a request without content.
+// once is like attempt, but takes a timeout and no payload.
 func once(ctx context.Context, op, name string, timeout time.Duration, do request) (http.Header, error) {
 	ctx, cancel := hostgate.WithTimeout(ctx, timeout)
 	defer cancel()
 	return attempt(ctx, op, name, nil, do)
 }
 
-// retry is like once, for a request that is safe to repeat.
+// retry is like once, but retries on temporary errors. The request must be idempotent.
 func retry(ctx context.Context, op, name string, timeout time.Duration, do request) (header http.Header, err error) {
 	err = objstore.Retry(ctx, func() error {
 		header, err = once(ctx, op, name, timeout, do)
@@ -169,7 +172,7 @@ func retry(ctx context.Context, op, name string, timeout time.Duration, do reque
 	return header, err
 }
 
-// send sends a signed request. A response other than success becomes a *responseError.
+// send sends a signed request. It returns a *responseError for any unsuccessful status.
 func (c *client) send(req *http.Request) (*http.Response, error) {
 	ctx := req.Context()
 	x := exchangeOf(ctx)
@@ -207,7 +210,8 @@ func (c *client) send(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// correct prepares the repetition of a request whose token or version was refused. It returns the error of the request.
+// correct prepares to resend a request whose token or API version was rejected. It returns the error for the rejected
+// request.
 func (c *client) correct(x *exchange, req *http.Request, refusal *responseError) error {
 	switch {
 	case errors.Is(refusal, backend.ErrMaybeLapsed) && c.hasWorked.Load():
@@ -226,7 +230,8 @@ func (c *client) correct(x *exchange, req *http.Request, refusal *responseError)
 	return refusal
 }
 
-// authorize adds the token of the login, if it has one. Such a token is valid for other accounts too.
+// authorize adds the bearer token, if there is one. It requires TLS except on loopback, because the token is also valid
+// for other accounts.
 func (c *client) authorize(req *http.Request) error {
 	if c.tokens == nil {
 		return nil
@@ -242,7 +247,7 @@ func (c *client) authorize(req *http.Request) error {
 	return nil
 }
 
-// value returns the value of an optional field, or the zero value.
+// value returns *field, or the zero value if field is nil.
 func value[T any](field *T) (v T) {
 	if field != nil {
 		v = *field
@@ -250,7 +255,7 @@ func value[T any](field *T) (v T) {
 	return v
 }
 
-// optional returns the optional field for a text, which is nil for "".
+// optional returns a pointer to text, or nil if text is empty.
 func optional[T ~string](text T) *T {
 	if text == "" {
 		return nil

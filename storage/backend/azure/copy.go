@@ -20,12 +20,12 @@ const (
 	maxCopy = 256 << 20
 	// slowestCopy is the rate, in bytes per second, below which a copy times out.
 	slowestCopy = 1 << 20
-	// signatureLifetime is how long the server may read the source of a copy. It allows for a wrong clock.
+	// signatureLifetime is how long the SAS for a copy's source stays valid. It leaves a margin for clock skew.
 	signatureLifetime = 2 * time.Hour
 )
 
-// CopyFile implements [backend.Copier]. It copies one block and commits it, because Copy Blob would show an
-// unfinished blob. The server verifies the MD5 of the source, which the copy keeps.
+// CopyFile implements [backend.Copier]. It copies the source as one block and commits it, because Copy Blob would
+// expose an incomplete blob. The server verifies the source's MD5, which is also stored with the copy.
 func (b *Backend) CopyFile(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "copy"
 	defer backend.Convert(&err)
@@ -53,7 +53,8 @@ func (b *Backend) CopyFile(ctx context.Context, from backend.CopySource, to back
 	sum := storedMD5(header)
 	err = o.copyBlock(ctx, source, from.ETag, ids, part, sum)
 	if errors.Is(err, backend.ErrNoUpload) || errors.Is(err, storage.ErrCorrupt) {
-		// The caller copies in another way, which adapts to the blocks of another tool or reports the wrong MD5.
+		// Make the caller fall back to another copy method, which can handle another tool's leftover blocks or report
+		// the MD5 mismatch.
 		err = objstore.Invalid(op, o.name, "server rejected copying the blob as a single block")
 	}
 	if err != nil {
@@ -88,7 +89,7 @@ func (b *Backend) Duplicate(ctx context.Context, from backend.CopySource, to bac
 	return d.Duplicate(ctx, from, to, opts)
 }
 
-// copyBlock stores a range of one version of source as a block. The MD5 of the range may be nil.
+// copyBlock copies a byte range from the given version of source into a block. md5Sum is the MD5 of the range, or nil.
 func (o object) copyBlock(ctx context.Context, source object, etag string, ids blockIDs, part backend.Part, md5Sum []byte) error {
 	opts := &blockblob.StageBlockFromURLOptions{
 		Range:                          blob.HTTPRange{Offset: part.Offset, Count: part.Size},
@@ -110,7 +111,8 @@ func (o object) copyBlock(ctx context.Context, source object, etag string, ids b
 	return explainArchived(err)
 }
 
-// grantRead returns what lets the server read a blob. It needs that even within one account.
+// grantRead returns a URL and an authorization value that let the server read the blob as a copy source. Azure requires
+// this even within one account.
 func (o object) grantRead(ctx context.Context) (address, authorization string, err error) {
 	switch {
 	case o.tokens != nil:
@@ -122,5 +124,5 @@ func (o object) grantRead(ctx context.Context) (address, authorization string, e
 		query, err := grant.SignWithSharedKey(o.key)
 		return o.api.URL() + "?" + query.Encode(), "", err
 	}
-	return o.api.URL(), "", nil // with the SAS of the login
+	return o.api.URL(), "", nil // the URL already includes the login's SAS
 }

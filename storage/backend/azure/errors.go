@@ -18,16 +18,16 @@ import (
 	"godwit/storage/backend/objstore"
 )
 
-// maxErrorBody is how many bytes of an error response are read.
+// maxErrorBody is the maximum number of bytes read from an error response.
 const maxErrorBody = 16 << 10
 
-// maxSkew is a little less than the 15 minutes by which Azure lets the date of a request differ from its own clock.
+// maxSkew is slightly less than the 15 minutes of clock skew that Azure allows for a request.
 const maxSkew = 14 * time.Minute
 
-// meaning is what an error code of Azure means.
+// meaning is the classification and message for an Azure error code.
 type meaning struct {
 	kind storage.Kind
-	// cause is one of the causes of package backend, or nil.
+	// cause is a sentinel error from package backend, or nil.
 	cause error
 	text  string
 }
@@ -36,7 +36,7 @@ func notPermitted(text string) meaning {
 	return meaning{storage.ErrDenied, backend.ErrNotPermitted, text}
 }
 
-// permissionFor returns the permission of a SAS that a request needs.
+// permissionFor returns the SAS permission that req needs.
 func permissionFor(req *http.Request) string {
 	switch {
 	case req.Method == http.MethodDelete:
@@ -51,7 +51,7 @@ func permissionFor(req *http.Request) string {
 	return "read (r)"
 }
 
-// expiryOf returns the end of the SAS in a URL, and whether that has passed.
+// expiryOf returns the expiry time of the SAS in u and reports whether it has passed.
 func expiryOf(u *url.URL) (end time.Time, expired bool) {
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", time.DateOnly} {
 		if end, err := time.Parse(layout, u.Query().Get("se")); err == nil {
@@ -61,8 +61,8 @@ func expiryOf(u *url.URL) (end time.Time, expired bool) {
 	return time.Time{}, false
 }
 
-// meaningOf returns the zero value for a code whose status says enough. Each denial has its own advice, because the
-// general advice is about buckets.
+// meaningOf classifies an Azure error code. It returns the zero value if the HTTP status is sufficient. Each access
+// error has its own hint, because the generic hint refers to buckets.
 func meaningOf(code string, req *http.Request, header http.Header) meaning {
 	if end, expired := expiryOf(req.URL); expired && (code == "AuthenticationFailed" || code == "AuthorizationFailure") {
 		return meaning{storage.ErrDenied, backend.ErrLapsed, "SAS expired on " + end.Format(time.DateTime) + " UTC; create a new SAS"}
@@ -75,7 +75,7 @@ func meaningOf(code string, req *http.Request, header http.Header) meaning {
 		return meaning{storage.ErrNotFound, backend.ErrNoBucket, "container does not exist in this storage account"}
 	case "AuthenticationFailed", "InvalidAuthenticationInfo":
 		return meaning{storage.ErrDenied, nil, "account key, SAS or token is invalid or expired; check the credentials and the system clock"}
-	case "AuthorizationFailure", "AuthorizationSourceIPMismatch": // also the responses to a machine that lost its VPN
+	case "AuthorizationFailure", "AuthorizationSourceIPMismatch": // also returned when the client's VPN drops
 		return meaning{storage.ErrDenied, backend.ErrMaybeLapsed, "invalid key or SAS, or access from this machine is blocked; " +
 			"check the credentials and the storage account's firewall"}
 	case "AuthorizationResourceTypeMismatch":
@@ -115,20 +115,19 @@ func meaningOf(code string, req *http.Request, header http.Header) meaning {
 	return meaning{}
 }
 
-// responseError is the cause of an error that the server has returned. It lacks the server's message, which may
-// quote a signature.
+// responseError is an error response from the server. It omits the server's message, which may contain a signature.
 type responseError struct {
 	meaning
 	status          int
 	code, requestID string
-	// header is the name of the request's header that the server has refused, if it says so.
+	// header names the request header that the server rejected, if the response identifies one.
 	header string
 }
 
 func newResponseError(req *http.Request, resp *http.Response) *responseError {
 	var body struct{ Code, HeaderName string }
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBody))
-	_ = xml.Unmarshal(text, &body) // the status and the header suffice
+	_ = xml.Unmarshal(text, &body) // the status and headers are enough if this fails
 	e := &responseError{
 		status:    resp.StatusCode,
 		header:    body.HeaderName,
@@ -148,7 +147,7 @@ func newResponseError(req *http.Request, resp *http.Response) *responseError {
 	case e.status == http.StatusUnauthorized, e.status == http.StatusForbidden:
 		e.kind = storage.ErrDenied
 		e.text = "server rejected the request; check the credentials and the storage account settings"
-		if e.code == "CannotVerifyCopySource" { // firewalls keep accounts from reading their own blobs
+		if e.code == "CannotVerifyCopySource" { // a firewall can block copies even within one account
 			e.kind = storage.ErrUnsupported
 		}
 	case e.status == http.StatusNotImplemented:
@@ -159,7 +158,7 @@ func newResponseError(req *http.Request, resp *http.Response) *responseError {
 	return e
 }
 
-// concernsLogin reports whether the server has refused the credentials. Older versions of the API do so with 403.
+// concernsLogin reports whether the server rejected the credentials. Older API versions use status 403 for this.
 func (e *responseError) concernsLogin() bool {
 	return e.status == http.StatusUnauthorized || e.code == "AuthenticationFailed"
 }
@@ -182,7 +181,7 @@ func (e *responseError) Error() string {
 	return e.text + " (" + details + ")"
 }
 
-// classify returns the kind and the cause for the error of a request.
+// classify returns the kind and cause of a request's error.
 func (x *exchange) classify(err error) (storage.Kind, error) {
 	failed := storage.ErrUnavailable
 	if x.wrote.Load() {
@@ -194,13 +193,13 @@ func (x *exchange) classify(err error) (storage.Kind, error) {
 	if kind, unsent := objstore.Unsent(err); unsent != nil {
 		return kind, unsent
 	}
-	if e, ok := errors.AsType[*storage.Error](err); ok { // of the login
+	if e, ok := errors.AsType[*storage.Error](err); ok { // an authentication error
 		return e.Kind, e.Err
 	}
 	if e, ok := errors.AsType[*net.DNSError](err); ok && e.IsNotFound {
 		return failed, fmt.Errorf("%w; check the storage account name", e)
 	}
-	if errors.As(err, new(*azcore.ResponseError)) { // its text has the body
+	if errors.As(err, new(*azcore.ResponseError)) { // its message would include the response body
 		return storage.ErrInvalid, errNotAzure
 	}
 	return failed, err
@@ -208,12 +207,12 @@ func (x *exchange) classify(err error) (storage.Kind, error) {
 
 var errNotAzure = objstore.IfForeign(errors.New("not an Azure Blob Storage response; check the endpoint"), http.StatusOK)
 
-// isAbsent reports whether an error says that an existing container has no such blob.
+// isAbsent reports whether err indicates a missing blob rather than a missing container.
 func isAbsent(err error) bool {
 	return errors.Is(err, storage.ErrNotFound) && !errors.Is(err, backend.ErrNoBucket)
 }
 
-// readError is [backend.ReadError] in the terms of Azure.
+// readError is like [backend.ReadError], but says "container" instead of "bucket".
 func readError(err error) error {
 	e := backend.ReadError(err)
 	if errors.Is(err, backend.ErrNoBucket) {

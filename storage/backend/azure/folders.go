@@ -15,17 +15,18 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// namespaceKind tells whether an account has real folders, as Data Lake Storage does.
+// namespaceKind indicates whether an account has real folders, as in Data Lake Storage.
 type namespaceKind int
 
 const (
-	// unknownNamespace is that of a login that may not ask.
+	// unknownNamespace is used when the credentials cannot query the account information.
 	unknownNamespace namespaceKind = iota
 	flat
 	hierarchical
 )
 
-// namespaceOf asks the server once, in the container of a name, because a SAS may be limited to that.
+// namespaceOf returns the account's namespace kind and caches it. It queries the container of name, because a SAS may
+// be limited to that container.
 func (c *client) namespaceOf(ctx context.Context, name string) (namespaceKind, error) {
 	kind, known := c.namespace.Load().(namespaceKind)
 	if known {
@@ -63,7 +64,8 @@ func (b *Backend) KeepsFolders(ctx context.Context, at backend.Location) bool {
 	return err == nil && kind != flat
 }
 
-// folderTag returns the ETag of a blob that is marked as a folder, or "" if the login sees no such blob.
+// folderTag returns the ETag of the folder marker blob with the given name, or "" if there is none or it is not
+// accessible.
 func (c *client) folderTag(ctx context.Context, name string) (string, error) {
 	o, err := c.object(name)
 	var header http.Header
@@ -79,7 +81,7 @@ func (c *client) folderTag(ctx context.Context, name string) (string, error) {
 	return "", nil
 }
 
-// MarkFolder implements [backend.FolderMarker]. A hierarchical namespace makes a real folder of the marker.
+// MarkFolder implements [backend.FolderMarker]. In a hierarchical namespace, the marker becomes a real folder.
 func (b *Backend) MarkFolder(ctx context.Context, at backend.Location, _ backend.CompleteOptions) (err error) {
 	defer backend.Convert(&err)
 	ctx, o, err := b.permit(ctx, backend.Change, strings.TrimSuffix(at.URL(), "/"))
@@ -96,14 +98,14 @@ func (b *Backend) MarkFolder(ctx context.Context, at backend.Location, _ backend
 	if err == nil {
 		return nil
 	}
-	if etag, _ := o.folderTag(ctx, o.name); etag != "" { // without a tag, the first error is the cause
+	if etag, _ := o.folderTag(ctx, o.name); etag != "" { // if no marker is found, return the upload error
 		return nil
 	}
 	return err
 }
 
-// RemoveFolder implements [backend.FolderRemover]. It removes a folder of a hierarchical namespace, and markers with
-// and without a final slash.
+// RemoveFolder implements [backend.FolderRemover]. It removes real folders in a hierarchical namespace, as well as
+// marker blobs with or without a trailing slash.
 func (b *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err error) {
 	defer backend.Convert(&err)
 	ctx, c, err := b.account.Permit(ctx, backend.Change, at.URL())

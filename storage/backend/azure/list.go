@@ -16,11 +16,11 @@ import (
 	"godwit/transfer/content"
 )
 
-// pageSize is the largest number of entries in one response.
+// pageSize is the maximum number of entries per listing page.
 const pageSize = 5000
 
-// List implements [backend.Lister]. Azure sorts by UTF-16 code units. A hierarchical namespace also puts the slash
-// first, so its listings are sorted as a whole.
+// List implements [backend.Lister]. Azure sorts by UTF-16 code units. A hierarchical namespace also sorts the slash
+// before other characters, so its listings are read in full and then sorted.
 func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	return func(yield func(backend.Info, error) bool) {
 		ctx, c, err := b.account.Permit(ctx, backend.Read, at.URL())
@@ -34,7 +34,7 @@ func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.Li
 			return
 		}
 		opts.SortFirst = opts.SortFirst || kind != flat
-		opts.Concurrency = 1 // a listing cannot begin at a key, so it has no ranges
+		opts.Concurrency = 1 // no parallel ranges: a listing cannot start at a given key
 		keys := objstore.Keys(c.keys).Below(at, opts)
 		keys.FromUTF16().List(ctx, opts)(yield)
 	}
@@ -49,9 +49,10 @@ func (c *client) keys(ctx context.Context, q objstore.KeyQuery) iter.Seq2[objsto
 	}
 }
 
-// yieldKeys gives folders their final slash. That moves the folder "a" behind "a.txt", so folders wait for their turn.
+// yieldKeys yields the keys matching q, appending a slash to folder names. Because "a/" sorts after "a.txt", folders
+// are buffered until their position in the sort order is reached.
 func (c *client) yieldKeys(ctx context.Context, q objstore.KeyQuery, yield func(objstore.Key, error) bool) error {
-	var waiting []objstore.Key // the last one is next
+	var waiting []objstore.Key // stack of buffered folders
 	empty := true
 	for e, err := range c.entries(ctx, q, pageSize) {
 		if err != nil {
@@ -86,14 +87,14 @@ func (c *client) yieldKeys(ctx context.Context, q objstore.KeyQuery, yield func(
 	return err
 }
 
-// entry is a blob or a common prefix, as the server lists it.
+// entry is a blob or a common prefix in a listing.
 type entry struct {
 	objstore.Key
 	folder bool
 }
 
-// entries yields a listing with up to limit entries per request. It ignores q.After, because the library
-// does not send its option StartFrom.
+// entries yields a listing, fetching up to limit entries per request. It ignores q.After, because the SDK does not send
+// its StartFrom option.
 func (c *client) entries(ctx context.Context, q objstore.KeyQuery, limit int32) iter.Seq2[entry, error] {
 	return pages(ctx, q.Bucket+"/"+q.Prefix, q, func(ctx context.Context, marker *string) ([]entry, *string, error) {
 		api := c.service.NewContainerClient(q.Bucket)
@@ -135,8 +136,8 @@ func entriesOf(blobs []*container.BlobItem, prefixes []*container.BlobPrefix) (e
 	return entries
 }
 
-// pages yields the items of all pages of a listing. Any page may be empty; only an empty marker ends the listing.
-// Of q it uses the timeout and the retries.
+// pages yields the items from every page of a listing. Any page may be empty; only an empty marker ends the listing.
+// Only the timeout and retry settings of q are used.
 func pages[T any](
 	ctx context.Context, name string, q objstore.KeyQuery,
 	get func(ctx context.Context, marker *string) (items []T, next *string, err error),

@@ -24,21 +24,21 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// userPrefix begins the names of the headers that hold user metadata.
+// userPrefix is the header name prefix for user metadata.
 const userPrefix = "x-ms-meta-"
 
-// Names of user metadata.
+// User metadata keys.
 const (
 	// tokenKey holds CompleteOptions.Token.
 	tokenKey = "godwit_token"
-	// folderKey is "true" for an empty blob that stands for a folder.
+	// folderKey is set to "true" on an empty blob that represents a folder.
 	folderKey = "hdi_isfolder"
 )
 
 // timeLayout is the format in which rclone stores the modification time.
 const timeLayout = "2006-01-02T15:04:05.000000000Z07:00"
 
-// properties are what is stored with a new blob.
+// properties holds the headers, metadata and settings stored with a new blob.
 type properties struct {
 	headers  *blob.HTTPHeaders
 	metadata map[string]*string
@@ -47,7 +47,7 @@ type properties struct {
 	scope    *blob.CPKScopeInfo
 }
 
-// propertiesOf converts the options of a write. The MD5 may be nil.
+// propertiesOf converts write options to blob properties. md5Sum may be nil.
 func propertiesOf(name string, opts backend.CompleteOptions, md5Sum []byte) properties {
 	m, tier := objstore.ApplyHeader(opts.Metadata, opts.Header)
 	user := map[string]*string{}
@@ -76,7 +76,7 @@ func propertiesOf(name string, opts backend.CompleteOptions, md5Sum []byte) prop
 	}
 }
 
-// headerValue percent-encodes what is not printable ASCII, which Azure refuses.
+// headerValue percent-encodes bytes that are not printable ASCII, because Azure rejects them.
 func headerValue(text string) *string {
 	var out []byte
 	for _, c := range []byte(strings.TrimSpace(text)) {
@@ -89,7 +89,7 @@ func headerValue(text string) *string {
 	return optional(string(out))
 }
 
-// encodeKey turns the name of user metadata into a C# identifier, as Azure requires: a-b becomes a_x2d_b.
+// encodeKey converts a user metadata key to a C# identifier, as Azure requires: a-b becomes a_x2d_b.
 func encodeKey(key string) string {
 	var out []byte
 	for i, c := range []byte(key) {
@@ -102,7 +102,7 @@ func encodeKey(key string) string {
 	return string(out)
 }
 
-// decodeKey reverses encodeKey for the names of headers. It returns any other name as it is.
+// decodeKey reverses encodeKey for keys that are valid header names. It returns other keys unchanged.
 func decodeKey(stored string) string {
 	var out []byte
 	for rest := stored; rest != ""; rest = rest[1:] {
@@ -133,7 +133,7 @@ func storedMetadata(header http.Header) map[string]*string {
 	return stored
 }
 
-// isFolder reports whether a blob is a folder of a hierarchical namespace, or a marker that stands for a folder.
+// isFolder reports whether a blob is a folder in a hierarchical namespace or a folder marker.
 func isFolder(size int64, stored map[string]*string) bool {
 	return size == 0 && strings.EqualFold(value(stored[folderKey]), "true")
 }
@@ -141,7 +141,8 @@ func isFolder(size int64, stored map[string]*string) bool {
 // etagOf returns the ETag of a response, without quotes.
 func etagOf(header http.Header) string { return content.BareTag(header.Get("Etag")) }
 
-// parseInfo converts the response to a HEAD or GET. The size is that of the response. A folder is not found.
+// parseInfo converts a HEAD or GET response to an Info whose size is the response's Content-Length. It returns
+// ErrNotFound for a folder.
 func parseInfo(name string, header http.Header) (backend.Info, error) {
 	size, err := strconv.ParseInt(header.Get("Content-Length"), 10, 64)
 	if err != nil {
@@ -182,7 +183,8 @@ func parseInfo(name string, header http.Header) (backend.Info, error) {
 	return info, nil
 }
 
-// storedMD5 returns the MD5 of a whole block blob, or nil. Blobs of other types keep theirs when they change.
+// storedMD5 returns the MD5 of a whole block blob, or nil. It ignores other blob types, because their MD5 is not
+// updated when they are modified.
 func storedMD5(header http.Header) []byte {
 	name := "Content-Md5"
 	if header.Get("Content-Range") != "" {

@@ -11,17 +11,18 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// maxKey is the limit for the name of a blob, in characters.
+// maxKey is the maximum length of a blob name in characters.
 const maxKey = 1024
 
-// object is a name in a container, whether or not a blob has it.
+// object is a handle for a blob, which may or may not exist.
 type object struct {
 	*client
 	name string
 	api  *blockblob.Client
 }
 
-// object refuses the names that Azure would silently change, which could make it use another blob.
+// object returns a handle for the named blob. It rejects names that Azure would silently normalize, because the request
+// could then affect a different blob.
 func (c *client) object(name string) (object, error) {
 	containerName, key, _ := strings.Cut(name, "/")
 	parent, err := c.container(containerName)

@@ -19,7 +19,7 @@ import (
 	"godwit/storage/backend/objstore"
 )
 
-// commitTimeout bounds the request that turns blocks into a blob.
+// commitTimeout is the timeout for committing a block list.
 const commitTimeout = 5 * time.Minute
 
 // Put implements [backend.PartWriter]. The server verifies the MD5 of the content, and stores it.
@@ -59,8 +59,8 @@ func (b *Backend) Put(ctx context.Context, at backend.Location, data []byte, opt
 	return info, err
 }
 
-// putAsBlock is Put for a name with uncommitted blocks, which Azurite takes for an existing blob.
-// An id of any length will do, because the blob has one block and an MD5.
+// putAsBlock is Put's fallback for a name with uncommitted blocks, which Azurite mistakes for an existing blob. Any ID
+// length works, because the blob has a single block and an MD5.
 func (b *Backend) putAsBlock(ctx context.Context, o object, data []byte, opts backend.CompleteOptions, md5Sum []byte) (backend.Info, error) {
 	ids, err := o.newIDs(ctx, opts.Token, opts.Inherited.Key)
 	if err != nil {
@@ -79,7 +79,8 @@ func (b *Backend) putAsBlock(ctx context.Context, o object, data []byte, opts ba
 	return o.commit(ctx, ids, []backend.Part{part}, opts, md5Sum)
 }
 
-// Complete implements [backend.PartWriter]. Azure discards all blocks or none, so a missing part is ErrNoUpload.
+// Complete implements [backend.PartWriter]. Azure discards either all blocks or none, so a missing part is reported as
+// ErrNoUpload.
 func (b *Backend) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	defer backend.Convert(&err)
 	ctx, o, ids, err := b.permitUpload(ctx, backend.Change, up)
@@ -89,11 +90,12 @@ func (b *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	if err := objstore.CheckParts(o.name, parts, opts, 0); err != nil {
 		return backend.Info{}, err
 	}
-	if len(parts) > 1 && ids.length < minIDLength { // two parts may have one id
+	if len(parts) > 1 && ids.length < minIDLength { // IDs this short could collide
 		return backend.Info{}, o.blockedError(ctx)
 	}
-	// The server would accept the same list again, as a new version. Without a checksum, only a caller that repeats
-	// itself may rely on the token.
+	// Check whether the blob was already committed, because the server would accept the same block list again and
+	// create a new version. Without a checksum, the token is trusted only if opts.Check indicates that the caller is
+	// resuming.
 	if opts.Replace && (opts.Check || !opts.NoCRC64) {
 		if info, err := o.confirm(ctx, opts, nil, backend.ErrNoUpload); err == nil {
 			return info, nil
@@ -102,7 +104,7 @@ func (b *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	return o.commit(ctx, ids, parts, opts, nil)
 }
 
-// commit publishes blocks. The MD5 of the whole content may be nil.
+// commit commits the blocks of parts to create the blob. md5Sum is the MD5 of the whole content, or nil.
 func (o object) commit(ctx context.Context, ids blockIDs, parts []backend.Part, opts backend.CompleteOptions, md5Sum []byte) (backend.Info, error) {
 	var list []string
 	for _, part := range parts {
@@ -126,7 +128,7 @@ func (o object) commit(ctx context.Context, ids blockIDs, parts []backend.Part, 
 	})
 }
 
-// conditionOf returns the condition that limits what a write may replace.
+// conditionOf returns the precondition that restricts what a write may overwrite.
 func conditionOf(opts backend.CompleteOptions) *blob.AccessConditions {
 	if opts.Replace {
 		return ifMatch(opts.ReplaceETag)
@@ -134,7 +136,7 @@ func conditionOf(opts backend.CompleteOptions) *blob.AccessConditions {
 	return &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)}}
 }
 
-// ifMatch returns the condition for one version, or nil if etag is "".
+// ifMatch returns an If-Match precondition, or nil if etag is empty.
 func ifMatch(etag string) *blob.AccessConditions {
 	if etag == "" {
 		return nil
@@ -144,7 +146,8 @@ func ifMatch(etag string) *blob.AccessConditions {
 
 func quoted(etag string) *azcore.ETag { return new(azcore.ETag(`"` + etag + `"`)) }
 
-// publish calls write, which sends one request that creates the blob, until the outcome is known.
+// publish creates the blob by calling write, which sends a single request. It retries temporary failures and checks
+// whether a write with an unknown outcome succeeded.
 func (o object) publish(ctx context.Context, opts backend.CompleteOptions, md5Sum []byte, write func() (http.Header, error)) (info backend.Info, err error) {
 	const op = "publish"
 	if !objstore.IsToken(opts.Token) {
@@ -176,7 +179,7 @@ func (o object) publish(ctx context.Context, opts backend.CompleteOptions, md5Su
 	return info, explainArchived(err)
 }
 
-// written describes the result of a successful write.
+// written returns the Info for a successful write.
 func written(header http.Header, opts backend.CompleteOptions) backend.Info {
 	modified, _ := http.ParseTime(header.Get("Last-Modified")) // zero if it is missing
 	return backend.Info{
@@ -192,7 +195,8 @@ func written(header http.Header, opts backend.CompleteOptions) backend.Info {
 	}
 }
 
-// confirm returns the blob if it is the result of a write with opts, and otherwise the failure of that write.
+// confirm checks whether a write that reported failure succeeded after all. It returns the blob's Info if the blob
+// matches opts, and otherwise the write's error.
 func (o object) confirm(ctx context.Context, opts backend.CompleteOptions, md5Sum []byte, failure error) (backend.Info, error) {
 	info, err := o.stat(ctx)
 	if err == nil && info.Token == opts.Token {

@@ -45,7 +45,7 @@ func (b *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	}
 	if req.Offset == 0 {
 		if err := o.addCRC(hostgate.Nested(ctx), &info); err != nil {
-			_ = body.Close() // it was not read
+			_ = body.Close() // nothing was read
 			return nil, readError(err)
 		}
 	}
@@ -89,7 +89,7 @@ func parseReadable(name string, header http.Header) (backend.Info, error) {
 	return info, checkReadable(name, header, info.Size)
 }
 
-// open reads to the end if length is negative.
+// open reads length bytes starting at offset, or to the end of the blob if length is negative.
 func (o object) open(ctx context.Context, offset, length int64) (io.ReadCloser, backend.Info, error) {
 	switch {
 	case offset < 0:
@@ -128,14 +128,15 @@ func (o object) open(ctx context.Context, offset, length int64) (io.ReadCloser, 
 		info.Size, err = stream.Position(info, header.Get("Content-Range"), offset, length, stat)
 	}
 	if err != nil {
-		_ = stream.Close() // the response is of no use
+		_ = stream.Close() // discard the response
 		return nil, backend.Info{}, err
 	}
 	return stream, info, nil
 }
 
-// addCRC finds the checksum of a blob that godwit has built from blocks. Azure stores none, but has verified the
-// checksums in the ids of the blocks. Unlike metadata, those do not survive when another tool replaces the content.
+// addCRC computes the CRC-64 of a blob that godwit uploaded in blocks, from the checksums in its block IDs. Azure
+// stores no checksum for such a blob, but it verified each block's on upload. Unlike metadata, block IDs cannot go
+// stale when another tool replaces the content.
 func (o object) addCRC(ctx context.Context, info *backend.Info) error {
 	if info.Token == "" || info.Checksum.Algorithm != "" {
 		return nil

@@ -22,7 +22,8 @@ func (b *Backend) RemoveVersion(ctx context.Context, at backend.Location, etag s
 	if err != nil {
 		return err
 	}
-	// The request would also remove an empty folder, or the blocks of an unfinished upload.
+	// Check that the blob exists, because a delete request would also remove an empty folder or the blocks of an
+	// unfinished upload.
 	if etag == "" && isAbsent(errorOf(o.stat(ctx))) {
 		return nil
 	}
@@ -33,7 +34,7 @@ func (b *Backend) RemoveVersion(ctx context.Context, at backend.Location, etag s
 	return err
 }
 
-// remove removes one version, or any if etag is "".
+// remove deletes the blob if its ETag matches, or unconditionally if etag is empty.
 func (o object) remove(ctx context.Context, etag string) error {
 	_, err := retry(ctx, "delete", o.name, requestTimeout, func(ctx context.Context) error {
 		return errorOf(o.api.Delete(ctx, &blob.DeleteOptions{AccessConditions: ifMatch(etag)}))

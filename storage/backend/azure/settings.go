@@ -15,7 +15,8 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// developmentStorage is what UseDevelopmentStorage=true stands for: the published account of Microsoft's emulators.
+// developmentStorage is the expansion of UseDevelopmentStorage=true: the well-known account of Microsoft's storage
+// emulators.
 const developmentStorage = "AccountName=devstoreaccount1;BlobEndpoint=http://127.0.0.1:10000/devstoreaccount1;" +
 	"AccountKey=Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw=="
 
@@ -59,18 +60,18 @@ func complete(s account.Settings) (account.Settings, error) {
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
 var (
-	// routeSuffix follows the account in the host names for its second region and for its routing preferences.
+	// routeSuffix matches the suffixes added to the account name in secondary-region and routing-preference host names.
 	routeSuffix = lazyregexp.New(`(-secondary|-microsoftrouting|-internetrouting)+$`)
-	// dataLakeHost matches the host names of the Data Lake API, also those of a private link or a DNS zone.
+	// dataLakeHost matches Data Lake API host names, including private link and DNS zone variants.
 	dataLakeHost = lazyregexp.New(`^(\w+://[^./]+(?:\.privatelink|\.z\d+)?)\.dfs\.(core|storage)\.`)
 )
 
-// blobEndpoint converts an endpoint of the Data Lake API to the one that serves the same account as blobs.
+// blobEndpoint converts a Data Lake endpoint to the Blob endpoint of the same account.
 func blobEndpoint(endpoint string) string {
 	return dataLakeHost().ReplaceAllString(endpoint, "${1}.blob.${2}.")
 }
 
-// accountAt returns the name of the account that an endpoint shows, or "".
+// accountAt extracts the account name from an endpoint URL. It returns "" if there is none.
 func accountAt(endpoint string) string {
 	u, err := url.Parse(endpoint)
 	if err != nil {
@@ -80,14 +81,14 @@ func accountAt(endpoint string) string {
 		name, _, _ := strings.Cut(u.Host, ".")
 		return routeSuffix().ReplaceAllString(name, "")
 	}
-	return strings.Trim(u.Path, "/") // as in emulators
+	return strings.Trim(u.Path, "/") // emulators put the account in the path
 }
 
 // secret is a parsed account.Settings.Secret. Connection strings and SAS URLs also name their account.
 type secret struct {
 	endpoint, user string
 	key            string
-	// signature is a shared access signature (SAS), in the form of a query.
+	// signature is a shared access signature (SAS), encoded as a URL query.
 	signature string
 	principal principal
 }

@@ -18,10 +18,10 @@ import (
 	"godwit/storage/backend/account"
 )
 
-// tokenTimeout bounds the search for a token, which may run a program.
+// tokenTimeout is the timeout for obtaining a token, which may involve running an external program.
 const tokenTimeout = time.Minute
 
-// findToken runs Azure's credential chain.
+// findToken gets a token from Azure's default credential chain.
 func findToken(ctx context.Context) (account.Token, error) {
 	chain, err := azidentity.NewDefaultAzureCredential(nil)
 	if err != nil {
@@ -30,11 +30,12 @@ func findToken(ctx context.Context) (account.Token, error) {
 	return uncachedToken(ctx, chain)
 }
 
-// lastToken holds the value of the last result of uncachedToken.
+// lastToken holds the token most recently returned by uncachedToken.
 var lastToken atomic.Value
 
-// uncachedToken passes by the cache for managed identities, which the library keeps for the whole process. Only a
-// request with claims does that. Other credentials refuse such a request, so it is made only for a repeated token.
+// uncachedToken gets a token, bypassing the SDK's process-wide cache for managed identities. Only a request with claims
+// bypasses that cache. Other credential types reject such requests, so one is sent only if the SDK returns the same
+// token as last time.
 func uncachedToken(ctx context.Context, credential azcore.TokenCredential) (account.Token, error) {
 	token, err := getToken(ctx, credential, "")
 	if err != nil {
@@ -53,7 +54,8 @@ func uncachedToken(ctx context.Context, credential azcore.TokenCredential) (acco
 	return token, nil
 }
 
-// tokens returns the tokens of a principal. Each search has a new credential, because a credential has a cache.
+// tokens returns a token source for the service principal. Each lookup creates a new credential to bypass the
+// credential's cache.
 func (p principal) tokens(transport http.RoundTripper) *account.Tokens {
 	opts := azidentity.ClientSecretCredentialOptions{DisableInstanceDiscovery: true}
 	opts.Retry.MaxRetries = -1
@@ -67,7 +69,7 @@ func (p principal) tokens(transport http.RoundTripper) *account.Tokens {
 	})
 }
 
-// getToken returns errors of type *account.TokenError.
+// getToken requests a storage access token. Its errors are of type *account.TokenError.
 func getToken(ctx context.Context, credential azcore.TokenCredential, claims string) (account.Token, error) {
 	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
 	defer cancel()
@@ -78,7 +80,7 @@ func getToken(ctx context.Context, credential azcore.TokenCredential, claims str
 	return account.Token{Value: token.Token, Expires: token.ExpiresOn}, nil
 }
 
-// tokenError shortens an error of azidentity, which has many lines and the body of the response.
+// tokenError shortens an azidentity error, which spans many lines and includes the response body.
 func tokenError(err error) *account.TokenError {
 	failure, tried := errors.AsType[*azidentity.AuthenticationFailedError](err)
 	code := regexp.MustCompile(`AADSTS\d+`).FindString(err.Error())
@@ -101,5 +103,6 @@ func tokenError(err error) *account.TokenError {
 	}
 }
 
-// isTokenOutage includes 410, with which the token service of a machine responds while it is updated.
+// isTokenOutage reports whether status indicates a temporary token service failure. This includes 410, which a VM's
+// token service returns while it is being updated.
 func isTokenOutage(status int) bool { return isTransient(status) || status == http.StatusGone }

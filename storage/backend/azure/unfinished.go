@@ -10,11 +10,11 @@ import (
 	"godwit/storage/backend"
 )
 
-// The target of another program's Copy Blob exists from the start, and stays if the copy fails or is aborted. It
-// has no bytes, or zeros if it is a page blob. Such a blob has an unknown size and cannot be read, so that it
-// equals no other file. It can be replaced and removed.
+// When another program runs Copy Blob, the destination blob appears immediately and remains if the copy fails or is
+// aborted. It is empty, or all zeros if it is a page blob. Such a blob is reported with an unknown size and cannot be
+// read, so it never compares equal to another file. It can still be overwritten or removed.
 
-// copyState is what a blob says about the Copy Blob that has created it.
+// copyState is the state of the Copy Blob operation that created a blob.
 type copyState struct {
 	// status is "" for a blob that is not the target of a copy.
 	status blob.CopyStatusType
@@ -30,8 +30,8 @@ func copyStateOf(header http.Header, size int64) copyState {
 	}
 }
 
-// unfinished reports whether the blob lacks the content of the copy's source. An append blob keeps the status of a
-// failed copy when a program appends to it.
+// unfinished reports whether the blob is missing the copied content. The status alone is not enough, because an append
+// blob keeps its failed status after a program appends to it.
 func (s copyState) unfinished() bool {
 	switch s.status {
 	case blob.CopyStatusTypePending:
@@ -42,7 +42,7 @@ func (s copyState) unfinished() bool {
 	return false
 }
 
-// checkReadable returns an error if the response to a HEAD or GET is about the target of an unfinished copy.
+// checkReadable returns an error if a HEAD or GET response describes the target of an unfinished copy.
 func checkReadable(name string, header http.Header, size int64) error {
 	s := copyStateOf(header, size)
 	if !s.unfinished() {

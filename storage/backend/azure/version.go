@@ -7,15 +7,16 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 )
 
-// versionHeader is spelled as in the library.
+// versionHeader is lowercase to match the SDK's non-canonical header key.
 const versionHeader = "x-ms-version"
 
-// apiVersions are tried in order: that of the library, the first one with the tier Cold, and those of Azure Stack Hub.
+// apiVersions lists the API versions to try, in order: the SDK's default, the first with the Cold tier, and those of
+// Azure Stack Hub.
 var apiVersions = []string{"", "2021-12-02", "2019-07-07", "2019-02-02"}
 
-// apiVersion finds the version of the API that a server accepts. It is a policy of the library.
+// apiVersion is an SDK pipeline policy that negotiates the API version with the server.
 type apiVersion struct {
-	// accepted is an index of apiVersions, or nil until the server has understood a request.
+	// accepted is an index into apiVersions, or nil until the server accepts a version.
 	accepted atomic.Pointer[int]
 }
 
@@ -28,10 +29,10 @@ func (v *apiVersion) Do(req *policy.Request) (*http.Response, error) {
 	return req.Next()
 }
 
-// name returns the accepted version, or "" for that of the library.
+// name returns the accepted version, or "" for the SDK's default.
 func (v *apiVersion) name() string { return apiVersions[value(v.accepted.Load())] }
 
-// observe keeps the version of the first request that the server has understood.
+// observe records the API version of the first request that the server accepts.
 func (v *apiVersion) observe(x *exchange, status int) {
 	understood := status < http.StatusMultipleChoices || status == http.StatusNotFound
 	if understood && v.accepted.Load() == nil {
@@ -39,7 +40,7 @@ func (v *apiVersion) observe(x *exchange, status int) {
 	}
 }
 
-// fallBack selects the next version for a refused request, and reports whether that is worth trying.
+// fallBack selects the next older version for a rejected request and reports whether to retry with it.
 func (v *apiVersion) fallBack(x *exchange) bool {
 	x.version++
 	if accepted := v.accepted.Load(); accepted != nil {
@@ -48,8 +49,8 @@ func (v *apiVersion) fallBack(x *exchange) bool {
 	return x.version < len(apiVersions)
 }
 
-// mayConcernVersion also holds for a bare 400, because the response to a HEAD has no body, and older servers
-// put the code nowhere else.
+// mayConcernVersion reports whether the error may be caused by an unsupported API version. This includes a 400 without
+// an error code, because HEAD responses have no body and older servers send the code only in the body.
 func (e *responseError) mayConcernVersion() bool {
 	if e.header != "" {
 		return e.header == versionHeader

@@ -16,17 +16,17 @@ import (
 	"godwit/transfer/place"
 )
 
-// Limits of this store.
+// Part limits for local files.
 const (
 	preferredPart = 4 << 20
 	maxParts      = 10_000
 	maxPart       = 1 << 40
 )
 
-// Backend is the [backend.FileSystem] of a node. Create one with [New].
+// Backend implements [backend.FileSystem] for a node's local files. Create one with [New].
 //
-// An instance keeps only its configuration between calls. Every upload is fully described by its
-// partial file and its journal, so another process can resume it at any moment.
+// A Backend keeps only its configuration between calls. Every upload is fully described by its partial file and its
+// journal, so another process can resume it at any time.
 type Backend struct {
 	guard backend.Guard
 	// mounts may be nil.
@@ -35,12 +35,12 @@ type Backend struct {
 	// anchors are the real paths of the configured roots and of the data folder.
 	anchors   []string
 	lastMount *atomic.Pointer[knownMount]
-	// roots are nil if any path is allowed. Nothing in excluded is allowed, even below a root.
+	// roots is nil if any path is allowed. Paths in excluded are denied even if they are under a root.
 	roots, excluded []string
 	buffers         *backend.BufferPool
 	syncs           *dirSync
 	folders         *folders
-	// top is the folder below which no link is followed; "" for none.
+	// top, if set, is the folder below which symlinks are not followed.
 	top string
 	// umask is the mask for new files and folders. ownUmask is the umask of the process, which the
 	// operating system applies automatically.
@@ -56,9 +56,8 @@ type Backend struct {
 
 var _ backend.FileSystem = (*Backend)(nil)
 
-// New returns a store of files under cfg.Roots, or anywhere if there are no roots. It
-// returns ErrInvalid if a root is not a clean absolute path, and other kinds of error if a root
-// cannot be opened.
+// New returns a Backend restricted to files under cfg.Roots, or an unrestricted one if there are no roots. It returns
+// ErrInvalid if a root is not a clean absolute path, and other error kinds if a root cannot be opened.
 func New(cfg Config) (*Backend, error) {
 	cfg = cfg.withDefaults()
 	for _, root := range cfg.Roots {
@@ -160,8 +159,8 @@ func (o *Backend) Begin(ctx context.Context, at backend.Location, opts backend.B
 	return up, nil
 }
 
-// createUpload creates the partial file and the journal of an upload, either both or neither. Small
-// objects need no journal and no reserved space. No space is reserved for a sparse file either.
+// createUpload creates an upload's partial file and journal; on failure, it leaves neither behind. Small files need no
+// journal and no preallocation. Sparse files are not preallocated either.
 func (o *Backend) createUpload(p *objectFolder, id string, size int64, sparse bool) error {
 	partial, err := p.createFile(id)
 	if err != nil {
@@ -194,19 +193,20 @@ func (p *objectFolder) createFile(name string) (*os.File, error) {
 	return p.openFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 }
 
-// removeUpload removes whichever files of an upload exist. It only unlinks them and never
-// truncates, because the partial file may already be published under its final name.
+// removeUpload removes an upload's partial file and journal, if they exist. It unlinks them and never truncates,
+// because the partial file may already be published under its final name.
 func (p *objectFolder) removeUpload(id string) error {
 	return errors.Join(p.remove(id), p.remove(journalName(id)))
 }
 
-// Sync implements [backend.PartWriter]. It syncs the data, then the journal, then the folder. If
-// the system could not write them, no part is reliable, so Sync forgets all parts. It then returns
-// ErrFull if the disk is full, and ErrPartLost otherwise.
+// Sync implements [backend.PartWriter]. It syncs the data, then the journal, then the folder. If the data or the
+// journal cannot be written, no part can be trusted, so Sync discards all parts. It then returns ErrFull if the disk is
+// full, and ErrPartLost otherwise.
 func (o *Backend) Sync(ctx context.Context, up backend.Upload) (err error) {
 	const op = "sync"
 	defer o.convert(up.Name, &err)
-	// A transfer syncs before it records a pause, so waiting for the root would hold up its commands.
+	// Don't wait for the root to be mounted: a transfer syncs before it records a pause, so waiting would block its
+	// commands.
 	if err := o.checkMount(up.Name, false); err != nil {
 		return err
 	}
@@ -233,8 +233,8 @@ func (o *Backend) Sync(ctx context.Context, up backend.Upload) (err error) {
 	return nil
 }
 
-// syncParts syncs the partial file and its journal. Without a journal the partial file is synced
-// with its attributes, which a sync of data alone might omit.
+// syncParts syncs the partial file and its journal. If there is no journal, it does a full sync of the partial file,
+// because a data-only sync might skip its extended attributes.
 func (o *Backend) syncParts(p *objectFolder, partial *os.File, id string) error {
 	journal, err := p.openFile(journalName(id), os.O_WRONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -244,7 +244,7 @@ func (o *Backend) syncParts(p *objectFolder, partial *os.File, id string) error 
 		return err
 	}
 	defer journal.Close()
-	info, err := journal.Stat() // an entry comes after its bytes
+	info, err := journal.Stat() // entries are written after their data
 	if err != nil {
 		return err
 	}
@@ -255,8 +255,8 @@ func (o *Backend) syncParts(p *objectFolder, partial *os.File, id string) error 
 	return nil
 }
 
-// discardParts forgets all parts after a failed sync or close. The system marks pages that it could not
-// write as clean, so a second sync would succeed without having written them.
+// discardParts discards all parts after a failed sync or close. The kernel marks pages that it failed to write as
+// clean, so a second sync would succeed without writing them.
 func (o *Backend) discardParts(p *objectFolder, op string, up backend.Upload, err error) error {
 	err = errors.Join(err, o.forgetParts(p, up.ID))
 	return disk.Error(op, up.Name, backend.ErrPartLost, err)
@@ -288,8 +288,7 @@ func (o *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 	return nil
 }
 
-// Remove implements [backend.Remover]. It returns ErrInvalid if the name does not belong to a
-// regular file.
+// Remove implements [backend.Remover]. It returns ErrInvalid if the path is not a regular file.
 func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	const op = "delete"
 	defer o.convert(at.Name(), &err)
@@ -322,7 +321,7 @@ func (o *Backend) Remove(ctx context.Context, at backend.Location) (err error) {
 	return nil
 }
 
-// openNamed checks a name and opens its folder.
+// openNamed validates a path and opens its parent folder.
 func (o *Backend) openNamed(ctx context.Context, op, name string, create bool) (*objectFolder, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, disk.Error(op, name, storage.ErrUnavailable, err)
@@ -340,8 +339,8 @@ func (o *Backend) openNamed(ctx context.Context, op, name string, create bool) (
 	return p, nil
 }
 
-// openUpload checks a handle and opens its folder. Without the folder, the upload does not exist. Neither does
-// an upload that a power cut may have damaged.
+// openUpload validates an upload handle and opens its folder. It returns ErrNoUpload if the folder is missing or a
+// power failure may have damaged the upload.
 func (o *Backend) openUpload(ctx context.Context, op string, up backend.Upload) (*objectFolder, error) {
 	if err := checkUpload(op, up); err != nil {
 		return nil, err
@@ -357,7 +356,7 @@ func (o *Backend) openUpload(ctx context.Context, op string, up backend.Upload) 
 	return p, err
 }
 
-// noUpload returns the error for a file of an upload that cannot be opened.
+// noUpload returns the error to report when an upload's partial file or journal cannot be opened.
 func noUpload(op string, up backend.Upload, err error) error {
 	switch disk.KindOf(err, "") {
 	case storage.ErrNotFound, storage.ErrNotFolder:
@@ -366,7 +365,7 @@ func noUpload(op string, up backend.Upload, err error) error {
 	return disk.Error(op, up.Name, storage.ErrUnavailable, err)
 }
 
-// fail converts an error of the file system. A path that leads out of a root is an invalid name.
+// fail converts a file system error to a storage error. A path that escapes its root results in ErrInvalid.
 func (o *Backend) fail(op, name string, err error) error {
 	if errors.Is(err, fs.ErrExist) {
 		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists, Err: err}
@@ -380,8 +379,7 @@ func (o *Backend) fail(op, name string, err error) error {
 	return diskError(op, name, err)
 }
 
-// isEscape reports whether os.Root has refused to leave its folder, for which there is no exported
-// error.
+// isEscape reports whether os.Root rejected a path for escaping the root. Package os does not export that error.
 func isEscape(err error) bool {
 	var path *fs.PathError
 	return errors.As(err, &path) && path.Err != nil && path.Err.Error() == "path escapes from parent"

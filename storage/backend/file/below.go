@@ -20,15 +20,15 @@ func (o *Backend) Below(top backend.Location) backend.FileSystem {
 	return &other
 }
 
-// keptFolders is how many idle folders stay open in a store returned by Below. The files of such a
-// store are accessed in order. Each folder counts as two open files.
+// keptFolders is the number of idle folders kept open by a Backend returned by Below, whose files are accessed in
+// order. Each folder uses two file descriptors.
 var keptFolders = int(min(32, disk.OpenFileLimit()/64))
 
-// errLink is the cause for a path through a link.
+// errLink is returned for a path that contains a symlink.
 var errLink = &storage.Error{Op: "open", Name: "folder", Kind: storage.ErrInvalid, Err: backend.ErrNotFile}
 
-// openBelow opens a folder at or below o.top. It goes through the folder above it, which is usually
-// open already.
+// openBelow opens a folder at or below o.top. It opens the folder relative to its parent, which is usually already
+// open.
 func (o *Backend) openBelow(path string, create bool) (*folder, error) {
 	if path == o.top {
 		return o.openFromRoot(path, create)
@@ -65,6 +65,6 @@ func (o *Backend) openBelow(path string, create bool) (*folder, error) {
 		child.closeFiles()
 		return nil, errLink
 	}
-	child.opened = parent.opened // the path to the parent was checked no later than that
+	child.opened = parent.opened // inherit the time the parent's path was checked
 	return child, nil
 }

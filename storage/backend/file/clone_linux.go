@@ -9,11 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxAttr is the size in bytes that Linux allows for an extended attribute, and for the list of their names.
+// maxAttr is Linux's size limit in bytes for an extended attribute's value, and for the list of attribute names.
 const maxAttr = 64 << 10
 
-// cloneOwnerAndAttrs gives f the owner, the group and the extended attributes of the file at a path, which
-// include its ACL. It omits what this user may not set.
+// cloneOwnerAndAttrs copies the owner, group and extended attributes, including the ACL, from the file at path to f. It
+// skips anything the user is not permitted to set.
 func cloneOwnerAndAttrs(f *os.File, path string, original fs.FileInfo) {
 	if stat, ok := original.Sys().(*syscall.Stat_t); ok {
 		_ = f.Chown(-1, int(stat.Gid))

@@ -17,26 +17,26 @@ import (
 	"godwit/storage/disk"
 )
 
-// minShared is the smallest number of files, or of directories, for which their whole volume is
-// synced. Fewer are synced as quickly one by one.
+// minShared is the minimum number of files or directories for which the whole volume is synced. Below that, individual
+// syncs are just as fast.
 const minShared = 8
 
 // syncOverhead estimates the bytes that a sync writes for a file or directory besides its content.
 const syncOverhead = 32 << 10
 
-// maxSeparate is how many separate syncs of a round run at a time. Each occupies a thread.
+// maxSeparate limits how many individual syncs in a round run concurrently. Each one blocks a thread.
 const maxSeparate = 128
 
-// dirSync syncs directories and merges concurrent calls. Callers that arrive while a directory is
-// being synced all share the next sync, which begins after their changes. Each shared sync is
-// called a round. New files are synced and renamed as part of a round (group commit).
+// dirSync syncs directories, coalescing concurrent calls. Callers that arrive during a sync all share the next one,
+// which starts after their changes. Each shared sync is called a round. New files are synced and renamed as part of a
+// round (group commit).
 //
-// The directories of one volume share their rounds, because they share the cache of one disk.
+// Directories on the same volume share rounds, because they share a disk cache.
 type dirSync struct {
 	mu sync.Mutex
-	// queues holds the queues with syncs under way, guarded by mu.
+	// queues holds the queues that have a sync in progress. It is guarded by mu.
 	queues map[queueKey]*dirQueue
-	// parents has the directories with a subdirectory that may not be durable yet, guarded by mu.
+	// parents holds the directories with a new subdirectory that may not be durable yet. It is guarded by mu.
 	parents map[string]*newSubdir
 	// reserving keeps a writer on FAT from using clusters that another writer has reserved but not yet synced.
 	reserving sync.Mutex
@@ -51,7 +51,7 @@ type dirSync struct {
 // volume identifies a file system on a local disk. It is 0 for all other file systems.
 type volume uint64
 
-// memoryVolume stands for the file systems that have no disk, so that a sync does nothing.
+// memoryVolume represents in-memory file systems, where syncing is a no-op.
 const memoryVolume = ^volume(0)
 
 // volumeOfFolder returns the volume of an open folder, which may be memoryVolume.
@@ -63,14 +63,14 @@ func (s *dirSync) volumeOfFolder(f *folder) volume {
 	return v
 }
 
-// newSubdir stands for the latest creation of a subdirectory. It is replaced, never changed.
+// newSubdir records the latest creation of a subdirectory. It is immutable: updates replace the whole value.
 type newSubdir struct {
 	volume volume
-	// unfinished counts the creations under way, which a sync of the parent may miss.
+	// unfinished counts the mkdir calls in progress, which a sync of the parent may miss.
 	unfinished int
 }
 
-// queueKey is a volume, or else a directory that is on none.
+// queueKey identifies a queue by its volume, or by its directory if the volume is 0.
 type queueKey struct {
 	volume volume
 	dir    string
@@ -78,20 +78,20 @@ type queueKey struct {
 
 // dirQueue is a queue of rounds, guarded by dirSync.mu.
 type dirQueue struct {
-	// open is the round that has not begun and may still be joined, or nil.
+	// open is the round that has not started yet and can still be joined, or nil.
 	open *syncRound
-	// last is the newest round, open or not.
+	// last is the most recent round, whether or not it has started.
 	last *syncRound
 }
 
-// syncRound is one sync that several callers wait for. Its files, changes and dirs are guarded by dirSync.mu
-// until it begins. Its results are set before done is closed.
+// syncRound is a sync shared by several callers. The files, changes and dirs fields are guarded by dirSync.mu until the
+// round starts. The results are set before done is closed.
 type syncRound struct {
 	queueKey
 	files []newFile
-	// changes has the renames and removals of [dirSync.Change].
+	// changes holds the renames and removals submitted through [dirSync.Change].
 	changes []func()
-	// dirs has the directories, each with the error of its sync.
+	// dirs maps each directory to the result of syncing it.
 	dirs     map[string]error
 	panicked error
 	done     chan struct{}
@@ -103,7 +103,7 @@ type newFile interface {
 	content() (*os.File, int64)
 	// endWrite closes the file. It is called with the result of syncing it.
 	endWrite(error)
-	// rename gives the file its name, unless its sync has failed.
+	// rename moves the file to its final name, unless syncing it failed.
 	rename()
 }
 
@@ -119,8 +119,8 @@ func newDirSync() *dirSync {
 	}
 }
 
-// Create calls mkdir, which creates a subdirectory of parent on the volume v. Anyone can fill it as soon
-// as it exists, because the next sync of parent or of a directory below it makes it durable.
+// Create calls mkdir, which creates a subdirectory of parent on volume v. The subdirectory can be used immediately,
+// because the next sync of parent or of any directory below it makes it durable.
 func (s *dirSync) Create(v volume, parent string, mkdir func() error) error {
 	if v == memoryVolume {
 		return mkdir()
@@ -130,7 +130,7 @@ func (s *dirSync) Create(v volume, parent string, mkdir func() error) error {
 	return mkdir()
 }
 
-// noteCreation notes the beginning (1) or the end (-1) of a creation in parent.
+// noteCreation records that a mkdir in parent started (1) or finished (-1).
 func (s *dirSync) noteCreation(v volume, parent string, unfinished int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -140,21 +140,20 @@ func (s *dirSync) noteCreation(v volume, parent string, unfinished int) {
 	s.parents[parent] = &newSubdir{volume: v, unfinished: unfinished}
 }
 
-// Sync returns when every change of the directory that happened before the call is durable, and so
-// are the directories that lead to it.
+// Sync blocks until all earlier changes to dir are durable, along with its parent directories.
 func (s *dirSync) Sync(dir string) error {
 	var v volume
-	if info, err := os.Stat(dir); err == nil { // the sync reports the error
+	if info, err := os.Stat(dir); err == nil { // otherwise the sync reports the error
 		v = s.volumeOf(info)
 	}
 	return s.Commit(v, dir)
 }
 
-// Change calls change, which renames or removes an entry of p. The caller must sync the folder afterwards.
+// Change calls change, which renames or removes an entry in p. The caller must sync the folder afterwards.
 //
-// On FAT, the call is part of a round. FAT has no journal, so the sync of another file could otherwise write half of the
-// change, such as a renamed file with the size 0, and a power cut would make that permanent.
-// TestChangesOnFATDoNotOverlapSyncs shows this.
+// On FAT, change runs as part of a round. FAT has no journal, so syncing another file could otherwise write half of the
+// change, such as a renamed file of size 0, and a power failure would make that permanent. See
+// TestChangesOnFATDoNotOverlapSyncs.
 func (s *dirSync) Change(p *objectFolder, change func() error) error {
 	if !s.isFAT(p.handle) {
 		return change()
@@ -167,8 +166,8 @@ func (s *dirSync) Change(p *objectFolder, change func() error) error {
 	return err
 }
 
-// Commit syncs and renames files, and then syncs their directory, which is on the volume v. It
-// returns the error of the directory sync.
+// Commit syncs and renames files, then syncs their directory, which is on volume v. It returns the error from the
+// directory sync.
 func (s *dirSync) Commit(v volume, dir string, files ...newFile) error {
 	if v == memoryVolume {
 		renameAll(files)
@@ -177,7 +176,7 @@ func (s *dirSync) Commit(v volume, dir string, files ...newFile) error {
 	return s.runRound(v, dir, files)
 }
 
-// runRound adds files and changes to the next round, and returns the error of the directory sync.
+// runRound adds files and changes to the next round, waits for it, and returns the error from the directory sync.
 func (s *dirSync) runRound(v volume, dir string, files []newFile, changes ...func()) error {
 	round, before, joined := s.join(v, dir, files, changes)
 	if joined {
@@ -209,15 +208,16 @@ func renameAll(files []newFile) {
 	}
 }
 
-// wait returns the error of a directory once the round has ended, or raises the round's panic.
+// wait blocks until the round finishes and returns the sync error for dir. If the round panicked, wait re-raises the
+// panic.
 func (r *syncRound) wait(dir string) error {
 	<-r.done
 	panics.Raise(r.panicked)
 	return r.dirs[dir]
 }
 
-// syncFiles makes the files of a round durable. If each needs a sync of its own, each step is done
-// for all files together, so that the system can merge their writes and flush the disk's cache once.
+// syncFiles makes a round's files durable. If they must be synced individually, each step runs for all files at once,
+// so that the kernel can merge their writes and flush the disk cache only once.
 func (s *dirSync) syncFiles(ctx context.Context, r *syncRound, anyDir string) {
 	var unwritten int64
 	for _, f := range r.files {
@@ -241,7 +241,7 @@ func (s *dirSync) syncFiles(ctx context.Context, r *syncRound, anyDir string) {
 	})
 }
 
-// syncDirs makes the directories of a round durable: the names in them, and the names that lead to them.
+// syncDirs makes a round's directories durable, including their own entries in newly modified parent directories.
 func (s *dirSync) syncDirs(ctx context.Context, r *syncRound, anyDir string) {
 	parents := s.parentsOf(r)
 	dirs := slices.AppendSeq(slices.Collect(maps.Keys(r.dirs)), maps.Keys(parents))
@@ -270,7 +270,7 @@ func (s *dirSync) syncDirs(ctx context.Context, r *syncRound, anyDir string) {
 	}
 }
 
-// parentsOf returns the part of s.parents that the directories of a round depend on.
+// parentsOf returns the entries of s.parents that the round's directories depend on.
 func (s *dirSync) parentsOf(r *syncRound) map[string]*newSubdir {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -285,7 +285,7 @@ func (s *dirSync) parentsOf(r *syncRound) map[string]*newSubdir {
 	return parents
 }
 
-// upward yields a directory and all directories above it.
+// upward yields dir and each of its ancestors.
 func upward(dir string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for yield(dir) && filepath.Dir(dir) != dir {
@@ -294,9 +294,9 @@ func upward(dir string) iter.Seq[string] {
 	}
 }
 
-// share syncs a whole volume in place of n files or directories, if that is possible and worthwhile.
-// An error may concern any of them. It counts for all, because a second sync would not report it again.
-// It is always temporary, because it may also concern another program's file.
+// share syncs the whole volume instead of n individual files or directories, if that is possible and worthwhile. An
+// error applies to all of them, because it could relate to any one and a second sync would not report it again. The
+// error is always temporary, because it could also relate to another program's file.
 func (s *dirSync) share(v volume, dir string, n int, unwritten int64) (shared bool, err error) {
 	if v == 0 || n < minShared {
 		return false, nil
@@ -311,7 +311,7 @@ func (s *dirSync) share(v volume, dir string, n int, unwritten int64) (shared bo
 	return true, nil
 }
 
-// errSyncSeparately is the error of syncVolume if it has done nothing.
+// errSyncSeparately is returned by syncVolume if it did not sync, so each file must be synced individually.
 var errSyncSeparately = errors.New("cannot sync the entire volume")
 
 // together calls do for all values concurrently.
@@ -350,14 +350,14 @@ func (s *dirSync) join(v volume, dir string, files []newFile, changes []func()) 
 	return round, before, joined
 }
 
-// begin makes later callers wait for the next round.
+// begin closes the round to new callers, who must then wait for the next one.
 func (s *dirSync) begin(round *syncRound) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.queues[round.queueKey].open = nil
 }
 
-// finish removes the queue of a round if no round follows.
+// finish deletes the round's queue if no other round is queued.
 func (s *dirSync) finish(round *syncRound) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -25,15 +25,15 @@ func (o *Backend) DiskOf(path string) request.Disk {
 	return last.identify()
 }
 
-// knownMount saves the files of a list from searching the mount point of their folder again. After a disk has been
-// mounted or unmounted, the path has another holder.
+// knownMount caches a folder's mount point, so that it is not looked up again for each file in a list. Mounting or
+// unmounting a disk changes holder, which invalidates the cache.
 type knownMount struct {
 	path   string
 	holder disk.Mount
 	mountPoint
 }
 
-// mountPoint is a path and what is mounted there. The zero value stands for a disk that is always there.
+// mountPoint is a path and the file system mounted there. The zero value represents a disk that is always mounted.
 type mountPoint struct {
 	point string
 	mount disk.Mount
@@ -58,7 +58,7 @@ func (o *Backend) findMount(path string) mountPoint {
 	return mountPoint{}
 }
 
-// checkDisk fails if the disk of the work is missing.
+// checkDisk returns an error if the job's disk is not mounted.
 func (o *Backend) checkDisk(name string) error {
 	if missing := o.disk.Check(); missing != nil {
 		return &storage.Error{Op: "use", Name: name, Kind: storage.ErrUnavailable, Err: missing}

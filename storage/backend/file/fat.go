@@ -11,19 +11,19 @@ import (
 	"godwit/storage/disk"
 )
 
-// FAT has no journal. If the power fails while a file grows, the file may own clusters that are still marked as free.
-// Reading, continuing or removing it then makes Linux remount the disk read-only, or destroys the file that received
-// those clusters next. This cannot be detected safely, so partial files are treated in two ways:
+// FAT has no journal. If the power fails while a file is growing, the file may own clusters that are still marked as
+// free. Reading, extending or removing it then makes Linux remount the disk read-only, or corrupts the next file that
+// was given those clusters. This cannot be detected safely, so partial files are handled in one of two ways:
 //
-//   - A large file of known size has its clusters allocated and synced before they are written, so it can resume. Begin
-//     reserves all of them. That reservation does not outlast the mount, so a resumed file reserves them part by part.
-//     Only a cut during that sync of the allocation table can damage it.
+//   - A large file of known size has its clusters allocated and synced before they are written, so it can be resumed.
+//     Begin reserves all of them. The reservation is lost on unmount, so a resumed file reserves them part by part.
+//     Only a power failure while the allocation table is being synced can damage the file.
 //   - Any other file has a tag in its name that identifies the current boot. After a reboot, it is never touched again.
 
-// bootTagPattern matches the end of a partial file's name that has a boot tag.
+// bootTagPattern matches the boot tag and suffix at the end of a partial file's name.
 var bootTagPattern = lazyregexp.New(`~[0-9a-f]{8}\` + partSuffix + `$`)
 
-// currentBootTag returns the tag of this boot, or "" if the system does not identify boots.
+// currentBootTag returns the tag for the current boot, or "" if the system has no boot ID.
 func currentBootTag() string {
 	if id := bootID(); id != "" {
 		return fmt.Sprintf("~%.8s", id)
@@ -49,11 +49,11 @@ func hasOtherBootTag(id string, currentTag func() string) bool {
 	return hasBootTag(id) && !strings.HasSuffix(id, currentTag()+partSuffix)
 }
 
-// IsFromEarlierBoot reports whether an upload grew on FAT before the last reboot. [Backend.Abort] succeeds for such an
-// upload, but leaves its files.
+// IsFromEarlierBoot reports whether up was written to FAT without preallocation before the last reboot. [Backend.Abort]
+// succeeds for such an upload, but leaves its files in place.
 func IsFromEarlierBoot(up backend.Upload) bool { return hasOtherBootTag(up.ID, currentBootTag) }
 
-// mayBeDamaged reports whether the partial file of an upload exists and has the tag of an earlier boot.
+// mayBeDamaged reports whether the upload's partial file exists and is tagged with an earlier boot.
 func (o *Backend) mayBeDamaged(p *objectFolder, up backend.Upload) bool {
 	if !hasOtherBootTag(up.ID, o.bootTag) {
 		return false
@@ -62,7 +62,7 @@ func (o *Backend) mayBeDamaged(p *objectFolder, up backend.Upload) bool {
 	return err == nil
 }
 
-// trimClusters prepares the files of an upload on FAT for more writes; see [disk.TrimClusters].
+// trimClusters prepares an upload's files on FAT for further writes; see [disk.TrimClusters].
 func (o *Backend) trimClusters(p *objectFolder, id string) {
 	if !o.syncs.isFAT(p.handle) {
 		return
@@ -75,7 +75,8 @@ func (o *Backend) trimClusters(p *objectFolder, id string) {
 	}
 }
 
-// reserveAgain reserves and syncs the clusters up to the offset end, if a large partial file on FAT has lost them.
+// reserveAgain reserves and syncs the clusters up to offset end, if a large partial file on FAT has lost its
+// reservation.
 func (o *Backend) reserveAgain(p *objectFolder, op string, up backend.Upload, partial *os.File, end int64) error {
 	if hasBootTag(up.ID) || !o.syncs.isFAT(p.handle) {
 		return nil
@@ -95,7 +96,7 @@ func (o *Backend) reserveAgain(p *objectFolder, op string, up backend.Upload, pa
 	return nil
 }
 
-// syncClusters writes the allocation table, and then the file's entry, which points into it.
+// syncClusters syncs the allocation table first, then the directory entry that points into it.
 func (o *Backend) syncClusters(p *objectFolder, partial *os.File) error {
 	return errors.Join(o.syncs.syncFile(p.handle), o.syncs.syncFile(partial))
 }

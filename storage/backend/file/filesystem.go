@@ -15,15 +15,15 @@ import (
 	"godwit/storage/disk"
 )
 
-// step describes a call that works in the folder of one entry.
+// step describes an operation that runs in an entry's parent folder.
 type step struct {
 	op  string
 	use backend.Access
-	// create makes the folders above the entry.
+	// create causes missing parent folders to be created.
 	create bool
 }
 
-// inFolder asks the guard, and then calls do in the folder of an entry.
+// inFolder checks the guard, opens the parent folder of at, and calls do with it.
 func (o *Backend) inFolder(ctx context.Context, s step, at backend.Location, do func(context.Context, *objectFolder) error) (err error) {
 	defer o.convert(at.Name(), &err)
 	ctx, err = o.permit(ctx, s.use, at.URL())
@@ -42,7 +42,7 @@ func (o *Backend) inFolder(ctx context.Context, s step, at backend.Location, do 
 	return nil
 }
 
-// ignoreMissing returns nil if the error means that a name or its folder does not exist.
+// ignoreMissing returns nil if err indicates that a file or its parent folder does not exist, and err otherwise.
 func ignoreMissing(err error) error {
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder) {
 		return nil
@@ -128,7 +128,7 @@ func (o *Backend) PutLink(ctx context.Context, at backend.Location, target, toke
 		}
 		err := p.Symlink(target, p.base)
 		if errors.Is(err, fs.ErrExist) {
-			if text, _ := p.Readlink(p.base); text == target { // anything but a link has no text
+			if text, _ := p.Readlink(p.base); text == target { // text is empty for non-symlinks
 				err = nil
 			} else if replace {
 				err = p.replaceWith(token, func(partial string) error { return p.Symlink(target, partial) })
@@ -142,8 +142,7 @@ func (o *Backend) PutLink(ctx context.Context, at backend.Location, target, toke
 	})
 }
 
-// replaceWith calls create to make a file or link under a temporary name, and then renames it to
-// the name of the object.
+// replaceWith calls create to make a file or link under a temporary name, then renames it to p.base.
 func (p *objectFolder) replaceWith(token string, create func(partial string) error) error {
 	partial := partialName(p.base, token)
 	err := p.remove(partial)
@@ -153,7 +152,7 @@ func (p *objectFolder) replaceWith(token string, create func(partial string) err
 	if err == nil {
 		err = p.Rename(partial, p.base)
 	}
-	return errors.Join(err, p.remove(partial)) // a rename between two names of one file keeps both
+	return errors.Join(err, p.remove(partial)) // rename is a no-op if both names link to the same file
 }
 
 // LinkTo implements [backend.FileSystem].
@@ -203,7 +202,7 @@ func (o *Backend) Unlink(ctx context.Context, at backend.Location) error {
 	return ignoreMissing(err)
 }
 
-// removeObject durably removes p.base, if the precondition of ctx holds.
+// removeObject durably removes p.base if the precondition in ctx holds.
 func (o *Backend) removeObject(ctx context.Context, p *objectFolder) error {
 	err := o.syncs.Change(p, func() error {
 		if err := storage.CheckPrecondition(ctx); err != nil {

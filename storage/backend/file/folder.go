@@ -12,7 +12,7 @@ import (
 	"godwit/storage/disk"
 )
 
-// folderMaxAge is how long an open folder is shared before its path is opened again from its root.
+// folderMaxAge is how long an open folder is reused before it is reopened from its root.
 const folderMaxAge = time.Second
 
 // folderIdleTimeout is how long a folder stays open for the next step of an upload, or for the next
@@ -25,12 +25,12 @@ type folder struct {
 	*os.Root
 	// handle is the same folder, for system calls that need a descriptor.
 	handle *os.File
-	// key is the path under which the folder is shared.
+	// key is the folder's path in the folders.open map.
 	key string
-	// info identifies the folder, in case a different folder takes over its path.
+	// info identifies the folder, to detect that a different folder replaced it at the same path.
 	info   fs.FileInfo
 	opened time.Time
-	// inMemory reports whether the file system has no disk.
+	// inMemory reports whether the folder is on an in-memory file system.
 	inMemory func() bool
 	// isView is [disk.IsFUSEView] for the folder.
 	isView func() bool
@@ -43,18 +43,18 @@ type folder struct {
 	// uploads in it are expected to continue soon.
 	users   int
 	uploads map[string]*sync.Mutex
-	// closeScheduled means that closeUnused will be called.
+	// closeScheduled is true while a call to closeUnused is pending.
 	closeScheduled, closed bool
 }
 
-// newFolder takes ownership of root, also if it fails.
+// newFolder takes ownership of root, even if it fails.
 func newFolder(root *os.Root) (*folder, error) {
 	f := &folder{Root: root, opened: time.Now()}
 	f.inMemory = sync.OnceValue(func() bool { return isInMemory(f.handle) })
 	f.isView = sync.OnceValue(func() bool { return volumeOf(f.info) == 0 && disk.IsFUSEView(root.Name()) })
 	f.defaultACL = sync.OnceValue(func() []byte { return readDefaultACL(root.Name()) })
 	var err error
-	// Without nonBlock, package os sets and clears that flag, with four system calls.
+	// Without nonBlock, package os spends four system calls setting and clearing the flag.
 	if f.handle, err = root.OpenFile(".", os.O_RDONLY|nonBlock, 0); err == nil {
 		f.info, err = f.handle.Stat()
 	}
@@ -72,22 +72,22 @@ func (f *folder) closeFiles() {
 	_ = f.Root.Close()
 }
 
-// folders are the open folders by path.
+// folders is a cache of open folders, keyed by path.
 type folders struct {
 	mu   sync.Mutex
 	open map[string]*folder // guarded by mu
-	// keep is how many folders may stay open for folderIdleTimeout even though no upload in them is
-	// expected to continue. idle has those folders, the last used at the end, and is guarded by mu.
+	// keep is how many folders may stay open for folderIdleTimeout when no upload in them is expected to continue. idle
+	// lists those folders, most recently used last, and is guarded by mu.
 	keep int
 	idle []*folder
-	// lastPut is the folder of the latest Put. It may stay open even if keep is 0, and is guarded by mu.
+	// lastPut is the folder used by the most recent Put. It may stay open even if keep is 0. It is guarded by mu.
 	lastPut *folder
 }
 
 func newFolders() *folders { return &folders{open: map[string]*folder{}} }
 
-// acquire returns the folder that is open at path. It returns nil if there is none, if the folder
-// is too old, or if the path now belongs to a different folder.
+// acquire returns the cached folder for path. It returns nil if there is none, if it is too old, or if path refers to a
+// different folder than when it was opened.
 func (s *folders) acquire(path string) *folder {
 	s.mu.Lock()
 	f := s.open[path]
@@ -105,7 +105,7 @@ func (s *folders) acquire(path string) *folder {
 	return f
 }
 
-// add adds a newly opened folder, which has one user.
+// add caches a newly opened folder with a reference count of one.
 func (s *folders) add(path string, f *folder) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -114,7 +114,7 @@ func (s *folders) add(path string, f *folder) {
 	s.open[path] = f
 }
 
-// release ends one use of a folder.
+// release drops a reference to f.
 func (s *folders) release(f *folder) {
 	s.mu.Lock()
 	f.users--

@@ -15,18 +15,17 @@ import (
 	"godwit/storage/backend"
 )
 
-// The journal of a partial file has one entry for each committed part, the newest last:
+// A partial file's journal has one entry per committed part, newest last:
 //
 //	magic uint32 | number uint32 | offset | size | CRC-64 of the part | CRC-64 of the entry
 //
-// Fields are little endian, and 64 bits wide unless stated otherwise. The journal is append-only,
-// with one write per entry, and any number of processes may append. A reader skips an entry that a
-// power loss has torn by searching byte by byte for the next entry. An entry of size 0 marks the
-// part as damaged, so that older entries are not trusted.
+// Fields are little endian, and 64 bits wide unless stated otherwise. The journal is append-only, with one write per
+// entry, and any number of processes may append. A reader skips an entry torn by a power loss by scanning byte by byte
+// for the next one. An entry of size 0 marks the part as damaged, so that older entries are not trusted.
 //
-// An object no larger than one preferred part begins without a journal. The entry for its part 1 is
-// kept in an extended attribute of the partial file, which avoids creating and removing a second
-// file. Entries that do not fit there still go to a journal, and are newer than the attribute.
+// An object no larger than the preferred part size starts without a journal. The entry for part 1 is kept in an
+// extended attribute of the partial file, which avoids creating and removing a second file. Entries that do not fit
+// there still go to a journal, and are newer than the attribute.
 const (
 	entryMagic = 0x314a5747 // "GWJ1"
 	entrySize  = 40
@@ -85,8 +84,8 @@ func (o *Backend) addEntry(p *objectFolder, partial *os.File, id string, part ba
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	// While this process was frozen, another one may have published or removed the file. A new journal would stay
-	// beside the result for ever.
+	// Another process may have published or removed the file while this one was suspended. A journal created then would
+	// never be cleaned up.
 	opened, openedErr := partial.Stat()
 	named, namedErr := p.Lstat(id)
 	if err := cmp.Or(openedErr, namedErr); err != nil {
@@ -101,8 +100,7 @@ func (o *Backend) addEntry(p *objectFolder, partial *os.File, id string, part ba
 	return p.appendJournal(id, part, os.O_CREATE)
 }
 
-// appendJournal adds an entry to the journal of an upload, which must exist
-// unless flag is os.O_CREATE.
+// appendJournal appends an entry to an upload's journal, which must exist unless flag is os.O_CREATE.
 func (p *objectFolder) appendJournal(id string, part backend.Part, flag int) error {
 	f, err := p.openFile(journalName(id), os.O_WRONLY|os.O_APPEND|flag, 0o600)
 	if err != nil {
@@ -112,22 +110,21 @@ func (p *objectFolder) appendJournal(id string, part backend.Part, flag int) err
 	return cmp.Or(err, f.Close())
 }
 
-// journalState holds the journal entries of a partial file, oldest first. durable has the entries
-// of durable parts, and newer has the entries that follow them. If noJournal is set, there is no
-// journal file, and the only entry comes from the partial file's extended attribute.
+// journalState holds a partial file's journal entries, oldest first. durable holds the entries for durable parts, and
+// newer holds the entries after them. If noJournal is set, there is no journal file, and the only entry comes from the
+// partial file's extended attribute.
 type journalState struct {
 	durable, newer []backend.Part
 	noJournal      bool
-	// durableBytes is how many bytes at the start of the journal describe durable parts. remounted
-	// means that, since this count was recorded, the file system was mounted again or another
-	// machine has written to the file.
+	// durableBytes is the length of the journal prefix that describes durable parts. remounted is true if, since that
+	// length was recorded, the file system was remounted or another machine wrote to the file.
 	durableBytes int
 	remounted    bool
 }
 
 func (r *journalState) all() []backend.Part { return slices.Concat(r.durable, r.newer) }
 
-// durableParts returns, by number, the newest entry of each part that is durable.
+// durableParts returns the newest entry for each durable part, keyed by part number.
 func (r *journalState) durableParts() map[int]backend.Part {
 	parts := make(map[int]backend.Part, len(r.durable))
 	for _, part := range r.durable {
@@ -139,7 +136,7 @@ func (r *journalState) durableParts() map[int]backend.Part {
 	return parts
 }
 
-// readJournal returns the state of the journal of a partial file.
+// readJournal reads and decodes a partial file's journal.
 func (o *Backend) readJournal(p *objectFolder, partial *os.File, id string) (*journalState, error) {
 	label, _ := o.label(partial, partAttr)
 	f, err := p.openFile(journalName(id), os.O_RDONLY, 0)
@@ -163,7 +160,7 @@ func (o *Backend) readJournal(p *objectFolder, partial *os.File, id string) (*jo
 	}, nil
 }
 
-// forgetParts removes all entries: the written parts are not reliable any more.
+// forgetParts removes all journal entries. It is used when the written parts can't be trusted.
 func (o *Backend) forgetParts(p *objectFolder, id string) error {
 	if partial, err := p.openFile(id, os.O_RDONLY, 0); err == nil {
 		o.removeLabel(partial, partAttr)

@@ -6,12 +6,13 @@ import (
 	"strings"
 )
 
-// These are the names of extended attributes. tokenAttr holds the token and size of a published
-// object. partAttr holds the only journal entry of a partial file that has no journal. syncedAttr
-// is for a partial file with a journal: it holds the number of journal bytes that describe durable
-// parts, and the id of the mount during which the rest was written.
+// Names of the extended attributes, or labels. tokenAttr holds a published object's token and size. partAttr holds the
+// only journal entry of a partial file that has no journal. syncedAttr is set on a partial file with a journal: it
+// holds the number of journal bytes that describe durable parts, and the ID of the mount under which the rest was
+// written.
 //
-// Labels only save work. File systems refuse them with all kinds of errors, so any error counts as a lack of support.
+// Labels are only an optimization. File systems reject them with many different errors, so any error is treated as
+// "unsupported".
 const (
 	tokenAttr  = "user.godwit.token"
 	partAttr   = "user.godwit.part"
@@ -34,11 +35,11 @@ func (o *Backend) durableSize(partial *os.File, size int) (edge int, moved bool)
 	if here != "" && mount == here {
 		return size, false
 	}
-	edge, _ = strconv.Atoi(durable) // 0 without a label
+	edge, _ = strconv.Atoi(durable) // 0 if the label is missing
 	return min(edge, size), here != ""
 }
 
-// setToken notes the token of an object, and the size that it is published with.
+// setToken stores an object's token and its size at the time of publishing.
 func (o *Backend) setToken(f *os.File, token string, size int64) (stored bool) {
 	return o.setLabel(f, tokenAttr, token+" "+strconv.FormatInt(size, 10))
 }
@@ -47,7 +48,7 @@ func (o *Backend) setToken(f *os.File, token string, size int64) (stored bool) {
 // different size.
 func (o *Backend) token(f *os.File, size int64) (token string, supported bool) {
 	label, supported := o.label(f, tokenAttr)
-	token, published, noted := strings.Cut(label, " ") // older versions noted no size
+	token, published, noted := strings.Cut(label, " ") // labels from older versions have no size
 	if noted && published != strconv.FormatInt(size, 10) {
 		return "", supported
 	}

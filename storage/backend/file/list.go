@@ -59,7 +59,8 @@ func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.Li
 	}.List(ctx, opts)
 }
 
-// linksBelow resolves the symbolic links below a folder. A link that leaves the root of the folder counts as broken.
+// linksBelow returns a resolver for the symlinks under top. A symlink that points outside top's root is treated as
+// broken.
 func (o *Backend) linksBelow(top string) *walk.Links {
 	return &walk.Links{
 		Stat: func(_ context.Context, path string) (backend.Info, error) {
@@ -80,7 +81,7 @@ func (o *Backend) linksBelow(top string) *walk.Links {
 	}
 }
 
-// describeEntry converts the description of a file. Target is the text of a link.
+// describeEntry converts info to a backend.Info. For symlinks, target is the link target.
 func describeEntry(info fs.FileInfo, target string) backend.Info {
 	entry := backend.Info{
 		Path:      info.Name(),
@@ -109,9 +110,9 @@ func describeEntry(info fs.FileInfo, target string) backend.Info {
 // readDirBatch is how many names are read from a folder at a time.
 const readDirBatch = 1024
 
-// readDir calls visit for each entry of a folder, in any order, and returns the first error from
-// visit. The argument below is the folder's path relative to the absolute path top, and cannot lead
-// out of top. Links among the entries are not followed; target is their text.
+// readDir calls visit for each entry in a folder, in no particular order, and returns the first error from visit. The
+// argument below is the folder's path relative to the absolute path top, and cannot escape top. Symlink entries are not
+// followed; their target is passed to visit.
 func (o *Backend) readDir(ctx context.Context, top, below string, visit func(info fs.FileInfo, target string) error) error {
 	const op = "list"
 	name := filepath.Join(top, below)
@@ -127,7 +128,7 @@ func (o *Backend) readDir(ctx context.Context, top, below string, visit func(inf
 		return err
 	}
 	for ctx.Err() == nil {
-		entries, err := dir.Readdir(readDirBatch) // it omits entries that were removed meanwhile
+		entries, err := dir.Readdir(readDirBatch) // skips entries that were removed concurrently
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
@@ -136,7 +137,7 @@ func (o *Backend) readDir(ctx context.Context, top, below string, visit func(inf
 		for _, info := range entries {
 			var target string
 			if info.Mode().Type() == fs.ModeSymlink {
-				target, _ = readLinkIn(dir, info.Name()) // a link is listed without its text too
+				target, _ = readLinkIn(dir, info.Name()) // list the symlink even if its target is unreadable
 			}
 			if err := visit(info, target); err != nil {
 				return err
@@ -146,8 +147,8 @@ func (o *Backend) readDir(ctx context.Context, top, below string, visit func(inf
 	return o.fail(op, name, ctx.Err())
 }
 
-// openListed opens a folder below top; both paths are clean. A path without links cannot lead out of top or
-// its root, so the system opens it in one step.
+// openListed opens a folder under top. Both paths must be clean. A path without symlinks cannot escape top or its root,
+// so it is opened with a single system call.
 func (o *Backend) openListed(top, below string) (*os.File, error) {
 	inRoot := o.roots == nil || o.rootOf(top) != ""
 	if inRoot && filepath.IsLocal(below) {

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openWithoutLinks opens a folder. It fails if the path has a symbolic link, and before Linux 5.6.
+// openWithoutLinks opens a folder. It fails if the path contains a symlink, and always fails before Linux 5.6.
 func openWithoutLinks(path string) (*os.File, error) {
 	how := unix.OpenHow{Flags: unix.O_RDONLY | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: unix.RESOLVE_NO_SYMLINKS}
 	fd, err := unix.Openat2(unix.AT_FDCWD, path, &how)
@@ -17,7 +17,7 @@ func openWithoutLinks(path string) (*os.File, error) {
 	return os.NewFile(uintptr(fd), path), nil
 }
 
-// readLinkIn returns the text of a symbolic link in an open folder.
+// readLinkIn returns the target of the symlink name in dir.
 func readLinkIn(dir *os.File, name string) (string, error) {
 	text := make([]byte, unix.PathMax)
 	for {

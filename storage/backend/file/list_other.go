@@ -8,17 +8,17 @@ import (
 	"os"
 )
 
-// openWithoutLinks is an optimization for Linux.
+// openWithoutLinks always fails. The optimization is available only on Linux.
 func openWithoutLinks(string) (*os.File, error) { return nil, errors.ErrUnsupported }
 
-// readLinkIn returns the text of a symbolic link in an open folder. It fails if another folder has taken its path.
+// readLinkIn returns the target of the symlink name in dir. It fails if another folder has replaced dir at its path.
 func readLinkIn(dir *os.File, name string) (string, error) {
 	root, err := os.OpenRoot(dir.Name())
 	if err != nil {
 		return "", err
 	}
 	defer root.Close()
-	opened, _ := dir.Stat() // nil is the same as no other file
+	opened, _ := dir.Stat() // os.SameFile is false for nil
 	if named, _ := root.Stat("."); !os.SameFile(opened, named) {
 		return "", fs.ErrNotExist
 	}

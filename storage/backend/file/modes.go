@@ -8,20 +8,19 @@ import (
 	"slices"
 )
 
-// Maximum permissions of results whose source has none, and of the folders that are created for
-// results.
+// Maximum permissions for new files whose source has no mode, and for their newly created parent folders.
 const (
 	newFileMode   fs.FileMode = 0o664
 	newFolderMode fs.FileMode = 0o775
 )
 
-// ownerReadWrite are the permissions that a file needs while its labels are set and removed.
+// ownerReadWrite is the mode a file needs for its extended attributes to be set and removed.
 const ownerReadWrite fs.FileMode = 0o600
 
-// OwnGroup is the argument of [Backend.ForCommand] that leaves the group of new files to the system.
+// OwnGroup can be passed to [Backend.ForCommand] to let the operating system choose the group of new files.
 const OwnGroup = -1
 
-// ForCommand returns the same store, but new files and folders get the umask and the group of another process.
+// ForCommand returns a copy of o that creates files and folders with another process's umask and group.
 func (o *Backend) ForCommand(umask fs.FileMode, group int) *Backend {
 	other := *o
 	other.umask = umask
@@ -32,7 +31,7 @@ func (o *Backend) ForCommand(umask fs.FileMode, group int) *Backend {
 	return &other
 }
 
-// giveGroup gives a new entry the group of the command, unless its folder passes on its own.
+// giveGroup sets a new entry's group to the command's group, unless the parent folder is setgid.
 func (o *Backend) giveGroup(top *os.Root, path string) {
 	if o.group == OwnGroup {
 		return
@@ -42,7 +41,7 @@ func (o *Backend) giveGroup(top *os.Root, path string) {
 	}
 }
 
-// allowed returns the permissions that a new entry of a folder may have. A default ACL takes the place of the umask.
+// allowed returns the maximum permissions for a new entry in a folder. A default ACL overrides the umask.
 func (o *Backend) allowed(defaultACL func() []byte) fs.FileMode {
 	if mode, found := parseACL(defaultACL()); found {
 		return mode
@@ -50,8 +49,8 @@ func (o *Backend) allowed(defaultACL func() []byte) fs.FileMode {
 	return fs.ModePerm &^ o.umask
 }
 
-// creationMode returns the mode with which an entry of a folder is created. The system applies the default ACL or the umask of
-// this process. If that would clear more than the umask of the command, the mode is not complete without a chmod.
+// creationMode returns the mode to create a new entry with. The kernel applies the default ACL or this process's umask.
+// If that could clear bits that the command's umask allows, complete is false and the caller must also chmod the entry.
 func (o *Backend) creationMode(defaultACL func() []byte, mode fs.FileMode) (_ fs.FileMode, complete bool) {
 	if o.umask == o.ownUmask {
 		return mode, true
@@ -60,12 +59,12 @@ func (o *Backend) creationMode(defaultACL func() []byte, mode fs.FileMode) (_ fs
 	return mode, mode&o.ownUmask == 0
 }
 
-// parseACL returns the permission bits that correspond to an ACL, in the format of its extended attribute on Linux.
+// parseACL returns the permission bits for an ACL in Linux's extended attribute format.
 func parseACL(acl []byte) (mode fs.FileMode, found bool) {
 	const (
 		headerSize = 4
 		entrySize  = 8
-		// These are tags of entries, which are sorted by tag.
+		// ACL entry tags. Entries are sorted by tag.
 		owner  = 0x01
 		group  = 0x04
 		mask   = 0x10
@@ -88,7 +87,7 @@ func parseACL(acl []byte) (mode fs.FileMode, found bool) {
 	return mode, true
 }
 
-// exact reports whether the user has asked for the permissions of the source.
+// exact reports whether the user asked to preserve the source's permissions.
 func (c *publisher) exact() bool { return c.opts.ExactMode && c.opts.Metadata.HasMode }
 
 // mode returns the mode of the new file before [publisher.limit]. It grants no permissions that the source did not
@@ -105,7 +104,7 @@ func (c *publisher) mode(replaced fs.FileInfo) fs.FileMode {
 	return mode
 }
 
-// limit returns what a file that is created with a mode keeps of it.
+// limit applies the umask or default ACL to mode, unless permissions are preserved exactly.
 func (c *publisher) limit(mode fs.FileMode) fs.FileMode {
 	if c.exact() {
 		return mode
@@ -113,7 +112,8 @@ func (c *publisher) limit(mode fs.FileMode) fs.FileMode {
 	return mode & c.o.allowed(c.defaultACL)
 }
 
-// chmod sets the mode of the file. Shares and USB disks may refuse that, which matters only if the user has asked for it.
+// chmod sets the file's mode. Network shares and USB disks may reject this, so errors are ignored unless the user asked
+// to preserve permissions.
 func (c *publisher) chmod(mode fs.FileMode) error {
 	if err := c.file.Chmod(mode); err != nil && c.exact() {
 		return err

@@ -10,20 +10,21 @@ import (
 	"godwit/transfer/place"
 )
 
-// Mounts knows whether the roots are the folders that they should be. Its errors are *storage.Error.
+// Mounts checks that the file roots are still the expected folders. Its errors are of type *storage.Error.
 type Mounts interface {
-	// Check returns ErrUnavailable if the root of a path is lost or frozen or, for a write, has become read-only.
+	// Check returns ErrUnavailable if the root containing path is missing or unresponsive or, for a write, has become
+	// read-only.
 	Check(path string, write bool) error
-	// Await is like Check, but may wait for the end of the fault.
+	// Await is like Check, but may wait for the root to recover.
 	Await(ctx context.Context, path string, write bool) error
-	// HoldsRoot reports whether a root with a marker is in or below a folder.
+	// HoldsRoot reports whether folder is or contains a root with a marker file.
 	HoldsRoot(folder string) bool
 }
 
-// HoldsRoot is [Mounts.HoldsRoot], or false without [Config.Mounts].
+// HoldsRoot calls [Mounts.HoldsRoot]. It returns false if [Config.Mounts] is nil.
 func (o *Backend) HoldsRoot(folder string) bool { return o.mounts != nil && o.mounts.HoldsRoot(folder) }
 
-// permit waits for the root of a URL, checks its disk, and then asks the guard.
+// permit waits until the URL's root is available, checks its disk, and then checks the guard.
 func (o *Backend) permit(ctx context.Context, use backend.Access, url string) (context.Context, error) {
 	if o.mounts == nil && o.disk.MountPoint == "" {
 		return o.guard.Permit(ctx, use, url)
@@ -42,12 +43,13 @@ func (o *Backend) permit(ctx context.Context, use backend.Access, url string) (c
 		return permitted, err
 	}
 	return storage.WithPrecondition(permitted, func() error {
-		// The mount may have been lost before the folder was opened. That folder stays the wrong one when
-		// the mount returns, so this check must not wait.
+		// The mount may have disappeared before the folder was opened. The open folder would still be the wrong one
+		// after a remount, so this check must not wait.
 		if err := o.checkMount(name, false); err != nil {
 			return err
 		}
-		// A call that has hung in a frozen mount may have lost its shard, although the node has its lease.
+		// If the call hung on an unresponsive mount, its shard may have moved even though the node still holds its
+		// lease.
 		if err := permitted.Err(); err != nil {
 			return err
 		}
@@ -55,7 +57,7 @@ func (o *Backend) permit(ctx context.Context, use backend.Access, url string) (c
 	}), nil
 }
 
-// checkMount returns an error if the disk or the root of a name cannot be used.
+// checkMount returns an error if the disk or root containing name is unusable.
 func (o *Backend) checkMount(name string, write bool) error {
 	if err := o.checkDisk(name); err != nil || o.mounts == nil {
 		return err
@@ -63,8 +65,8 @@ func (o *Backend) checkMount(name string, write bool) error {
 	return o.mounts.Check(name, write)
 }
 
-// blameRoot replaces an error with the fault of the root or the disk that may have caused it. Otherwise a mount that is lost
-// during a call would look like a missing file, and a disk that becomes read-only would fail the work.
+// blameRoot replaces err with the root or disk failure that may have caused it, if any. Otherwise a mount that
+// disappears during a call would look like a missing file, and a disk that becomes read-only would fail the job.
 func (o *Backend) blameRoot(name string, err error) error {
 	switch storage.KindOf(err) {
 	case storage.ErrNotFound, storage.ErrDenied, backend.ErrNoUpload:
@@ -75,7 +77,7 @@ func (o *Backend) blameRoot(name string, err error) error {
 	return err
 }
 
-// convert is deferred by the methods for their result; see [backend.Convert].
+// convert applies blameRoot and [backend.Convert] to *err. Methods defer it on their error result.
 func (o *Backend) convert(name string, err *error) {
 	*err = o.blameRoot(name, *err)
 	backend.Convert(err)

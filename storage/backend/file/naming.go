@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/chars"
 )
 
-// Names of the files beside a destination while its upload is under way.
+// Suffixes and length limits for the temporary files created next to the destination during an upload.
 const (
 	partSuffix    = ".godwit-part"
 	journalSuffix = ".godwit-journal"
@@ -41,13 +41,12 @@ func taggedPartialName(base, token, tag string) string {
 	return "." + base + "." + token + tag + partSuffix
 }
 
-// journalName is the name of the journal that belongs to a partial file.
+// journalName returns the name of a partial file's journal.
 func journalName(id string) string {
 	return strings.TrimSuffix(id, partSuffix) + journalSuffix
 }
 
-// checkName returns an error unless name is an absolute path in its shortest form with a valid
-// last element.
+// checkName returns an error unless name is a clean absolute path with a valid last element.
 func checkName(op, name string) error {
 	switch {
 	case !filepath.IsAbs(name) || filepath.Clean(name) != name:
@@ -62,7 +61,7 @@ func checkName(op, name string) error {
 	return nil
 }
 
-// checkUpload returns an error for handles that Begin never returns.
+// checkUpload returns an error if up is not a handle that Begin could have returned.
 func checkUpload(op string, up backend.Upload) error {
 	if err := checkName(op, up.Name); err != nil {
 		return err
@@ -81,12 +80,12 @@ func checkToken(op, name, token string) error {
 	return nil
 }
 
-// notFile returns the error for a name that belongs to a folder, a pipe or a device.
+// notFile returns the error for a path that refers to a folder, pipe or device.
 func notFile(op, name string) error {
 	return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: backend.ErrNotFile}
 }
 
-// diskError is like [disk.Error] for a call that may have been given a name that the disk refuses.
+// diskError is like [disk.Error], but also recognizes file names that the file system rejects.
 func diskError(op, name string, err error) error {
 	if refusesName(err) {
 		return disk.Invalid(op, name, "file name is not valid on this file system; rename or exclude the file")
@@ -94,8 +93,8 @@ func diskError(op, name string, err error) error {
 	return disk.Error(op, name, storage.ErrUnavailable, err)
 }
 
-// refusesName reports whether a file system cannot have a name, as NTFS and exFAT cannot have a colon. From calls that
-// take no name, such as fsync, EINVAL means something else.
+// refusesName reports whether err indicates a file name that the file system does not allow, such as one with a colon
+// on NTFS or exFAT. EINVAL has a different meaning for calls that take no name, such as fsync.
 func refusesName(err error) bool {
 	if !errors.Is(err, syscall.EINVAL) && !errors.Is(err, syscall.EILSEQ) {
 		return false

@@ -15,12 +15,11 @@ import (
 
 var _ backend.PendingLister = (*Backend)(nil)
 
-// Clock implements [backend.PendingLister]. The times of files come from this machine, or from a
-// file server with nearly the same time.
+// Clock implements [backend.PendingLister]. It returns the local time, because file timestamps come from this machine
+// or from a file server with nearly the same clock.
 func (o *Backend) Clock(context.Context, string) (time.Time, error) { return time.Now(), nil }
 
-// ListPending implements [backend.PendingLister]. It does not follow links, and fails at folders
-// that cannot be read.
+// ListPending implements [backend.PendingLister]. It does not follow symlinks, and fails on unreadable folders.
 func (o *Backend) ListPending(ctx context.Context, place string, visit func(backend.Pending) error) error {
 	const op = "list uploads"
 	seen := map[string]bool{}
@@ -44,7 +43,7 @@ func (o *Backend) ListPending(ctx context.Context, place string, visit func(back
 		up := backend.Upload{Name: filepath.Join(folder, shortestBase(id)), ID: id}
 		changed, size, err := lastModified(folder, id)
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil // published or aborted meanwhile
+			return nil // published or aborted concurrently
 		}
 		if err != nil {
 			return err
@@ -110,7 +109,7 @@ func CutName(name string) string {
 	return filepath.Join(filepath.Dir(name), bases[len(bases)-1])
 }
 
-// lastModified returns the newest time of the files of an upload, and their size.
+// lastModified returns the latest modification time and the total size of an upload's files.
 func lastModified(folder, id string) (at time.Time, size int64, err error) {
 	for _, name := range []string{id, journalName(id)} {
 		info, statErr := os.Lstat(filepath.Join(folder, name))

@@ -10,8 +10,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// objectFolder is the folder of an object, opened for one operation, so that all steps affect the
-// same folder even if its path changes.
+// objectFolder is an object's parent folder, held open for one operation so that all steps affect the same folder even
+// if it is renamed.
 type objectFolder struct {
 	*folder
 	folders *folders
@@ -19,7 +19,7 @@ type objectFolder struct {
 	path, base string
 }
 
-// Close ends the use of the folder.
+// Close releases the folder.
 func (p *objectFolder) Close() error {
 	p.folders.release(p.folder)
 	return nil
@@ -45,7 +45,7 @@ func (o *Backend) open(name string, create bool) (*objectFolder, error) {
 	return p, nil
 }
 
-// openFromRoot opens a folder without the help of folders that are open.
+// openFromRoot opens a folder, bypassing the cache of open folders.
 func (o *Backend) openFromRoot(path string, create bool) (*folder, error) {
 	root, err := o.openFollowing(path, create)
 	if err != nil {
@@ -54,7 +54,7 @@ func (o *Backend) openFromRoot(path string, create bool) (*folder, error) {
 	return newFolder(root)
 }
 
-// openFollowing opens a folder, and follows the links that stay inside its root.
+// openFollowing opens a folder, following symlinks that stay inside its root.
 func (o *Backend) openFollowing(path string, create bool) (*os.Root, error) {
 	root, err := o.openPath(path, create)
 	if isEscape(err) {
@@ -65,9 +65,9 @@ func (o *Backend) openFollowing(path string, create bool) (*os.Root, error) {
 	return root, err
 }
 
-// resolveLinks resolves the symbolic links in a path, and reports whether the target stays inside
-// its root. It is needed because os.Root refuses all absolute links. The result is opened through
-// the root again, so that a link that changes in the meantime cannot lead out.
+// resolveLinks resolves the symlinks in path and reports whether the target stays inside its root. It is needed because
+// os.Root rejects all absolute symlinks. The result is opened through the root again, so a symlink that changes in the
+// meantime cannot escape.
 func (o *Backend) resolveLinks(path string) (target string, inside bool) {
 	target, err := realPath(path)
 	if err != nil || o.roots == nil {
@@ -95,7 +95,7 @@ func realPath(path string) (string, error) {
 	return filepath.Join(target, missing), err
 }
 
-// openPath opens a folder from its root.
+// openPath opens a folder relative to its root.
 func (o *Backend) openPath(path string, create bool) (*os.Root, error) {
 	top, rest, err := o.openTop(path)
 	if err != nil {
@@ -119,10 +119,9 @@ func (o *Backend) openPath(path string, create bool) (*os.Root, error) {
 // opening it. Opening a pipe would block.
 const folderSuffix = "/."
 
-// openTop opens an ancestor of folder, from which folder can then be opened without following links
-// that lead out of the ancestor. The ancestor is the configured root that contains folder or, if
-// there are no roots, the deepest existing folder on the path. rest is the path of folder relative
-// to the ancestor.
+// openTop opens an ancestor of folder, through which folder can be opened without following symlinks that escape the
+// ancestor. The ancestor is the configured root that contains folder or, if there are no roots, the deepest existing
+// folder on the path. rest is folder's path relative to the ancestor.
 func (o *Backend) openTop(folder string) (top *os.Root, rest string, err error) {
 	if o.roots != nil {
 		root := o.rootOf(folder)
@@ -160,7 +159,7 @@ func (o *Backend) rootOf(folder string) string {
 	return found
 }
 
-// makeSubfolder creates the folder p.base, unless the name exists.
+// makeSubfolder creates the folder p.base, unless something with that name exists.
 func (o *Backend) makeSubfolder(p *objectFolder, mode fs.FileMode) error {
 	mkdir := func() error { return o.makeFolder(p.Root, p.base, mode) }
 	if err := o.syncs.Create(o.syncs.volumeOfFolder(p.folder), p.path, mkdir); !errors.Is(err, fs.ErrExist) {
@@ -180,13 +179,13 @@ func (o *Backend) makeFolder(top *os.Root, path string, mode fs.FileMode) error 
 	if complete {
 		return nil
 	}
-	if info, err := top.Stat(path); err == nil { // for an inherited setgid bit
+	if info, err := top.Stat(path); err == nil { // preserve an inherited setgid bit
 		_ = top.Chmod(path, info.Mode()|mode) // some file systems have no modes
 	}
 	return nil
 }
 
-// makeFolders creates the folders of a path below top, and syncs the parent of each.
+// makeFolders creates each folder on path, relative to top, and syncs its parent.
 func (o *Backend) makeFolders(top *os.Root, path string) error {
 	done := "."
 	for _, name := range strings.Split(filepath.ToSlash(path), "/") {
@@ -203,7 +202,7 @@ func (o *Backend) makeFolders(top *os.Root, path string) error {
 	return nil
 }
 
-// lstat returns a file's info without following links; nil if it does not exist.
+// lstat is like Lstat, but returns nil, nil if the file does not exist.
 func (p *objectFolder) lstat(name string) (fs.FileInfo, error) {
 	info, err := p.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -212,7 +211,7 @@ func (p *objectFolder) lstat(name string) (fs.FileInfo, error) {
 	return info, err
 }
 
-// remove removes a file of the folder if it exists.
+// remove removes the named file from the folder, if it exists.
 func (p *objectFolder) remove(name string) error {
 	if err := p.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -15,15 +15,13 @@ import (
 
 // Complete implements [backend.PartWriter].
 //
-// Its steps are ordered so that the process may die between any two, and any process may repeat
-// them. First the partial file is checked, labeled with the token, synced and closed. Then it is renamed to
-// the object's name. If the system has no rename that refuses to replace a file, the partial file
-// is hard-linked to that name and then unlinked; while both names exist, they refer to the same
-// file. Finally the journal is removed and the folder is synced.
+// The steps are ordered so that the process may crash at any point and any process may repeat them. First the partial
+// file is verified, labeled with the token, synced and closed. Then it is renamed to the object's name. If the system
+// has no non-replacing rename, the partial file is hard-linked to that name and then unlinked; while both names exist,
+// they refer to the same file. Finally the journal is removed and the folder is synced.
 //
-// Afterwards an object is considered ours if its token, size and CRC-64 match opts. A file system
-// without extended attributes stores no token, but a matching object is still exactly what Complete
-// would have produced.
+// Afterwards an object is considered ours if its token, size and CRC-64 match opts. A file system without extended
+// attributes stores no token, but a matching object is still exactly what Complete would have produced.
 func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "complete"
 	defer o.convert(up.Name, &err)
@@ -59,7 +57,7 @@ func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	return c.finish()
 }
 
-// publisher gives one file its final name. It lasts for one call of Complete or Put.
+// publisher moves a file to its final name. It holds the state of a single Complete or Put call.
 type publisher struct {
 	o *Backend
 	*objectFolder
@@ -68,9 +66,9 @@ type publisher struct {
 	opts backend.CompleteOptions
 	// file is the partial file, or the published object.
 	file *os.File
-	// noJournal means that there is no journal to remove.
+	// noJournal is true if there is no journal to remove.
 	noJournal bool
-	// labeled means that this run has stored the token with the file.
+	// labeled is true if this call stored the token on the file.
 	labeled bool
 }
 
@@ -81,11 +79,11 @@ func (c *publisher) close() {
 	}
 }
 
-// closeWritten closes the partial file, because NFS and FUSE may report only then that they could not store it.
+// closeWritten closes the partial file, because NFS and FUSE may not report write errors until close.
 //
-// A FUSE mount with a cache begins its upload after the last close, and a rename during that upload makes the time of
-// the file unsteady, so that a move would keep its source (TestFileOnAMountIsNoCopy). There, file becomes a duplicate of
-// the descriptor, and elsewhere nil.
+// A caching FUSE mount starts its upload after the last close. Renaming the file during that upload makes its timestamp
+// unstable, which would cause a move to keep its source (see TestFileOnAMountIsNoCopy). On such mounts, c.file is set
+// to a duplicate descriptor; elsewhere it is set to nil.
 func (c *publisher) closeWritten() error {
 	written := c.file
 	c.file = nil
@@ -133,8 +131,8 @@ func (c *publisher) isOurs(ctx context.Context) (bool, error) {
 	return sum == (contentSum{c.opts.Size, c.opts.CRC64}), err
 }
 
-// prepare verifies the partial file, gives it the size, times and mode of the object, syncs and
-// closes it, and opens it again for the steps that follow the rename.
+// prepare verifies the partial file, sets its final size, times and mode, syncs and closes it, and reopens it for the
+// steps after the rename.
 func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
 	partial, err := c.file.Stat()
 	if err != nil {
@@ -145,7 +143,7 @@ func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
 	case err != nil:
 		return c.o.fail(c.op, c.up.Name, err)
 	case published != nil && os.SameFile(partial, published):
-		return nil // an earlier Complete was interrupted after this
+		return nil // already linked by an interrupted Complete
 	case published != nil && !c.opts.Replace:
 		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
 	}
@@ -183,7 +181,7 @@ func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
 	return nil
 }
 
-// check reads parts again and verifies their checksums.
+// check rereads parts and verifies their checksums.
 func (c *publisher) check(ctx context.Context, parts []backend.Part) error {
 	if len(parts) == 0 {
 		return nil
@@ -230,11 +228,11 @@ func (c *publisher) trim(size int64) error {
 func (c *publisher) setMetadata() {
 	c.labeled = c.o.setToken(c.file, c.opts.Token, c.opts.Size)
 	if modified := c.opts.Metadata.ModTime; !modified.IsZero() {
-		_ = c.setTimes(c.up.ID, modified) // on a share, the file may belong to another user
+		_ = c.setTimes(c.up.ID, modified) // on a network share, another user may own the file
 	}
 }
 
-// publish renames the file to the object's name, if the precondition of ctx holds.
+// publish renames the file to the object's name if the precondition in ctx holds.
 func (c *publisher) publish(ctx context.Context) error {
 	if err := storage.CheckPrecondition(ctx); err != nil {
 		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrUnavailable, Err: err}
@@ -257,23 +255,22 @@ func (c *publisher) publish(ctx context.Context) error {
 	return nil
 }
 
-// isLinked reports whether object and partial file are the same file.
+// isLinked reports whether the object and the partial file are hard links to the same file.
 func (c *publisher) isLinked() bool {
 	partial, err1 := c.Lstat(c.up.ID)
 	published, err2 := c.Lstat(c.base)
 	return err1 == nil && err2 == nil && os.SameFile(partial, published)
 }
 
-// replace renames the partial file to the object's name, which must be free or belong to a regular
-// file. If both names already refer to the same file, a rename would do nothing, so replace removes
-// the partial name instead.
+// replace renames the partial file to the object's name, which must either not exist or be a regular file. If both
+// names already refer to the same file, a rename would do nothing, so replace removes the partial name instead.
 func (c *publisher) replace() error {
 	info, err := c.lstat(c.base)
 	switch {
 	case err != nil:
 	case info != nil && !info.Mode().IsRegular():
 		return notFile(c.op, c.up.Name)
-	case info != nil && c.file != nil && c.isLinked(): // the closed file of a Put is always new
+	case info != nil && c.file != nil && c.isLinked(): // Put's file (already closed) is always new
 		err = c.remove(c.up.ID)
 	default:
 		err = c.Rename(c.up.ID, c.base)
@@ -284,8 +281,9 @@ func (c *publisher) replace() error {
 	return nil
 }
 
-// finish removes the journal before it syncs the folder, because nothing would remove a journal that a power loss
-// brings back later. If a file system keeps the removal but loses the earlier rename, the parts are written again.
+// finish removes the journal and then syncs the folder. In the opposite order, a power loss could restore a journal
+// that would never be cleaned up. If a file system persists the removal but loses the earlier rename, the parts are
+// written again.
 func (c *publisher) finish() (backend.Info, error) {
 	var err error
 	if !c.noJournal {
@@ -300,8 +298,8 @@ func (c *publisher) finish() (backend.Info, error) {
 	return c.describe()
 }
 
-// seal removes the labels of the upload from the published file, and then the permissions that the
-// owner has only for that purpose.
+// seal removes the upload's extended attributes from the published file, then drops any owner permissions that were
+// added only to modify them.
 func (c *publisher) seal() error {
 	if !c.noJournal {
 		c.o.removeLabel(c.file, syncedAttr)
@@ -321,8 +319,7 @@ func (c *publisher) seal() error {
 // syncFolder makes the object's name durable.
 func (c *publisher) syncFolder() error { return c.outcome(c.o.syncs.Sync(c.path)) }
 
-// outcome converts the error of a folder sync, after which it is unknown whether the object has its
-// name.
+// outcome converts a folder sync error to ErrUnknown, because the rename may or may not be durable.
 func (c *publisher) outcome(err error) error {
 	if err != nil {
 		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrUnknown, Err: err}
@@ -330,7 +327,7 @@ func (c *publisher) outcome(err error) error {
 	return nil
 }
 
-// describe returns the description of the published object.
+// describe returns the published object's Info.
 func (c *publisher) describe() (backend.Info, error) {
 	stat, err := c.file.Stat()
 	if err != nil {
@@ -339,7 +336,7 @@ func (c *publisher) describe() (backend.Info, error) {
 	return c.result(stat), nil
 }
 
-// token returns the token of the published object.
+// token returns the published object's token.
 func (c *publisher) token(stat fs.FileInfo) string {
 	if c.labeled && stat.Size() == c.opts.Size {
 		return c.opts.Token

@@ -11,8 +11,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// Put implements [backend.PartWriter]. The content is written to a partial file, which gets the
-// object's name when it is synced and closed.
+// Put implements [backend.PartWriter]. It writes the content to a partial file, which is synced, closed and then
+// renamed.
 func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	const op = "put"
 	defer o.convert(at.Name(), &err)
@@ -38,7 +38,7 @@ func (o *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 
 // put publishes the content, unless an earlier Put with this token has already done so.
 func (c *publisher) put(ctx context.Context, content []byte) (backend.Info, error) {
-	// A name that must not be replaced is nearly always free, so it is looked up only after a failure.
+	// Without Replace, the destination almost never exists, so look it up only after a failure.
 	var failure error
 	if content != nil && !c.opts.Replace {
 		info, err := c.putWhole(ctx, content, nil)
@@ -67,7 +67,7 @@ func (c *publisher) put(ctx context.Context, content []byte) (backend.Info, erro
 	return c.describe()
 }
 
-// putWhole writes and publishes the content. The argument replaced is nil if the name is free.
+// putWhole writes and publishes the content. replaced describes the existing file, or is nil if there is none.
 func (c *publisher) putWhole(ctx context.Context, content []byte, replaced fs.FileInfo) (backend.Info, error) {
 	f := &wholeFile{publisher: c, ctx: ctx}
 	var folderErr error
@@ -103,7 +103,7 @@ func (c *publisher) confirm(ctx context.Context, hasContent bool) error {
 	return c.syncFolder()
 }
 
-// wholeFile is the [newFile] of a Put. err is the reason why the file was not renamed.
+// wholeFile implements [newFile] for Put. err records why the file was not renamed.
 type wholeFile struct {
 	*publisher
 	ctx context.Context
@@ -114,7 +114,7 @@ type wholeFile struct {
 
 func (f *wholeFile) content() (*os.File, int64) { return f.file, f.opts.Size }
 
-// endWrite closes the file unless it is closed, and notes err or else the error of the close.
+// endWrite closes the file if it is still open, and records err or, if err is nil, the close error.
 func (f *wholeFile) endWrite(err error) {
 	if f.file != nil && f.stat == nil {
 		stat, statErr := f.file.Stat()
@@ -127,14 +127,14 @@ func (f *wholeFile) endWrite(err error) {
 }
 
 func (f *wholeFile) rename() {
-	f.endWrite(nil) // a file in memory is not synced
+	f.endWrite(nil) // in-memory files are not synced
 	if f.err == nil {
 		f.err = f.publish(f.ctx)
 	}
 	if f.err != nil || f.file != nil {
 		return
 	}
-	// The rename has changed the version of the file. A program that watches the folder may have taken the file already.
+	// The rename changed the file's version, so stat it again. A program watching the folder may already have moved it.
 	if named, err := f.Lstat(f.base); err == nil && isSameFile(f.stat, named) {
 		f.stat = named
 	}
@@ -145,20 +145,19 @@ func isSameFile(before, after fs.FileInfo) bool {
 	return os.SameFile(before, after) || (before.Size() == after.Size() && before.ModTime().Equal(after.ModTime()))
 }
 
-// removeOwnPartial removes the partial file, unless the name now belongs to the file of a node that
-// has taken over. The next attempt removes a file that stays.
+// removeOwnPartial removes the partial file, unless a node that took over the transfer has replaced it. If the file is
+// left behind, the next attempt removes it.
 func (f *wholeFile) removeOwnPartial() {
 	if named, err := f.Lstat(f.up.ID); err == nil && os.SameFile(f.stat, named) {
 		_ = f.remove(f.up.ID)
 	}
 }
 
-// write writes the partial file.
 func (f *wholeFile) write(content []byte, mode fs.FileMode) (err error) {
 	const create = os.O_RDWR | os.O_CREATE | os.O_EXCL
 	first, complete := f.o.creationMode(f.defaultACL, mode)
 	f.file, err = f.openFile(f.up.ID, create, first|ownerReadWrite)
-	if errors.Is(err, fs.ErrExist) { // an attempt before a crash has left it
+	if errors.Is(err, fs.ErrExist) { // left over from a crashed attempt
 		if err := f.remove(f.up.ID); err != nil {
 			return err
 		}

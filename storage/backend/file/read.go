@@ -17,8 +17,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// Stat implements [backend.Backend]. It returns ErrInvalid if the name does not belong to a regular
-// file, and ErrNotFolder if the name is below a regular file.
+// Stat implements [backend.Backend]. It returns ErrInvalid if the path is not a regular file, and ErrNotFolder if one
+// of its parents is a regular file.
 func (o *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
 	const op = "stat"
 	if _, err := o.permit(ctx, backend.Read, at.URL()); err != nil {
@@ -82,8 +82,8 @@ func (o *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	return backend.StoredResponse(req, info, f)
 }
 
-// openObject opens a published file for reading. It follows symbolic links, but not out of a root,
-// and does not block at a pipe.
+// openObject opens a published file for reading. It follows symlinks that stay inside the root, and does not block on
+// pipes.
 func (o *Backend) openObject(ctx context.Context, op, name string) (*os.File, backend.Info, error) {
 	p, err := o.openNamed(ctx, op, name, false)
 	if err != nil {
@@ -95,7 +95,7 @@ func (o *Backend) openObject(ctx context.Context, op, name string) (*os.File, ba
 		open = p.openFile
 	}
 	f, err := open(p.base, os.O_RDONLY|nonBlock, 0)
-	if isEscape(err) { // a link that leaves the folder
+	if isEscape(err) { // a symlink that points outside the folder
 		if target, inside := o.resolveLinks(name); inside {
 			f, err = o.openTarget(target)
 		}
@@ -125,8 +125,8 @@ func (o *Backend) openTarget(path string) (*os.File, error) {
 	return p.OpenFile(p.base, os.O_RDONLY|nonBlock, 0)
 }
 
-// etagOf returns the version of a file. It contains the inode and the time of the last change, so
-// that changes by other programs are noticed even if they reset the modification time.
+// etagOf returns a file's ETag. It includes the inode and ctime, so that changes by other programs are detected even if
+// they reset the modification time.
 func etagOf(info fs.FileInfo) string {
 	inode, changed := identity(info)
 	tag := strconv.AppendUint(make([]byte, 0, 64), inode, 16)
@@ -137,13 +137,13 @@ func etagOf(info fs.FileInfo) string {
 	return string(tag)
 }
 
-// changeTime returns the time of the last change of a file, of any kind.
+// changeTime returns a file's status change time (ctime).
 func changeTime(info fs.FileInfo) time.Time {
 	_, changed := identity(info)
 	return time.Unix(0, changed)
 }
 
-// describe returns the description of a published file.
+// describe returns the Info for a published file.
 func (o *Backend) describe(f *os.File, info fs.FileInfo) backend.Info {
 	token, _ := o.token(f, info.Size())
 	return describeWithToken(info, token)
@@ -196,7 +196,7 @@ func (o *Backend) ReadBack(ctx context.Context, up backend.Upload, size int64) (
 	return readBack{SectionReader: io.NewSectionReader(f, 0, size), Closer: f}, nil
 }
 
-// readBack reads the beginning of a partial file, and can seek.
+// readBack is a seekable reader for a prefix of a partial file.
 type readBack struct {
 	*io.SectionReader
 	io.Closer

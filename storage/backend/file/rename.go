@@ -26,7 +26,7 @@ func (o *Backend) Replace(ctx context.Context, from backend.Location, other back
 	return o.moveWith(ctx, from, other, to, func(from, to *objectFolder) error { return renameBetween(from, to, true) })
 }
 
-// moveWith calls rename in the folders of two entries, and makes the result durable.
+// moveWith opens the source and destination folders, calls rename, and makes the result durable.
 func (o *Backend) moveWith(ctx context.Context, at backend.Location, other backend.Backend, to backend.Location, rename func(from, to *objectFolder) error) error {
 	const op = "rename"
 	impossible := disk.Invalid(op, to.Name(), "file system cannot move the file to that location")
@@ -48,7 +48,7 @@ func (o *Backend) moveWith(ctx context.Context, at backend.Location, other backe
 				return impossible
 			case err != nil:
 				return err
-			case backend.IsAside(to): // the next step flushes the folder
+			case backend.IsAside(to): // the next step syncs the folder
 				return nil
 			}
 			return errors.Join(o.syncs.Sync(p.path), o.syncs.Sync(from.path))
@@ -56,8 +56,8 @@ func (o *Backend) moveWith(ctx context.Context, at backend.Location, other backe
 	})
 }
 
-// move renames a file unless the new name exists. It makes no hard link, because removing the old name
-// could then hit a file that has just taken it.
+// move renames a file unless the new name exists. It does not use a hard link, because unlinking the old name could
+// then delete a new file that was just created there.
 func move(from, to *objectFolder) error {
 	if err := renameBetween(from, to, false); !isUnsupported(err) {
 		return err
@@ -85,9 +85,8 @@ func linkNew(f *folder, from, to string) error {
 	return f.Remove(from)
 }
 
-// renameChecked renames a file after checking that the new name is free. It is for file systems
-// without links, such as exFAT. A file that another program creates at the same moment may be
-// replaced.
+// renameChecked renames a file after checking that the new name does not exist. It is used on file systems without hard
+// links, such as exFAT. It may replace a file that another program creates concurrently.
 func renameChecked(f *folder, from, to string) error {
 	_, err := f.Lstat(to)
 	if err == nil {

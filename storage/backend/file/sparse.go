@@ -7,10 +7,10 @@ import (
 	"godwit/storage/disk"
 )
 
-// The copy of a sparse file starts as one hole of its final size, and only blocks with data are written. The partial
-// file itself shows that it is sparse, so a resumed copy needs no record of that.
+// A copy of a sparse file starts as a single hole of the final size, and only blocks that contain data are written. A
+// resumed copy detects sparseness from the partial file itself, so it does not need to be recorded.
 
-// holeSize is the size in bytes of the smallest hole, which is the usual size of a block.
+// holeSize is the minimum size of a hole in bytes, equal to the typical block size.
 const holeSize = 4096
 
 var zeroBlock [holeSize]byte

@@ -13,12 +13,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// nonBlock is the open flag that avoids waiting for the other end of a pipe.
+// nonBlock is the open flag that prevents blocking on a pipe.
 const nonBlock = unix.O_NONBLOCK
 
-// openFile opens a file of the folder, never through a symbolic link. A name without a slash cannot
-// lead elsewhere, so openFile skips the path walk of os.Root, which takes three times as many
-// system calls.
+// openFile opens a file in the folder without following symlinks. A name without a slash cannot escape the folder, so
+// openFile skips os.Root's path walk, which takes three times as many system calls.
 func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	for {
 		fd, err := unix.Openat(int(f.handle.Fd()), name, flag|unix.O_NOFOLLOW|unix.O_CLOEXEC, uint32(perm.Perm()))
@@ -31,8 +30,8 @@ func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, er
 	}
 }
 
-// setTimes sets the modification time of a file of the folder, never through a symbolic link. The access time is
-// the present, or a scratch disk would purge the file as unused.
+// setTimes sets the modification time of a file in the folder without following symlinks. It sets the access time to
+// the current time, so that scratch disks don't purge the file as unused.
 func (f *folder) setTimes(name string, modified time.Time) error {
 	stamps := []unix.Timespec{unix.NsecToTimespec(time.Now().UnixNano()), unix.NsecToTimespec(modified.UnixNano())}
 	for {
@@ -43,7 +42,7 @@ func (f *folder) setTimes(name string, modified time.Time) error {
 	}
 }
 
-// duplicate returns another descriptor for an open file, or nil.
+// duplicate returns a duplicate of f's descriptor, or nil on error.
 func duplicate(f *os.File) *os.File {
 	fd, err := unix.FcntlInt(f.Fd(), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
@@ -86,7 +85,7 @@ func hasHoles(info fs.FileInfo) bool {
 	return ok && stat.Blocks*512+holeSize <= info.Size()
 }
 
-// sizeWithReserve returns the size of a file including the space that is reserved after its end.
+// sizeWithReserve returns a file's size, including space preallocated past its end.
 func sizeWithReserve(info fs.FileInfo) int64 {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return max(stat.Blocks*512, info.Size())
@@ -106,7 +105,7 @@ func renameNew(f *folder, from, to string) error {
 	return os.NewSyscallError("renameat2", unix.Renameat2(fd, from, fd, to, unix.RENAME_NOREPLACE))
 }
 
-// renameBetween renames a file into a folder that may be another one.
+// renameBetween renames a file, possibly into a different folder.
 func renameBetween(from, to *objectFolder, replace bool) error {
 	fromFD := int(from.handle.Fd())
 	toFD := int(to.handle.Fd())
@@ -127,8 +126,7 @@ func setAttr(f *os.File, name, value string) error {
 	return os.NewSyscallError("fsetxattr", unix.Fsetxattr(int(f.Fd()), name, []byte(value), 0))
 }
 
-// getAttr returns an extended attribute, "" when the file has none of that
-// name.
+// getAttr returns the value of an extended attribute, or "" if it is not set.
 func getAttr(f *os.File, name string) (string, error) {
 	value := make([]byte, maxName)
 	n, err := unix.Fgetxattr(int(f.Fd()), name, value)
@@ -158,8 +156,7 @@ func readDefaultACL(folder string) []byte {
 	return acl
 }
 
-// mountOf returns an id of the mount of f's file system, which is never reused; "" if the system
-// has none.
+// mountOf returns a unique, never reused ID for the mount that contains f, or "" if the system provides none.
 func mountOf(f *os.File) string {
 	var stat unix.Statx_t
 	err := unix.Statx(int(f.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_MNT_ID_UNIQUE, &stat)

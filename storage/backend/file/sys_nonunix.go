@@ -7,5 +7,5 @@ import "io/fs"
 // identity returns only the modification time on this platform.
 func identity(info fs.FileInfo) (inode uint64, changed int64) { return 0, info.ModTime().UnixNano() }
 
-// Umask returns the usual mask.
+// Umask returns the conventional default of 022, because this platform has no umask.
 func Umask() fs.FileMode { return 0o022 }

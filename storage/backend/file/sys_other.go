@@ -13,7 +13,7 @@ import (
 // nonBlock is 0, because this platform uses no such open flag.
 const nonBlock = 0
 
-// openFile opens a file of the folder. os.Root prevents links from leading out of the folder.
+// openFile opens a file in the folder. os.Root prevents symlinks from escaping the folder.
 func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	return f.OpenFile(name, flag, perm)
 }
@@ -34,7 +34,7 @@ func sizeWithReserve(info fs.FileInfo) int64 { return info.Size() }
 // renameNew is unsupported, because without a special system call a rename may replace a file.
 func renameNew(*folder, string, string) error { return errors.ErrUnsupported }
 
-// renameBetween renames a file into a folder that may be another one.
+// renameBetween renames a file, possibly into a different folder.
 func renameBetween(from, to *objectFolder, replace bool) error {
 	if !replace {
 		return errors.ErrUnsupported

@@ -13,8 +13,7 @@ import (
 	"godwit/storage/disk"
 )
 
-// identity returns the inode of a file and the time of its last change of any kind, in
-// nanoseconds.
+// identity returns a file's inode number and its ctime in nanoseconds.
 func identity(info fs.FileInfo) (inode uint64, changed int64) {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return stat.Ino, disk.ChangeTime(info).UnixNano()
@@ -22,7 +21,7 @@ func identity(info fs.FileInfo) (inode uint64, changed int64) {
 	return 0, 0
 }
 
-// Umask returns the mask of this process.
+// Umask returns the process's umask.
 func Umask() fs.FileMode {
 	if mask, ok := readUmask(); ok {
 		return mask
@@ -30,7 +29,7 @@ func Umask() fs.FileMode {
 	return probeUmask()
 }
 
-// readUmask reads the mask without changing it, which only Linux allows.
+// readUmask reads the umask without changing it. This works only on Linux.
 func readUmask() (mask fs.FileMode, ok bool) {
 	status, _ := os.ReadFile("/proc/self/status")
 	for line := range bytes.Lines(status) {
@@ -42,11 +41,11 @@ func readUmask() (mask fs.FileMode, ok bool) {
 	return 0, false
 }
 
-// probing keeps one call of probeUmask from restoring the temporary mask of another.
+// probing serializes probeUmask, so that one call does not restore another's temporary umask.
 var probing sync.Mutex
 
-// probeUmask sets another mask to learn the old one, and restores that. A file that another goroutine creates
-// in between is private rather than public.
+// probeUmask reads the umask by setting a temporary one and restoring the original. The temporary umask is restrictive,
+// so a file that another goroutine creates in between is private.
 func probeUmask() fs.FileMode {
 	probing.Lock()
 	defer probing.Unlock()

@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// ListParts implements [backend.PartWriter]. If the file system was mounted again since the parts
-// were written, it verifies the parts that are not durable, and omits the damaged ones.
+// ListParts implements [backend.PartWriter]. If the file system was remounted since the parts were written, it verifies
+// the parts that are not durable and omits damaged ones.
 func (o *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend.Part, err error) {
 	const op = "list parts"
 	defer o.convert(up.Name, &err)
@@ -48,15 +48,15 @@ func (o *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 		return nil, o.fail(op, up.Name, err)
 	}
 	if known.remounted {
-		// Record the current mount in the file. If the file returns to the machine that had it
-		// before, that machine must verify the parts that this machine writes from now on.
+		// Record the current mount on the file, so that if the transfer moves back to the previous machine, that
+		// machine verifies the parts written here.
 		o.markDurable(f, int64(known.durableBytes))
 	}
 	return parts, nil
 }
 
-// correctJournal appends a corrected entry for each part whose newest entry does not match the
-// file. The wrong entries cannot be left, because the next sync marks all entries as durable.
+// correctJournal appends a corrected entry for each part whose newest entry does not match the file. This is necessary
+// because the next sync marks all entries as durable.
 func (o *Backend) correctJournal(p *objectFolder, f *os.File, id string, journal, intact []backend.Part) error {
 	newest := map[int]backend.Part{}
 	found := map[int]backend.Part{}
@@ -123,13 +123,13 @@ func (o *Backend) intact(ctx context.Context, f *os.File, journal []backend.Part
 	return parts, nil
 }
 
-// contentSum is the length in bytes and the CRC-64/NVME of a content.
+// contentSum holds the length in bytes and the CRC-64/NVME of some data.
 type contentSum struct {
 	size int64
 	crc  uint64
 }
 
-// checksum reads r to its end through buf.
+// checksum reads r until EOF, using buf, and returns its length and CRC.
 func checksum(ctx context.Context, r io.Reader, buf []byte) (contentSum, error) {
 	var sum contentSum
 	for {

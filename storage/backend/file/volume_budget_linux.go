@@ -5,30 +5,30 @@ import (
 	"time"
 )
 
-// Syncs of whole volumes may write maxForeign bytes of other files at once, and as much again in each foreignPeriod.
-// That is how long Linux keeps changed data in memory by default.
+// Whole-volume syncs may flush a burst of maxForeign bytes of unrelated data, and another maxForeign bytes per
+// foreignPeriod. The period matches how long Linux keeps dirty pages in memory by default.
 const (
 	maxForeign    = 64 << 20
 	foreignPeriod = 30 * time.Second
 )
 
-// foreignBudget limits the data of other programs that syncs of volumes write. A file that another program keeps
-// changing would otherwise be written in every round.
+// foreignBudget is a token bucket that limits how much of other programs' data is flushed by whole-volume syncs.
+// Without it, a file that another program keeps changing would be flushed in every round.
 type foreignBudget struct {
 	mu sync.Mutex
-	// spent is in bytes, at the time updated.
+	// spent is the number of bytes used as of updated.
 	spent   int64
 	updated time.Time
 }
 
-// foreignWrites is one budget for all volumes, because the system's counters do not tell them apart.
+// foreignWrites is shared by all volumes, because the kernel's counters are system-wide.
 var foreignWrites foreignBudget
 
 // allows reports whether n more bytes may be written.
 func (b *foreignBudget) allows(n int64) bool { return b.spend(0)+n <= maxForeign }
 
-// spend adds n bytes and returns the sum. The files of a round count as foreign if an earlier round writes them;
-// a negative n corrects that.
+// spend charges n bytes to the budget and returns the total spent. A negative n is a refund, for files that were
+// counted as foreign because an earlier round flushed them.
 func (b *foreignBudget) spend(n int64) int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -28,9 +28,9 @@ func isInMemory(f *os.File) bool {
 	return unix.Fstatfs(int(f.Fd()), &stat) == nil && stat.Type == unix.TMPFS_MAGIC
 }
 
-// syncVolume makes everything on a volume durable, given one of its directories and the number of
-// bytes that the caller has written. It returns errSyncSeparately unless that is known to be as
-// reliable as a sync of each file, and other programs have little data to write.
+// syncVolume syncs the whole volume v. dir is any directory on it, and unwritten is the number of dirty bytes that
+// belong to the caller. It returns errSyncSeparately unless syncfs is known to be as reliable as syncing each file and
+// other programs have little dirty data.
 func syncVolume(v volume, dir string, unwritten int64) error {
 	if !syncfsReportsErrors() {
 		return errSyncSeparately
@@ -52,7 +52,7 @@ func syncVolume(v volume, dir string, unwritten int64) error {
 		return errSyncSeparately
 	}
 	if after, known := readWriteback(); known {
-		// Either figure alone would include more of what concerns other disks.
+		// Both numbers also include other disks, so the smaller one is the better estimate.
 		written := min(before.pending, after.written-before.written)
 		foreignWrites.spend(written - unwritten)
 	}
@@ -64,8 +64,8 @@ func syncVolume(v volume, dir string, unwritten int64) error {
 	return f.Sync()
 }
 
-// isRefusal reports whether a system call has failed with err because a sandbox forbids it. A sandbox may choose any
-// error, but unlike a disk it also returns that error for an invalid descriptor.
+// isRefusal reports whether a system call failed with err because a sandbox blocked it. A sandbox may return any error
+// but, unlike a disk failure, it returns the same error for an invalid descriptor.
 func isRefusal(err error, call func(fd int) error) bool {
 	if err == nil {
 		return false
@@ -88,15 +88,15 @@ var syncfsReportsErrors = sync.OnceValue(func() bool {
 	return unix.Uname(&system) == nil && releaseReportsErrors(unix.ByteSliceToString(system.Release[:]))
 })
 
-// releaseReportsErrors reports whether syncfs returns all errors in a release of Linux. It returns
-// those of file content since 5.8, and those of metadata since 5.17.
+// releaseReportsErrors reports whether syncfs returns all errors in the given Linux release. It has returned data
+// errors since 5.8 and metadata errors since 5.17.
 func releaseReportsErrors(release string) bool {
 	var major, minor int
 	_, err := fmt.Sscanf(release, "%d.%d", &major, &minor)
 	return err == nil && (major > 5 || (major == 5 && minor >= 17))
 }
 
-// writeback has the bytes that the system has yet to write to all its disks, and those that it has written.
+// writeback holds the system-wide number of bytes waiting to be written to disk and already written.
 type writeback struct{ pending, written int64 }
 
 // readWriteback reads /proc/vmstat. In a container, /proc/meminfo may count only the container's share.
@@ -118,7 +118,7 @@ func readWriteback() (w writeback, known bool) {
 	return writeback{pending * pageSize, written * pageSize}, hasPending && hasWritten
 }
 
-// sumCounters adds up some counters, given the text of /proc/vmstat.
+// sumCounters returns the sum of the named counters in the contents of /proc/vmstat.
 func sumCounters(counters []byte, names ...string) (sum int64, known bool) {
 	for _, name := range names {
 		_, rest, _ := bytes.Cut(counters, []byte("\n"+name+" "))
@@ -132,8 +132,8 @@ func sumCounters(counters []byte, names ...string) (sum int64, known bool) {
 	return sum, true
 }
 
-// writebackError returns the error that has occurred in writing f to the disk since f was opened.
-// Syncfs omits an earlier error if another process has been told about it.
+// writebackError returns any writeback error that occurred since f was opened. It is needed because syncfs omits errors
+// that were already reported to another process.
 func writebackError(f *os.File) error {
 	wait := func(fd int) error { return unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE) }
 	err := wait(int(f.Fd()))

@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// Within returns a variant of the store that accepts only names below roots. It also refuses names
-// that lead into the excluded folders, even through symbolic links. Without roots, no name is
-// allowed. All paths must be absolute and clean.
+// Within returns a copy of o that accepts only paths under roots. It also rejects paths in the excluded folders, even
+// if they are reached through symlinks. If roots is empty, no path is allowed. All paths must be absolute and clean.
 func (o *Backend) Within(roots, excluded []string) *Backend {
 	other := *o
 	other.roots = append([]string{}, roots...)
@@ -22,13 +21,13 @@ func (o *Backend) Within(roots, excluded []string) *Backend {
 	return &other
 }
 
-// isExcluded reports whether a path is an excluded folder or leads into one.
+// isExcluded reports whether path is in an excluded folder, directly or through symlinks.
 func (o *Backend) isExcluded(path string) bool {
 	if len(o.excluded) == 0 {
 		return false
 	}
 	resolved, err := realPath(path)
-	if err != nil { // the last element may be a link that cannot be followed, but can be replaced
+	if err != nil { // the last element may be a broken symlink, which can still be replaced
 		resolved, _ = realPath(filepath.Dir(path))
 	}
 	return slices.ContainsFunc(o.excluded, func(folder string) bool {

@@ -26,20 +26,20 @@ const minWriteback = 1 << 20
 // writes of 1 MiB four times as much.
 const maxWrite = 64 << 10
 
-// partWriter streams one part into the partial file through one buffer. The
-// checksum is taken of each read while its bytes are in the processor's cache,
-// and the file is written when the buffer is full.
+// partWriter streams a part into the partial file through a single buffer. It updates the checksum after each read,
+// while the data is still in the CPU cache, and writes to the file when the buffer is full.
 type partWriter struct {
 	o    *Backend
 	p    *objectFolder
 	file *os.File
 	up   backend.Upload
-	// writing only saves CPU time: Linux allows one write to a file at a time, and lets the others spin.
+	// writing serializes writes only to save CPU time: Linux allows one write per file at a time, and other writers
+	// spin.
 	writing *sync.Mutex
 	// number and offset give the position of the part, and size is its maximum length.
 	number       int
 	offset, size int64
-	// sparse means that the part lies within a file with holes, so zeros need not be written.
+	// sparse is true if the part lies within a sparse file, so zeros need not be written.
 	sparse bool
 
 	// buf comes from the pool; buf[:buffered] is not yet written. It is nil after Commit or
@@ -53,7 +53,7 @@ type partWriter struct {
 	// part is the result once committed.
 	part      backend.Part
 	committed bool
-	// lost is the error of a failed close, after which the part cannot be committed.
+	// lost is the error from a failed close. If it is set, the part cannot be committed.
 	lost error
 }
 
@@ -97,7 +97,7 @@ func (o *Backend) ContinuePart(ctx context.Context, up backend.Upload, beginning
 		return nil, disk.Error(op, up.Name, storage.ErrUnavailable, err)
 	}
 	info, statErr := file.Stat()
-	writing := p.uploadBegun(up.ID) // the folder may have been opened again since Begin
+	writing := p.uploadBegun(up.ID) // the folder may have been reopened since Begin
 	return &partWriter{
 		o:       o,
 		p:       p,
@@ -163,7 +163,7 @@ func (w *partWriter) Flush() error { return w.flush("write part") }
 // Len implements [backend.PartSink].
 func (w *partWriter) Len() int64 { return w.length }
 
-// Bytes implements [backend.PartSink]: nothing is kept.
+// Bytes implements [backend.PartSink]. It returns nil, because the data is not kept in memory.
 func (w *partWriter) Bytes() []byte { return nil }
 
 // Commit implements [backend.PartSink]. After an error it may be called
@@ -187,7 +187,7 @@ func (w *partWriter) Commit(ctx context.Context) (_ backend.Part, err error) {
 	if w.length >= minWriteback {
 		startWriteback(w.file, w.offset, w.length)
 	}
-	if err := w.file.Close(); err != nil { // NFS and FUSE may report only now that they could not store the bytes
+	if err := w.file.Close(); err != nil { // NFS and FUSE may not report write errors until close
 		w.lost = w.o.discardParts(w.p, op, w.up, err)
 		return backend.Part{}, w.lost
 	}

@@ -7,8 +7,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// Operations are the calls that every protocol supplies. They do not ask the guard, and find the login in their
-// arguments.
+// Operations holds the functions that each protocol provides. They do not check the guard, and take the credentials
+// from their arguments.
 type Operations struct {
 	Stat          func(context.Context, backend.Location) (backend.Info, error)
 	Open          backend.OpenFunc
@@ -19,14 +19,14 @@ type Operations struct {
 	Rename        func(ctx context.Context, from, to backend.Location) error
 }
 
-// Backend has the methods that all file servers share. Each asks the guard of the [Publisher].
+// Backend implements the methods common to all file servers. Each one checks the [Publisher]'s guard first.
 type Backend struct {
 	Publisher
 	unguarded Operations
 	clocks    *clockCache
 }
 
-// NewBackend returns the Backend that the client of a protocol embeds.
+// NewBackend returns a Backend for a protocol client to embed.
 func NewBackend(publisher Publisher, operations Operations) Backend {
 	return Backend{Publisher: publisher, unguarded: operations, clocks: &clockCache{readings: map[string]clockReading{}}}
 }

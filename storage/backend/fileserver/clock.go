@@ -21,10 +21,10 @@ import (
 )
 
 const (
-	// clockLifetime is how long the reading of a clock is reused. maxClocks bounds the number of readings.
+	// clockLifetime is how long a clock reading is cached. maxClocks limits the number of cached readings.
 	clockLifetime = 10 * time.Minute
 	maxClocks     = 1024
-	// removalTimeout limits the removal of the file that was written to read a clock.
+	// removalTimeout is the timeout for removing the temporary file used to read a server's clock.
 	removalTimeout = 10 * time.Second
 )
 
@@ -35,7 +35,8 @@ type clockReading struct {
 	known  bool
 }
 
-// clockCache holds the last reading for each server, and the last refusal for each folder. It is safe for concurrent use.
+// clockCache caches the last reading for each server, and the last failed attempt for each folder. It is safe for
+// concurrent use.
 type clockCache struct {
 	mu       sync.Mutex
 	readings map[string]clockReading
@@ -57,8 +58,8 @@ func (c *clockCache) put(key string, r clockReading) {
 	c.readings[key] = r
 }
 
-// ClockOffset implements [backend.ClockReader]. It reads the date of a new, empty file, which reflects both the clock
-// of the server and the time zone of its dates.
+// ClockOffset implements [backend.ClockReader]. It reads the timestamp of a new, empty file, which reflects both the
+// server's clock and the time zone it reports timestamps in.
 func (b *Backend) ClockOffset(ctx context.Context, at backend.Location) (offset time.Duration, known bool, err error) {
 	server := at.Account.Remote + " " + at.UserKey() + " " + place.OriginOf(at.URL())
 	folder := server + " " + path.Dir(at.Path())
@@ -79,7 +80,7 @@ func (b *Backend) ClockOffset(ctx context.Context, at backend.Location) (offset 
 	return r.offset, r.known, nil
 }
 
-// readClock writes, describes and removes a temporary file beside a location.
+// readClock measures the clock offset by creating, statting and removing a temporary file next to the given location.
 func (b *Backend) readClock(ctx context.Context, beside backend.Location) (clockReading, error) {
 	r := clockReading{at: time.Now()}
 	neighbor, err := url.Parse(beside.URL())
@@ -91,7 +92,7 @@ func (b *Backend) readClock(ctx context.Context, beside backend.Location) (clock
 	defer func() {
 		cleanup, cancel := hostgate.ForCleanup(ctx, removalTimeout)
 		defer cancel()
-		_ = b.Remove(cleanup, file) // a leftover is empty, and listings hide it
+		_ = b.Remove(cleanup, file) // if left behind, it is empty and hidden from listings
 	}()
 	empty := &upload.Upload{
 		URL:         file.URL(),

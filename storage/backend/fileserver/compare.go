@@ -12,12 +12,12 @@ import (
 // compareSize is how many bytes are compared at a time.
 const compareSize = 64 << 10
 
-// compareResult says why a comparison has ended.
+// compareResult is the outcome of comparing a file with the source.
 type compareResult int
 
 const (
-	unreadable compareResult = iota // the server refuses to read the file
-	absent                          // the server says that there is no such file
+	unreadable compareResult = iota // the server denied read access
+	absent                          // the file does not exist
 	matches                         // the whole range equals the source
 	short                           // the file ends within the range
 	differs                         // the file has a different byte, or is longer than the source
@@ -33,14 +33,14 @@ type comparison struct {
 // isPrefix reports whether the file equals the source up to the end of the range or of the file.
 func (c comparison) isPrefix() bool { return c.result == matches || c.result == short }
 
-// contradicts reports whether the file is known not to hold the range.
+// contradicts reports whether the file is known not to match the range.
 func (c comparison) contradicts() bool { return c.result == differs || c.result == short }
 
 // readBack compares the range [from, to) of a file with the source. If the range reaches the end of
 // the source, the file must end there too.
 func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 	result := comparison{equal: from}
-	// Open the source first, because a server may not wait long for its data to be read.
+	// Open the source first, because the server may time out if its data is not read promptly.
 	var source io.ReadCloser = http.NoBody
 	if from < to {
 		var err error
@@ -65,8 +65,8 @@ func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 	return result, cmp.Or(err, file.Close())
 }
 
-// compare compares two readers that are at the offset from. With last, it also reads one byte past
-// the range to find out whether the file ends there.
+// compare compares two readers positioned at offset from. If last is set, it also reads one byte past the range to
+// check that the file ends there.
 func compare(file, source io.Reader, from, to int64, last bool) (comparison, error) {
 	end := to
 	if last {

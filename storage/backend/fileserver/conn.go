@@ -7,67 +7,65 @@ import (
 	"godwit/storage/backend/upload"
 )
 
-// Conn is what a protocol supplies to the [Publisher]: the operations on the server of one upload.
-// It connects when it is first used, and applies its own timeouts. Its methods are called by one
-// goroutine.
+// Conn provides the protocol-specific server operations that the [Publisher] needs for one upload. It connects on first
+// use and applies its own timeouts. Its methods are called from a single goroutine.
 type Conn interface {
-	// Names returns the names of the destination and of the file that is being written, in the form
-	// that the operations take. They are equal if there is no temporary file.
+	// Names returns the names of the destination and the file being written, in the form that the other methods accept.
+	// They are equal if there is no temporary file.
 	Names() (destination, partial string)
 	// Traits describes the server. It is called only after an operation.
 	Traits() Traits
 
-	// Lookup describes a name. It is no error if the server refuses to.
+	// Lookup stats a file. If the server rejects the request, Lookup returns an unknown Entry, not an error.
 	Lookup(name string) (Entry, error)
-	// Read reads a file, starting at the offset from. At most one byte beyond the offset to is
-	// read. Read and the reader return a [Refusal] if the server does not allow reading. The end of
-	// the file counts only if the reader is then closed without an error.
+	// Read reads a file starting at offset from. At most one byte past offset to is read. Read and the reader return a
+	// [Refusal] if the server does not allow reading. EOF is reliable only if the reader is then closed without an
+	// error.
 	Read(name string, from, to int64) (io.ReadCloser, error)
-	// Write writes the content of the upload to a file, and closes the file. At offset 0 it creates
-	// or truncates the file, and creates missing folders. At the end of the content it only does
-	// what is left to make the file durable. It calls [upload.MayChange] just before it begins.
+	// Write writes the upload's content to a file and closes it. At offset 0 it creates or truncates the file, and
+	// creates missing folders. If the offset is at the end of the content, it only makes the file durable. It calls
+	// [upload.MayChange] just before it starts.
 	//
-	// The error is a [Refusal] if the server does not open the file, a result of [StartOver] if the
-	// server cannot resume, and [ErrNotStored] if it fails to close the file.
+	// It returns a [Refusal] if the server will not open the file, a [StartOver] error if the server cannot resume, and
+	// [ErrNotStored] if the server fails to close the file.
 	Write(name string, opts WriteOptions) (Written, error)
-	// SetAttributes gives a written file the modification time and the permissions that it is to
-	// have, as far as the server allows. own describes that file, and replaced the file whose place
-	// it takes.
+	// SetAttributes sets a written file's modification time and permissions, as far as the server allows. own describes
+	// the written file, and replaced describes the file it will replace.
 	SetAttributes(name string, own, replaced Entry) error
-	// Rename renames a file. After a [Refusal] the publisher looks for the cause and for another way.
+	// Rename renames a file. If it returns a [Refusal], the publisher determines the cause and tries a fallback.
 	Rename(from, to string, overwrite Overwrite) error
 	// Remove removes a file.
 	Remove(name string) error
 
-	// Explain returns the failure that users see for an error of an operation or of the publisher.
+	// Explain converts an error from an operation or from the publisher to a user-facing failure.
 	Explain(err error) *upload.Failure
-	// Close releases the connection. outcome is the error with which the work on it has ended.
+	// Close releases the connection. outcome is the error that the attempt finished with, if any.
 	Close(outcome error)
 }
 
-// Traits are the differences between servers that the publisher must know.
+// Traits describes the server-specific behavior that the publisher depends on.
 type Traits struct {
 	Resume Resume
-	// Syncs means that the server can flush a file to its disk. It then has a real file system, in
-	// which the bytes after a matching prefix can be overwritten.
+	// Syncs is true if the server can flush a file to disk. This implies a real file system, where the bytes after a
+	// matching prefix can be overwritten.
 	Syncs bool
-	// Conforms means that the server is known to follow its protocol: a rename never replaces a
-	// file unasked, and a resumed file keeps its earlier bytes.
+	// Conforms is true if the server is known to follow its protocol: a rename replaces a file only when asked to, and
+	// a resumed file keeps its earlier bytes.
 	Conforms bool
-	// CreatesExclusively means that the protocol has [WriteOptions.Exclusive].
+	// CreatesExclusively is true if the protocol supports [WriteOptions.Exclusive].
 	CreatesExclusively bool
-	// Overwrites means that Rename can always replace a file, so that none is ever moved aside.
+	// Overwrites is true if Rename can always replace a file, so the old file never has to be moved aside.
 	Overwrites bool
-	// VagueRefusals means that the server gives the same reply for a missing and for a protected file.
+	// VagueRefusals is true if the server replies the same way for missing and inaccessible files.
 	VagueRefusals bool
-	// ZeroMayBeUnknown means that a size that the server omits is reported as 0.
+	// ZeroMayBeUnknown is true if a size that the server omits is reported as 0.
 	ZeroMayBeUnknown bool
-	// ReadUnsized means that a file without a size is always read back. Otherwise the server's
-	// confirmation is enough for a file that was written in one go.
+	// ReadUnsized is true if a file of unknown size must always be read back. Otherwise the server's confirmation is
+	// sufficient for a file written without interruption.
 	ReadUnsized bool
 }
 
-// Resume says how the offset is found at which an interrupted upload continues.
+// Resume specifies how to find the offset at which an interrupted upload resumes.
 type Resume int
 
 const (
@@ -76,19 +74,19 @@ const (
 	// ResumeAtSize continues at the size that the server reports, unless the last bytes differ from
 	// the source.
 	ResumeAtSize
-	// ResumeVerified continues after the bytes that were synced, or that are read back and equal the
-	// source. After a power failure a file can have its full size and zeros in it.
+	// ResumeVerified resumes after the bytes that were synced, or that match the source when read back. The size alone
+	// is unreliable: after a power failure, a file can have its full size but contain zeros.
 	ResumeVerified
 )
 
-// Entry is what a server says about a name. If neither Exists nor Missing is set, the server
-// refuses to say.
+// Entry is the result of looking up a name on a server. If neither Exists nor Missing is set, the server rejected the
+// lookup.
 type Entry struct {
 	Exists, Missing bool
-	// Dir means that the name exists and is a folder.
+	// Dir is true if the name exists and is a folder.
 	Dir bool
-	// File counts only if the name exists. Where it has a modification time, that time can stand in
-	// for reading back a file that the upload has renamed.
+	// File is valid only if the name exists. If it has a modification time, that time can be used to recognize a file
+	// that the upload renamed, without reading it back.
 	File
 }
 
@@ -102,54 +100,54 @@ func (e Entry) isSameAs(o *Entry) bool {
 type WriteOptions struct {
 	// Offset is where writing begins, both in the content and in the file.
 	Offset int64
-	// Content is the content of an in-place upload from Offset on, if the publisher has opened it
-	// already. If it is nil, Write opens the content.
+	// Content is the content of an in-place upload, starting at Offset, if the publisher already opened it. If it is
+	// nil, Write opens the content.
 	Content io.Reader
-	// Exclusive asks the server to refuse a file that exists.
+	// Exclusive tells the server to fail if the file exists.
 	Exclusive bool
-	// KeepMode means that the file has permissions from before the upload, which it keeps.
+	// KeepMode preserves the permissions that the file had before the upload.
 	KeepMode bool
-	// Progress receives the bytes that the server has. The publisher reports the complete file,
-	// once it has checked it.
+	// Progress is notified of the bytes the server has received. The publisher reports completion after it has verified
+	// the file.
 	Progress upload.Progress
 }
 
-// Written is the result of [Conn.Write]. After an error only Begun counts.
+// Written is the result of [Conn.Write]. After an error, only Begun is valid.
 type Written struct {
-	// Begun means that the server may have changed the file.
+	// Begun is true if the server may have changed the file.
 	Begun bool
-	// Replaced means that the server has put the whole content in place of the destination in one step,
-	// so that there is no temporary file. It requires that the upload may replace a file.
+	// Replaced is true if the server atomically replaced the destination with the whole content, without a temporary
+	// file. This is allowed only if the upload may overwrite files.
 	Replaced bool
-	// Open describes the file just before it was closed, if the protocol can.
+	// Open describes the file just before it was closed, if the protocol supports that.
 	Open Entry
-	// Acknowledged means that the server has confirmed each byte, not just the end of the transfer.
+	// Acknowledged is true if the server confirmed every byte, not just the end of the transfer.
 	Acknowledged bool
-	// Appended means that the server has written at the end of the file, wherever that was.
+	// Appended is true if the server wrote at the end of the file, regardless of the requested offset.
 	Appended bool
-	// Synced is how many bytes are on the server's disk. SyncFailed means that it may have lost the
-	// others.
+	// Synced is the number of bytes flushed to the server's disk. If SyncFailed is true, the remaining bytes may be
+	// lost.
 	Synced     int64
 	SyncFailed bool
 }
 
-// ErrNotStored means that the server has reported a failure when a file was closed.
+// ErrNotStored indicates that the server reported an error when the file was closed.
 var ErrNotStored = errors.New("server failed to store the file on close")
 
-// Overwrite says what [Conn.Rename] does with a file that has the new name.
+// Overwrite specifies what [Conn.Rename] does if the new name already exists.
 type Overwrite int
 
 const (
-	// OverwriteNever keeps the file, as far as the protocol can ask for that.
+	// OverwriteNever keeps the existing file, if the protocol can request that.
 	OverwriteNever Overwrite = iota
-	// OverwriteIfAppeared replaces the file. There was none a moment ago.
+	// OverwriteIfAppeared replaces the file. It is used when the file did not exist at the last check.
 	OverwriteIfAppeared
 	// OverwriteExisting replaces the file, which probably exists.
 	OverwriteExisting
 )
 
-// Refusal is the error of an operation that the server has declined to execute. It matches
-// [io/fs.ErrNotExist] if the server says that the file is missing.
+// Refusal is the error returned when the server rejects an operation. It matches [io/fs.ErrNotExist] if the server
+// reports that the file is missing.
 type Refusal struct {
 	Err error
 	// Reason is the server's reply in a form that is safe to show, or "".

@@ -2,7 +2,7 @@ package fileserver
 
 import "godwit/transfer/errcode"
 
-// StartOver returns the error that makes an upload start again with a new temporary file.
+// StartOver returns an error that restarts the upload with a new temporary file.
 func StartOver(format string, args ...any) error {
 	return errcode.Errorf(errcode.SessionLost, format, args...)
 }
@@ -18,14 +18,15 @@ func errFolder() error {
 
 func errNotReopened() error { return StartOver("cannot reopen the partial file on the server") }
 
-// UseInPlace is the advice to write without a temporary file, which a move refuses to do.
+// UseInPlace is the hint that suggests writing without a temporary file. Moves do not support that, so it includes a
+// workaround.
 const UseInPlace = "use --inplace (to move a file: cp --inplace, verify with check, then remove the source with rm)"
 
 // errTaken returns the error for a temporary file that disappeared from the server after it was
 // closed. The error's code prevents the content from being sent again.
 func errTaken(traits Traits) error {
 	e := errcode.Errorf(errcode.MaybeDuplicate, "server removed the temporary file as soon as it was closed")
-	if traits.Resume == ResumeNever { // there are no in-place uploads to such a server
+	if traits.Resume == ResumeNever { // such servers do not support in-place uploads
 		e.Message += "; it may have processed the file"
 	} else {
 		e.Message += "; to write under the final name, " + UseInPlace

@@ -17,15 +17,15 @@ type File struct {
 	Size int64
 	// Modified is zero if the server does not report it.
 	Modified time.Time
-	// Mode has the permission bits, 0 if the server does not report them.
+	// Mode holds the permission bits, or 0 if the server does not report them.
 	Mode fs.FileMode
 }
 
-// UnknownFile is a file of which the server reports nothing.
+// UnknownFile is a File for which the server reported no attributes.
 var UnknownFile = File{Size: content.UnknownSize}
 
-// Answer returns the response to a request for the file, without a body, or an error if the file is
-// not the requested version. Only size and time distinguish versions.
+// Answer returns the response to req, without a body, or an error if the file is not the requested version. Versions
+// are compared only by size and modification time.
 func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	now := time.Now().UTC().Truncate(time.Second)
 	r := &backend.Response{

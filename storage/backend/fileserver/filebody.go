@@ -13,34 +13,34 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The size that an SFTP or FTP server reports is a hint: gateways, mainframes and generated files
-// report 0, too little, too much or nothing. A file ends where the protocol signals its end.
+// The size that an SFTP or FTP server reports is only a hint. For gateways, mainframes and generated files it may be 0,
+// too small, too large or missing. Only the protocol's end-of-file signal is reliable.
 
 // smallFile is the size limit for reading ahead. A file whose reported size is within the limit is
 // read before its response is returned. The response then has the true size, so a wrong reported
 // size does not cost a second request.
 const smallFile = backend.SmallFile
 
-// FileStream reads an open file on an SFTP or FTP server, starting at the offset of its response.
+// FileStream reads an open file on an SFTP or FTP server, starting at the response's offset.
 type FileStream interface {
 	// Read returns io.EOF only after the server has confirmed the end of the file.
 	network.Stream
-	// Stat stops reading and describes the file again. The result is UnknownFile if the server does
-	// not describe the file, for example a mailbox server that has already delivered it.
+	// Stat stops reading and fetches the file's attributes again. It returns UnknownFile if the server does not report
+	// them, for example because a delete-on-read server already removed the file.
 	Stat() (File, error)
 }
 
-// Small reports whether a file is read whole when it is opened.
+// Small reports whether the file is small enough to be read in full when it is opened.
 func (f File) Small() bool { return f.Size <= smallFile }
 
-// ReadsToEnd reports whether the body of a response is read up to the end of the file.
+// ReadsToEnd reports whether r's body extends to the end of the file.
 func (f File) ReadsToEnd(r *backend.Response) bool {
 	return r.Length == content.UnknownSize || r.Offset+r.Length == f.Size
 }
 
-// Deliver sets the body of a response that Answer has returned. The body delivers the last byte of
-// the file only after the server has confirmed the end and the file is known to be unchanged.
-// Deliver may correct the size in the response. It closes the stream if it fails.
+// Deliver sets the body of a response returned by Answer. The body withholds the file's last byte until the server has
+// confirmed EOF and the file is known to be unchanged. Deliver may correct the size in the response. On error, it
+// closes the stream.
 func (f File) Deliver(ctx context.Context, t *network.Transport, host string, req backend.Request, r *backend.Response, s FileStream) *errcode.Error {
 	b := &fileBody{FileStream: s, file: f, at: r.Offset, end: r.Offset + r.Length, growing: req.Growing}
 	small := r.Offset == 0 && f.Small() && f.ReadsToEnd(r) && !req.DescribesOnly()
@@ -88,7 +88,7 @@ func readAhead(ctx context.Context, host string, r *backend.Response) *errcode.E
 	return nil
 }
 
-// fileBody delivers a range of a file.
+// fileBody reads a range of a file.
 type fileBody struct {
 	FileStream
 	// file holds the attributes that the server reported when the file was opened.
@@ -115,7 +115,7 @@ func (b *fileBody) Read(p []byte) (int, error) {
 		err = b.checkUnchanged()
 	case isEnd(err):
 		err = b.wrongSize("less")
-	case errcode.IsMissing(err): // callers take that code for a file that was not opened
+	case errcode.IsMissing(err): // callers would take this code to mean the open failed
 		err = errcode.Errorf(errcode.Reset, "file was removed from the server while being read")
 	case err != nil:
 	case b.at == b.end && b.end == b.file.Size:
@@ -130,8 +130,8 @@ func (b *fileBody) Read(p []byte) (int, error) {
 	return n, io.EOF
 }
 
-// isEnd reports whether err is the confirmed end of a file. The errors of a broken connection may
-// wrap io.EOF.
+// isEnd reports whether err is a confirmed end of file. It does not unwrap err, because errors from a broken connection
+// may wrap io.EOF.
 func isEnd(err error) bool {
 	return err == io.EOF //nolint:errorlint // see above
 }
@@ -174,8 +174,7 @@ func (b *fileBody) wrongSize(sent string) error {
 	return errcode.Errorf(errcode.WrongSize, "server reported a size of %d bytes, but sent %s", b.file.Size, sent)
 }
 
-// ConnectionLost wraps the error of a broken connection so that no reader mistakes it for the end
-// of a file.
+// ConnectionLost converts an error from a broken connection so that readers do not mistake it for EOF.
 func ConnectionLost(err error) error {
 	if !errors.Is(err, io.EOF) {
 		return err

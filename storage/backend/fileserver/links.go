@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Links resolves the symbolic links below a folder. The function stat describes files and folders.
+// Links returns a resolver for the symlinks under folder. The stat function must accept both files and folders.
 func Links(
 	folder backend.Location,
 	stat func(context.Context, backend.Location) (backend.Info, error),

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Clean is like [path.Clean], but keeps "..", whose meaning after a symbolic link only the server knows.
+// Clean is like [path.Clean], but keeps "..", because only the server can resolve it after a symlink.
 func Clean(name string) string {
 	elements := slices.DeleteFunc(strings.Split(name, "/"), func(e string) bool { return e == "" || e == "." })
 	cleaned := strings.Join(elements, "/")

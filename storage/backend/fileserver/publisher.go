@@ -25,16 +25,16 @@ import (
 // the temporary file serves as the session URL. An in-place upload writes the destination directly.
 // It has no session URL, so discarding the upload never removes the destination.
 type Publisher struct {
-	// Protocol is the upload protocol that transfers show.
+	// Protocol is the upload protocol reported for transfers.
 	Protocol outgoing.Protocol
 	// NewConn returns a Conn for an upload that writes the file at the URL partial. That URL may
 	// belong to an earlier destination of the upload, on another server.
 	NewConn func(ctx context.Context, u *upload.Upload, partial string) (Conn, *errcode.Error)
-	// Guard is asked before each call. The Bind method of the backend sets it.
+	// Guard is checked before each call. It is set by the backend's Bind method.
 	Guard backend.Guard
 }
 
-// Probe returns the protocol, which follows from the URL.
+// Probe returns the upload protocol, which is determined by the URL scheme.
 func (p Publisher) Probe(ctx context.Context, u *upload.Upload) (upload.Choice, *upload.Failure) {
 	return p.Guard.Probe(ctx, u, p.probe)
 }
@@ -83,7 +83,7 @@ func (p Publisher) findSession(ctx context.Context, u *upload.Upload) (upload.Fo
 	return found, f
 }
 
-// Send writes the content, starting at offset from, and gives the file its final name.
+// Send writes the content starting at offset from, then moves the file to its final name.
 func (p Publisher) Send(ctx context.Context, u *upload.Upload, from int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
 	return p.Guard.Send(ctx, u, from, progress, p.send)
 }
@@ -104,7 +104,7 @@ func (p Publisher) send(ctx context.Context, u *upload.Upload, from int64, progr
 	return answer(u), nil
 }
 
-// Discard removes the temporary file of an upload. A missing file is no error.
+// Discard removes an upload's temporary file. It returns nil if the file does not exist.
 func (p Publisher) Discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error {
 	return p.Guard.Discard(ctx, u, session, p.discard)
 }
@@ -135,21 +135,21 @@ func (p Publisher) discard(ctx context.Context, u *upload.Upload, session string
 	return nil
 }
 
-// attempt is one call of a Publisher.
+// attempt holds the state of a single Publisher call.
 type attempt struct {
 	ctx    context.Context
 	upload *upload.Upload
 	conn   Conn
 	// partial is the file that is being written: the temporary file, or the destination itself.
 	destination, partial string
-	// exposed means that an in-place upload may have written the destination.
+	// exposed is true if an in-place upload may have written to the destination.
 	exposed bool
-	// replaceable is what the destination had when the attempt began, or nil if it may replace any file.
+	// replaceable is the destination's state at the start of the attempt, or nil if any file may be replaced.
 	replaceable *Entry
 }
 
-// try runs an attempt, and describes its failure. session is the URL of the temporary file, "" for
-// none.
+// try runs do in a new attempt and converts its error to a Failure. session is the temporary file's URL, or "" if there
+// is none.
 func (p Publisher) try(ctx context.Context, u *upload.Upload, session string, do func(*attempt) error) *upload.Failure {
 	conn, e := p.NewConn(ctx, u, cmp.Or(session, u.URL))
 	if e != nil {
@@ -182,7 +182,7 @@ func (p Publisher) try(ctx context.Context, u *upload.Upload, session string, do
 	return f
 }
 
-// lookup describes a name. A name that does not exist has no size.
+// lookup stats a file. The size is unknown unless the file exists.
 func (a *attempt) lookup(name string) (Entry, error) {
 	there, err := a.conn.Lookup(name)
 	if !there.Exists {
@@ -199,7 +199,8 @@ func (a *attempt) remove(name string) error {
 	return a.conn.Remove(name)
 }
 
-// noteReplaceable remembers the destination for [upload.Upload.OnlyUnchanged], because sending may take hours.
+// noteReplaceable records the destination's current state for [upload.Upload.OnlyUnchanged], because it may change
+// during an upload that takes hours.
 func (a *attempt) noteReplaceable() error {
 	if !a.upload.OnlyUnchanged || !a.upload.Replace {
 		return nil
@@ -211,7 +212,7 @@ func (a *attempt) noteReplaceable() error {
 	return err
 }
 
-// checkDestination looks up the destination, and fails if the upload must not write there.
+// checkDestination looks up the destination and returns an error if the upload must not write to it.
 func (a *attempt) checkDestination() (Entry, error) {
 	there, err := a.lookup(a.destination)
 	if err != nil {
@@ -220,7 +221,7 @@ func (a *attempt) checkDestination() (Entry, error) {
 	return there, a.mayWrite(there)
 }
 
-// mayWrite fails if the upload must not take the place of what is at its destination.
+// mayWrite returns an error if the upload must not replace the entry at its destination.
 func (a *attempt) mayWrite(there Entry) error {
 	traits := a.conn.Traits()
 	inPlace := a.upload.Outgoing.InPlace
@@ -234,7 +235,7 @@ func (a *attempt) mayWrite(there Entry) error {
 	case there.Exists:
 		return Exists()
 	case inPlace && traits.CreatesExclusively, !inPlace && traits.Conforms:
-		return nil // the server will refuse to replace a file
+		return nil // the server won't overwrite an existing file
 	case traits.CreatesExclusively:
 		return errcode.Errorf(errcode.Status, "cannot determine whether the file exists, and a rename could overwrite it; "+
 			"check the path, use --if-exists overwrite, or "+UseInPlace)
@@ -243,7 +244,7 @@ func (a *attempt) mayWrite(there Entry) error {
 		"check the path, or use --if-exists overwrite")
 }
 
-// answer returns the result of a complete upload.
+// answer returns the result of a successful upload.
 func answer(u *upload.Upload) *upload.Answer {
 	return &upload.Answer{Redacted: content.Response{ActualURL: place.RedactURL(u.URL)}}
 }

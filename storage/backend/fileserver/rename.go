@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// publish gives the checked temporary file its attributes and its final name. A file that is
-// replaced is never removed before the new one has its name.
+// publish sets the verified temporary file's attributes and renames it to its final name. A replaced file is never
+// removed before the new one is in place.
 func (a *attempt) publish(closed Entry, resumed bool) error {
 	there, overwrite, err := a.prepareRename(closed)
 	if err != nil {
@@ -50,11 +50,11 @@ func (a *attempt) publish(closed Entry, resumed bool) error {
 	return e
 }
 
-// prepareRename sets the attributes of the temporary file, and checks the destination again,
-// because something may have appeared there during the upload.
+// prepareRename sets the temporary file's attributes and rechecks the destination, because a file may have appeared
+// there during the upload.
 func (a *attempt) prepareRename(closed Entry) (there Entry, overwrite Overwrite, err error) {
 	if !a.upload.Replace {
-		// Look last, because many servers replace a file although they are told not to.
+		// Check the destination last, because many servers overwrite files even when told not to.
 		if err := a.conn.SetAttributes(a.partial, closed, Entry{}); err != nil {
 			return Entry{}, OverwriteNever, err
 		}
@@ -72,7 +72,7 @@ func (a *attempt) prepareRename(closed Entry) (there Entry, overwrite Overwrite,
 	return there, overwrite, a.conn.SetAttributes(a.partial, closed, there)
 }
 
-// checkNotTaken fails if a rename was refused because the temporary file is gone.
+// checkNotTaken returns an error if a rename was rejected because the temporary file is gone.
 func (a *attempt) checkNotTaken(refusal error) error {
 	now, err := a.lookup(a.partial)
 	if err != nil {
@@ -84,8 +84,8 @@ func (a *attempt) checkNotTaken(refusal error) error {
 	return nil
 }
 
-// replaceInSteps replaces the destination on a server whose renames do not. It moves the old file
-// aside, and moves it back if the server refuses the new one.
+// replaceInSteps replaces the destination on servers that cannot rename over an existing file. It moves the old file
+// aside, and restores it if the server rejects renaming the new one.
 func (a *attempt) replaceInSteps() error {
 	backup := upload.BackupName(a.partial)
 	if err := a.conn.Rename(a.destination, backup, OverwriteNever); err != nil {
@@ -105,8 +105,8 @@ func (a *attempt) replaceInSteps() error {
 	return cmp.Or(err, refusal)
 }
 
-// removeBackup removes the file that this or an earlier attempt may have moved aside. The upload is
-// complete whether or not that works.
+// removeBackup removes the old file that this or an earlier attempt may have moved aside. Errors are ignored, because
+// the upload is already complete.
 func (a *attempt) removeBackup() {
 	if a.upload.Replace && !a.conn.Traits().Overwrites {
 		_ = a.remove(upload.BackupName(a.partial))

@@ -5,10 +5,10 @@ import (
 	"godwit/transfer/content"
 )
 
-// tailSize is how many bytes are read back before the offset at which [ResumeAtSize] continues.
+// tailSize is how many bytes before the resume offset are read back and verified with [ResumeAtSize].
 const tailSize = 1 << 20
 
-// findPartial examines the temporary file.
+// findPartial checks the temporary file to determine where to resume.
 func (a *attempt) findPartial() (upload.Found, error) {
 	there, err := a.lookup(a.partial)
 	if err != nil {
@@ -24,15 +24,15 @@ func (a *attempt) findPartial() (upload.Found, error) {
 		return a.resumeAtSize(there)
 	case ResumeNever:
 	}
-	// The size alone proves nothing: some servers allocate the whole file when a write begins.
+	// The size alone is not enough, because some servers preallocate the whole file when a write starts.
 	if a.wasClosed() && (there.Size == a.upload.Size || there.Size == content.UnknownSize) {
 		return upload.Found{Offset: a.upload.Size}, nil
 	}
-	_, err = a.checkDestination() // before everything is sent again
+	_, err = a.checkDestination() // fail before resending the whole file
 	return upload.Found{}, err
 }
 
-// wasClosed reports whether an earlier attempt has written and checked the whole file.
+// wasClosed reports whether an earlier attempt wrote and verified the whole file.
 func (a *attempt) wasClosed() bool {
 	return a.upload.Size > 0 && a.upload.Session.Offset == a.upload.Size
 }
@@ -73,8 +73,8 @@ func (a *attempt) resumeAtSize(there Entry) (upload.Found, error) {
 	return upload.Found{Offset: there.Size}, nil
 }
 
-// findRenamed determines the state of an upload whose temporary file does not exist. The file was
-// not created yet, or was removed, or the response to its rename was lost.
+// findRenamed determines the state of an upload whose temporary file does not exist. Either the file was never created,
+// or it was removed, or it was renamed and the response was lost.
 func (a *attempt) findRenamed() (upload.Found, error) {
 	there, err := a.lookup(a.destination)
 	if err != nil {
@@ -94,7 +94,7 @@ func (a *attempt) findRenamed() (upload.Found, error) {
 	return upload.Found{Answer: answer(a.upload)}, nil
 }
 
-// isRenamed reports whether the file at the destination is the one that the upload has written.
+// isRenamed reports whether the destination is the file that this upload wrote.
 func (a *attempt) isRenamed(there Entry) (bool, error) {
 	u := a.upload
 	unsized := there.Size == content.UnknownSize && a.conn.Traits().ReadUnsized
@@ -102,9 +102,9 @@ func (a *attempt) isRenamed(there Entry) (bool, error) {
 	case !there.Exists, there.Dir, there.Size != u.Size && !unsized:
 		return false, nil
 	case u.Replace && u.Session.Offset == 0:
-		return false, nil // most likely the old file, and replacing it does no harm
+		return false, nil // probably the old file; replacing it is harmless
 	}
-	// Size and time do not distinguish the uploaded content from a file that it was meant to replace.
+	// When replacing, size and time are not enough to distinguish the uploaded file from the old one.
 	expected := a.wasClosed() && !u.Replace
 	hasTime := !there.Modified.IsZero()
 	if expected && hasTime && there.Modified.Unix() == u.Outgoing.SourcePin.Modified.Unix() {
@@ -115,13 +115,13 @@ func (a *attempt) isRenamed(there Entry) (bool, error) {
 		return false, err
 	}
 	if read.result == unreadable {
-		return expected && !hasTime, nil // the size is all that this server tells
+		return expected && !hasTime, nil // this server reports only the size
 	}
 	return read.result == matches, nil
 }
 
-// findInPlace examines the destination after an attempt that may have written it. The whole file is
-// read back, because the name may belong to a different file by now.
+// findInPlace checks the destination after an attempt that may have written to it. It reads back the whole file,
+// because the file may have been replaced since.
 func (a *attempt) findInPlace() (upload.Found, error) {
 	u := a.upload
 	there, err := a.lookup(a.destination)
@@ -141,8 +141,8 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 	case !there.Missing && end != content.UnknownSize:
 		read, err = a.readBack(a.destination, 0, end)
 	}
-	// remains reports whether the file is known to be still on the server, so that no consumer has
-	// picked it up. That is not known for a file that has the full size but cannot be read.
+	// remains is true if the file is known to still be on the server, so no consumer has picked it up. This is not
+	// known for a file that has the full size but cannot be read.
 	remains := read.result == differs || (0 <= there.Size && there.Size < u.Size)
 	switch {
 	case err != nil:

@@ -19,11 +19,11 @@ const (
 	seamSize = 64 << 10
 )
 
-// sendPartial writes the temporary file, checks it, and gives it its final name.
+// sendPartial writes the temporary file, verifies it, and renames it to its final name.
 func (a *attempt) sendPartial(from int64, progress upload.Progress) error {
 	written, err := a.conn.Write(a.partial, WriteOptions{Offset: from, Progress: progress})
 	if isRefusal(err) && !written.Begun {
-		// Some servers never open a file a second time.
+		// Some servers do not allow a file to be reopened.
 		if from == 0 {
 			there, lookupErr := a.lookup(a.partial)
 			if lookupErr != nil || !there.Exists {
@@ -39,7 +39,7 @@ func (a *attempt) sendPartial(from int64, progress upload.Progress) error {
 		return err
 	}
 	if from > 0 && a.conn.Traits().Resume == ResumeNever {
-		return a.publish(Entry{}, true) // the file was checked when it was written, and has just been found
+		return a.publish(Entry{}, true) // already verified when it was written, and still there
 	}
 	if written.Replaced {
 		a.partial = a.destination
@@ -58,18 +58,19 @@ func (a *attempt) sendPartial(from int64, progress upload.Progress) error {
 	return a.publish(closed, from > 0)
 }
 
-// sendInPlace writes the destination and checks it.
+// sendInPlace writes directly to the destination and verifies it.
 func (a *attempt) sendInPlace(from int64, progress upload.Progress) (err error) {
 	defer func() {
 		if a.exposed && errcode.Has(err, errcode.SourceChanged) {
-			// The upload fails for good, and the file is its own. The first error is the one to report.
+			// The failure is permanent and this upload wrote the file, so remove it. Ignore removal errors and report
+			// the original one.
 			_ = a.remove(a.destination)
 		}
 	}()
 	written, err := a.writeInPlace(from, from > 0, progress)
 	if errcode.Has(err, errcode.SessionLost) {
-		// The server does not resume. FindSession has verified that the file contains only bytes of
-		// the source, so truncating it loses nothing.
+		// The server cannot resume. FindSession verified that the file contains only bytes from the source, so
+		// truncating it loses nothing.
 		from = 0
 		written, err = a.writeInPlace(0, true, progress)
 	}
@@ -82,7 +83,7 @@ func (a *attempt) sendInPlace(from int64, progress upload.Progress) (err error) 
 	closed, err := a.lookup(a.destination)
 	if err != nil {
 		if from == 0 && written.Acknowledged && !written.SyncFailed && !a.hasWrongSize(written.Open) {
-			return nil // the file is delivered, and a lost connection changes nothing
+			return nil // the file was delivered, so ignore a lost connection
 		}
 		return err
 	}
@@ -92,17 +93,18 @@ func (a *attempt) sendInPlace(from int64, progress upload.Progress) (err error) 
 	a.reportComplete(progress, written)
 	taken := closed.Missing && !a.conn.Traits().VagueRefusals
 	if !taken {
-		_ = a.conn.SetAttributes(a.destination, closed, Entry{}) // the file is complete whether or not this works
+		_ = a.conn.SetAttributes(a.destination, closed, Entry{}) // best effort: the file is already complete
 	}
 	return nil
 }
 
-// writeInPlace writes the destination. A new file is created exclusively where that is possible,
-// unless the upload may replace a file. compared means that FindSession has found the file of an
-// earlier attempt to be the beginning of the source.
+// writeInPlace writes directly to the destination. Unless the upload may replace a file, a new file is created
+// exclusively where possible. compared is true if FindSession verified that the file from an earlier attempt is a
+// prefix of the source.
 func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progress) (Written, error) {
 	u := a.upload
-	// Opening the source may take long, and a file that appears after the check may be overwritten.
+	// Open the source before checking the destination. Opening can be slow, and a file that appears after the check may
+	// be overwritten.
 	var source io.Reader
 	if from == 0 {
 		opened, err := u.Open(a.ctx, 0, u.Size)
@@ -148,12 +150,12 @@ func (a *attempt) writeInPlace(from int64, compared bool, progress upload.Progre
 			return written, errcode.Errorf(errcode.Status, "cannot create the file or determine whether it exists; "+
 				"check the path, or use --if-exists overwrite")
 		}
-		opts.Exclusive = false // this server does not support it
+		opts.Exclusive = false // the server does not support exclusive creation
 	}
 }
 
-// check compares the closed file, which was written from an offset on, with the content. It reads
-// the file back where it may be damaged.
+// check verifies the closed file, which was written starting at offset from. It reads back any ranges that may be
+// damaged.
 func (a *attempt) check(from int64, written Written, closed Entry) error {
 	u := a.upload
 	traits := a.conn.Traits()
@@ -168,7 +170,7 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 		return a.damaged(fmt.Sprintf("server has %d bytes, but %d were sent", described.Size, u.Size))
 	}
 
-	// If the file is suspect, everything from the offset trusted on must be read back.
+	// If suspect is set, everything from offset trusted onward must be read back.
 	var suspect bool
 	var trusted int64
 	switch {
@@ -182,7 +184,7 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 	}
 
 	if closed.Missing && !u.Outgoing.InPlace {
-		// The server may merely be hiding the temporary file, and the rename will show. But then it
+		// The server may just be hiding the temporary file, in which case the rename will succeed. But such a server
 		// may also be hiding an existing destination, which the rename would replace.
 		mayRename := u.Replace || traits.Conforms || traits.VagueRefusals
 		if suspect || !mayRename {
@@ -196,19 +198,19 @@ func (a *attempt) check(from int64, written Written, closed Entry) error {
 	case from == 0, traits.Conforms:
 		return nil
 	}
-	// Some servers resume by replacing the file with one that has zeros before the offset. That
-	// may also have happened in an earlier attempt, which ended before this check.
+	// Some servers resume by replacing the file with one that has zeros before the offset. That may also have happened
+	// in an earlier attempt that stopped before this check.
 	if err := a.verify(0, min(from, headSize), false); err != nil {
 		return err
 	}
 	if written.Appended {
-		// The real end of the file was not at the offset if the server has reported a wrong size.
+		// If the server reported a wrong size, the data was appended at the wrong offset.
 		return a.verify(max(from-tailSize, 0), min(from+seamSize, u.Size), false)
 	}
 	return nil
 }
 
-// hasWrongSize reports whether the server states a size that is not the size of the content.
+// hasWrongSize reports whether the server reported a size that differs from the content's size.
 func (a *attempt) hasWrongSize(file Entry) bool {
 	switch {
 	case !file.Exists, file.Size == content.UnknownSize:
@@ -219,8 +221,8 @@ func (a *attempt) hasWrongSize(file Entry) bool {
 	return file.Size != a.upload.Size
 }
 
-// verify fails if the range [from, to) of the closed file differs from the source. With required,
-// it also fails if the file cannot be read.
+// verify returns an error if the range [from, to) of the closed file differs from the source. If required is set, it
+// also fails if the file cannot be read.
 func (a *attempt) verify(from, to int64, required bool) error {
 	read, err := a.readBack(a.partial, from, to)
 	switch {
@@ -242,7 +244,7 @@ func (a *attempt) damaged(cause string) error {
 	return StartOver("%s", cause)
 }
 
-// reportComplete reports that the server has the whole content.
+// reportComplete notifies progress that the server received the whole content.
 func (a *attempt) reportComplete(progress upload.Progress, written Written) {
 	size := a.upload.Size
 	if size > 0 && written.Synced == size && progress.Synced != nil {

@@ -24,14 +24,13 @@ const (
 
 // body reads a file, starting at an offset. It implements fileserver.FileStream.
 type body struct {
-	// ctx bounds the reading.
+	// ctx applies to all reads.
 	ctx    context.Context
 	client *Client
 	conn   *conn
 	path   string
 	info   fileserver.File
-	// undescribed is set if the server replied that the file is unavailable when asked for its size
-	// and time. It holds that reply.
+	// undescribed holds the server's "file unavailable" reply to SIZE or MDTM, if it sent one.
 	undescribed error
 	// data is nil if no content was requested. ended is set once data is closed.
 	data  *dataConn
@@ -43,9 +42,8 @@ type body struct {
 	expected int64
 }
 
-// describe requests the size and the time of the file. If the server reports neither, describe
-// changes to the file's folder, as curl and wget always do, because some servers accept only plain
-// names.
+// describe requests the file's size and modification time. If the server reports neither, describe changes to the
+// file's folder and retries, because some servers accept only bare file names. curl and wget always do that.
 func (b *body) describe() (info fileserver.File, refusal, err error) {
 	info, refusal, err = b.conn.stat(b.path)
 	folder, name := path.Split(b.path)
@@ -58,7 +56,7 @@ func (b *body) describe() (info fileserver.File, refusal, err error) {
 	if err := b.conn.enter(folder); err != nil {
 		b.conn.leave()
 		if isRefusal(err) && !b.conn.away {
-			return info, refusal, nil // the path may still work
+			return info, refusal, nil // the full path may still work
 		}
 		return info, refusal, err
 	}
@@ -66,15 +64,14 @@ func (b *body) describe() (info fileserver.File, refusal, err error) {
 	return b.conn.stat(name)
 }
 
-// begin requests the range that req wants, or the whole file if restart is false.
+// begin starts downloading the range in req, or the whole file if restart is false.
 func (b *body) begin(req backend.Request, restart bool) (*backend.Response, error) {
 	info, refusal, err := b.describe()
 	if err != nil {
 		return nil, err
 	}
-	// If the server refuses to describe a file whose size was known earlier, the file is gone.
-	// Otherwise try RETR anyway, because some servers refuse SIZE with 550 for files that they do
-	// send.
+	// If SIZE and MDTM are rejected for a file whose size was known earlier, the file is gone. Otherwise try RETR
+	// anyway, because some servers reject SIZE with 550 for files that they do send.
 	if code := codeOf(refusal); info == fileserver.UnknownFile && (code == codeFileUnavailable || code == codeFileBusy) {
 		if code == codeFileUnavailable && req.Size >= 0 {
 			return nil, refusal
@@ -97,7 +94,7 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	b.from = r.Offset
 	b.at = r.Offset
 	if b.data, err = b.conn.transfer("RETR", b.path, r.Offset); err != nil {
-		if b.undescribed != nil && codeOf(err) == codePageTypeUnknown { // "rclone serve ftp" has this code for a missing file
+		if b.undescribed != nil && codeOf(err) == codePageTypeUnknown { // "rclone serve ftp" uses this code for a missing file
 			return nil, errMissing(err)
 		}
 		return nil, err
@@ -130,9 +127,8 @@ func (b *body) Read(p []byte) (int, error) {
 	return 0, io.EOF
 }
 
-// endsAt reports whether the file really ends at size, before its reported size. A server also
-// confirms a transfer that was cut in transit, so endsAt requests the file again from the last byte
-// and expects exactly one byte.
+// endsAt reports whether the file really ends at size, short of its reported size. Servers also confirm transfers that
+// were truncated in transit, so endsAt requests the file again from the last byte and expects exactly one byte.
 func (b *body) endsAt(size int64) bool {
 	if size == 0 {
 		return false
@@ -141,15 +137,15 @@ func (b *body) endsAt(size int64) bool {
 	if err != nil {
 		return false
 	}
-	_ = data.SetDeadline(time.Now().Add(confirmTimeout)) // reading fails too if this does
+	_ = data.SetDeadline(time.Now().Add(confirmTimeout)) // if this fails, so does the read
 	n, err := io.ReadFull(data, make([]byte, 2))
 	_, unconfirmed := b.conn.finish(data)
 	return unconfirmed == nil && n == 1 && errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-// explain returns the server's reason for a broken data connection, or else the error itself.
+// explain returns the server's reason for a broken data connection or, if it gives none, the original error.
 func (b *body) explain(broken error) error {
-	if errors.Is(broken, os.ErrDeadlineExceeded) { // the reader has given up
+	if errors.Is(broken, os.ErrDeadlineExceeded) { // the read was aborted locally
 		return broken
 	}
 	defer b.within(closeTimeout)()
@@ -162,7 +158,7 @@ func (b *body) explain(broken error) error {
 // Stat implements fileserver.FileStream.
 func (b *body) Stat() (fileserver.File, error) {
 	defer b.within(confirmTimeout)()
-	_ = b.end() // an aborted transfer is expected, and a lost connection fails the next command
+	_ = b.end() // an abort error is expected; a lost connection fails the next command
 	now, refusal, err := b.conn.stat(b.path)
 	switch {
 	case err != nil:
@@ -191,7 +187,7 @@ func (b *body) Close() error {
 	ctx := context.WithoutCancel(b.ctx)
 	if b.data != nil && !b.ended {
 		done := b.conn.withinTime(ctx, closeTimeout)
-		_ = b.end() // the transfer is given up
+		_ = b.end() // the transfer is being abandoned
 		done()
 	}
 	b.client.release(ctx, b.conn)
@@ -202,6 +198,6 @@ func (b *body) Close() error {
 func (b *body) Abort(cause error) {
 	if b.data != nil {
 		network.ReportError(b.conn.wire, cause)
-		_ = b.data.SetDeadline(time.Unix(1, 0)) // it fails where there is nothing to end
+		_ = b.data.SetDeadline(time.Unix(1, 0)) // fails only if already closed
 	}
 }

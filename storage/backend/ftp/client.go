@@ -31,13 +31,12 @@ import (
 // openTimeout is how long connecting to a server and opening a file may take.
 const openTimeout = time.Minute
 
-// Client opens files on FTP servers. It is safe for concurrent use and keeps
-// connections.
+// Client opens files on FTP servers. It pools connections and is safe for concurrent use.
 type Client struct {
 	fileserver.Backend
 
-	// Gateway, if not nil, opens an ftp:// URL through an HTTP proxy that has refused a tunnel with the
-	// error noTunnel.
+	// Gateway, if not nil, opens an ftp:// URL through an HTTP proxy that rejected a tunnel request. noTunnel is the
+	// error from that request.
 	Gateway func(ctx context.Context, req backend.Request, noTunnel error) (*backend.Response, error)
 
 	// transports is keyed by scheme.
@@ -45,10 +44,9 @@ type Client struct {
 	*pool
 }
 
-// pool is what the results of [Client.Bind] share.
+// pool holds the state shared by all backends returned by [Client.Bind].
 type pool struct {
-	mu sync.Mutex // guards the fields below
-	// idle holds the idle connections.
+	mu     sync.Mutex // guards the fields below
 	idle   map[account][]*conn
 	quirks map[account]*quirks
 }
@@ -82,8 +80,8 @@ func (c *Client) Bind(_ backend.Location, guard backend.Guard) (backend.Backend,
 	return &bound, nil
 }
 
-// statFile is Stat without the guard. Some servers send files that they refuse to describe. Stat
-// reports such a file as missing, although Open would succeed.
+// statFile is Stat without the guard. Some servers send files for which they reject SIZE and MDTM. Stat reports such a
+// file as missing, although Open would succeed.
 func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Info, error) {
 	req := at.Request()
 	req.Method = http.MethodHead
@@ -165,7 +163,7 @@ func pathOf(u *url.URL) string {
 	return strings.TrimPrefix(strings.TrimPrefix(u.Path, "/"), "~/")
 }
 
-// refused returns the error for a negative reply to a request for a file.
+// refused converts a negative reply to a file request into an *errcode.Error. Other errors are returned unchanged.
 func refused(err error) error {
 	switch code := codeOf(err); {
 	case code == 0:

@@ -19,14 +19,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// conn is a control connection, for one file at a time.
+// conn is a control connection. It handles one file at a time.
 type conn struct {
 	account   account
 	transport *network.Transport
 	quirks    *quirks
 	// ctx is the context of the connection's current user.
 	ctx context.Context
-	// wire is the connection below TLS. Commands are written to out, and replies are read from in.
+	// wire is the underlying connection, beneath TLS. Commands are written to out, and replies are read from in.
 	wire net.Conn
 	out  io.Writer
 	in   *bufio.Reader
@@ -38,23 +38,23 @@ type conn struct {
 	// differs from home.
 	home string
 	away bool
-	// missedFolder is set if the server has refused the last CWD.
+	// missedFolder is set if the server rejected the last CWD.
 	missedFolder bool
-	// lost is set when the connection is no longer usable.
+	// lost is set once the connection is unusable.
 	lost bool
 	// idle is the timer that closes the connection if it stays in the pool for too long.
 	idle *time.Timer
-	// pass is that of the current user.
+	// pass is the host limiter's permit for the connection's current user.
 	pass *hostgate.Pass
-	// counted lets the gate of the host close the connection while it is in the pool.
+	// counted registers the connection with the host limiter, which may close it while it is idle.
 	counted *hostgate.Conn
 	// closing is set once the server has replied with 421.
 	closing bool
-	// crowded is set if the server has refused the connection or its login because of the number of connections.
+	// crowded is set if the server rejected the connection or login because it has too many connections.
 	crowded bool
 }
 
-// disconnect closes the connection without a command.
+// disconnect closes the connection without sending QUIT.
 func (c *conn) disconnect() {
 	_ = c.wire.Close()
 	c.counted.Closed()
@@ -64,7 +64,7 @@ func (c *conn) disconnect() {
 func (c *conn) within(ctx context.Context) (done func()) {
 	c.ctx = ctx
 	deadline, _ := ctx.Deadline()
-	_ = c.wire.SetDeadline(deadline) // it fails where everything else will
+	_ = c.wire.SetDeadline(deadline) // if this fails, so will all I/O
 	stop := context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = c.wire.SetDeadline(time.Unix(1, 0)) }))
 	return func() {
 		if !stop() {
@@ -112,10 +112,10 @@ func (c *conn) receive() (*reply, error) {
 	return r, nil
 }
 
-// maxPreliminary is how many preliminary replies are skipped in a row.
+// maxPreliminary limits how many consecutive preliminary (1xx) replies are skipped.
 const maxPreliminary = 16
 
-// final reads replies up to the first one that is not preliminary.
+// final returns the next reply, skipping preliminary ones.
 func (c *conn) final() (*reply, error) {
 	for range maxPreliminary {
 		if r, err := c.receive(); err != nil || r.class() != preliminary {
@@ -143,12 +143,11 @@ func (c *conn) expect(class int, command, argument string) error {
 	return err
 }
 
-// run sends a command and fails unless the server executes it.
+// run sends a command and fails unless the reply is a success (2xx).
 func (c *conn) run(command, argument string) error { return c.expect(completed, command, argument) }
 
-// optional sends a command that a transfer can do without. If the command is known to make this
-// server close the connection, optional does not send it and returns a "not implemented" reply as
-// the error.
+// optional sends a command that is not essential to a transfer. If the command is known to make this server close the
+// connection, optional skips it and returns a "not implemented" reply as the error.
 func (c *conn) optional(command, argument string) (*reply, error) {
 	if c.quirks.breaksOn(command) {
 		return nil, &reply{
@@ -167,10 +166,10 @@ func (c *conn) optional(command, argument string) (*reply, error) {
 	return r, err
 }
 
-// ping fails if an idle connection has been closed.
+// ping sends NOOP to check that an idle connection is still open.
 func (c *conn) ping() error { return ignoreRefusal(c.run("NOOP", "")) }
 
-// inStep reports whether the connection works and the next reply will belong to the next command.
+// inStep reports whether the connection is alive and its replies are in sync with its commands.
 func (c *conn) inStep() bool {
 	r, err := c.ask("NOOP", "")
 	c.lost = c.lost || err != nil || r.code != codeOK
@@ -180,9 +179,8 @@ func (c *conn) inStep() bool {
 // timeArgument matches a name that MDTM would interpret as a time to set, followed by another name.
 var timeArgument = lazyregexp.New(`^\d{8}\S* `)
 
-// stat requests the size and the modification time of a file. If the server refuses one of the
-// requests, that value stays unknown, and refusal is the most informative of the negative replies.
-// Any other failure is returned in err.
+// stat requests a file's size and modification time. If the server rejects either request, that value stays unknown,
+// and refusal is the most informative negative reply. Any other failure is returned in err.
 func (c *conn) stat(name string) (found fileserver.File, refusal, err error) {
 	found.Size, refusal, err = c.size(name)
 	if err == nil {
@@ -191,7 +189,7 @@ func (c *conn) stat(name string) (found fileserver.File, refusal, err error) {
 	return found, refusal, err
 }
 
-// size is the first half of stat.
+// size sends SIZE. See stat for the results.
 func (c *conn) size(name string) (size int64, refusal, err error) {
 	r, err := c.optional("SIZE", name)
 	switch {
@@ -203,7 +201,7 @@ func (c *conn) size(name string) (size int64, refusal, err error) {
 	return content.UnknownSize, nil, err
 }
 
-// modTime is the second half of stat. It gets the refusal of the first half, or nil.
+// modTime sends MDTM. earlier is the negative reply to SIZE, or nil. See stat for the results.
 func (c *conn) modTime(name string, earlier error) (modified time.Time, refusal, err error) {
 	if timeArgument().MatchString(name) {
 		name = "./" + name
@@ -224,8 +222,8 @@ func isUnknownCommand(err error) bool {
 	return codeOf(err) == codeUnknownCommand || codeOf(err) == codeNotImplemented
 }
 
-// enter changes to a folder. If the server refuses the path, the folders are entered one by one, as
-// RFC 1738 prescribes. The caller calls leave afterwards, also after an error.
+// enter changes to a folder. If the server rejects the full path, enter changes to each element in turn, as RFC 1738
+// prescribes. The caller must call leave afterwards, even after an error.
 func (c *conn) enter(folder string) error {
 	if c.home == "" {
 		r, err := c.optional("PWD", "")
@@ -253,10 +251,10 @@ func (c *conn) enter(folder string) error {
 
 func (c *conn) changeFolder(name string) error {
 	if strings.HasPrefix(name, "~") || strings.HasPrefix(name, " ") {
-		name = "./" + name // not a user's home folder, and not trimmed
+		name = "./" + name // prevent tilde expansion and whitespace trimming
 	}
-	// Pure-FTPd sleeps longer after each refused CWD in a row, and hangs up after 50, so a series of missing
-	// names would take minutes. TestMissingNamesAreNotEntered shows this.
+	// Pure-FTPd sleeps longer after each consecutive failed CWD and disconnects after 50, so a series of missing names
+	// would take minutes. See TestMissingNamesAreNotEntered.
 	if c.missedFolder {
 		if err := c.checkNotMissing(name); err != nil {
 			return err
@@ -268,8 +266,8 @@ func (c *conn) changeFolder(name string) error {
 	return err
 }
 
-// checkNotMissing returns a refusal if MLST shows that neither a file nor a folder has a name. Only the text of the
-// reply tells, because servers use the same code for a forbidden command.
+// checkNotMissing returns the negative reply if MLST shows that name does not exist. It has to inspect the reply text,
+// because servers use the same code for a forbidden command.
 func (c *conn) checkNotMissing(name string) error {
 	if !c.features.offers("MLST") {
 		return nil

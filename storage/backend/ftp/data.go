@@ -12,25 +12,24 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// firstDialTimeout is how long the port of the first passive command may take to accept a connection.
-// Firewalls that do not understand EPSV drop the packets to its port.
+// firstDialTimeout is the timeout for connecting to the port returned by the first passive command. Firewalls that do
+// not understand EPSV drop packets to that port.
 const firstDialTimeout = 5 * time.Second
 
-// dataConn is a data connection whose command the server has accepted.
+// dataConn is a data connection for a command that the server accepted.
 type dataConn struct {
 	net.Conn
 	// accepted is the first reply to the command.
 	accepted *reply
 }
 
-// restartError is the error returned when the server refuses REST or the command that follows REST.
+// restartError is returned when the server rejects REST or the command that follows it.
 type restartError struct{ error }
 
 func (e restartError) Unwrap() error { return e.error }
 
-// transfer opens a data connection and sends the command that uses it, starting at an offset in the
-// file. An error that contains a reply means that the server refused REST or the command. The
-// caller must call finish.
+// transfer opens a data connection and sends the command that uses it, starting at the given file offset. If the error
+// contains a reply, the server rejected REST or the command. The caller must call finish.
 func (c *conn) transfer(command, argument string, offset int64) (*dataConn, error) {
 	wire, err := c.dialPassive()
 	if err != nil {
@@ -49,8 +48,7 @@ func (c *conn) transfer(command, argument string, offset int64) (*dataConn, erro
 
 func (c *conn) start(data *dataConn, command, argument string, offset int64) (err error) {
 	if offset > 0 {
-		// A completion reply to REST is accepted too, although the server should reply that it is
-		// waiting for the next command.
+		// Also accept a 2xx reply to REST, although the correct reply is 350.
 		if _, err := c.optional("REST", strconv.FormatInt(offset, 10)); err != nil {
 			return err
 		}
@@ -64,7 +62,7 @@ func (c *conn) start(data *dataConn, command, argument string, offset int64) (er
 		// Some servers wait for the handshake before they reply, and others reply first.
 		secured := tls.Client(data.Conn, c.dataTLS())
 		data.Conn = secured
-		panics.Go(c.ctx, func() { _ = secured.Handshake() }) // Read and Write return its error
+		panics.Go(c.ctx, func() { _ = secured.Handshake() }) // Read and Write return any handshake error
 	}
 	if data.accepted, err = c.receive(); err == nil && data.accepted.class() == intermediate {
 		c.lost = true
@@ -90,7 +88,7 @@ func (c *conn) dialPassive() (net.Conn, error) {
 		return wire, nil
 	case !isRefusal(err):
 	case timedOut:
-		wire, err = c.dialPort(c.ctx, commands[0]) // the only command that works gets all the time
+		wire, err = c.dialPort(c.ctx, commands[0]) // retry the only supported command with the full timeout
 	case !isPermanent(first):
 		err = first
 	}
@@ -109,8 +107,7 @@ func (c *conn) dialPort(ctx context.Context, command string) (net.Conn, error) {
 	return c.transport.DialBeside(ctx, c.account.network, c.wire, c.account.address, strconv.Itoa(port))
 }
 
-// passiveFailed converts the refusal of a data connection so that it is not mistaken for the
-// refusal of a file.
+// passiveFailed converts a negative reply to EPSV or PASV so that it is not mistaken for an error about the file.
 func passiveFailed(err error) error {
 	switch class := codeOf(err) / 100; class {
 	case 0:
@@ -128,7 +125,7 @@ func passiveFailed(err error) error {
 
 // finish closes a data connection, and returns an error unless the server confirms the transfer.
 func (c *conn) finish(data *dataConn) (*reply, error) {
-	_ = data.Close() // the reply decides
+	_ = data.Close() // only the server's reply matters
 	if data.accepted.class() == completed {
 		return data.accepted, nil
 	}
@@ -156,7 +153,7 @@ func aborted(err error, begun bool) error {
 	return errcode.Errorf(errcode.Reset, "server aborted the transfer: %v", r)
 }
 
-// interruptWith ends the reads and writes of a data connection when a context ends.
+// interruptWith interrupts reads and writes on d when ctx is done.
 func (d *dataConn) interruptWith(ctx context.Context) {
 	context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = d.SetDeadline(time.Unix(1, 0)) }))
 }

@@ -24,7 +24,7 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	return nil
 }
 
-// makeFolders creates a folder and its parents. A refusal is no error: the folder may exist.
+// makeFolders creates a folder and its parents. Negative replies are ignored, because the folder may already exist.
 func (c *conn) makeFolders(name string) error {
 	parent := fileserver.Dir(name)
 	if parent == name {
@@ -36,7 +36,7 @@ func (c *conn) makeFolders(name string) error {
 	return ignoreRefusal(c.run("MKD", name))
 }
 
-// RealPath implements [backend.LinkResolver]. Most servers report the current folder without links.
+// RealPath implements [backend.LinkResolver]. It relies on PWD, in which most servers resolve symlinks.
 func (c *Client) RealPath(ctx context.Context, at backend.Location) (string, error) {
 	return c.Guard.RealPath(ctx, at, c.realPath)
 }
@@ -57,7 +57,7 @@ func (c *Client) realPath(ctx context.Context, at backend.Location) (resolved st
 	return resolved, nil
 }
 
-// realPath returns the path that the server reports while the connection is in a folder.
+// realPath temporarily changes to folder and returns the path reported by PWD.
 func (c *conn) realPath(folder string) (string, error) {
 	defer c.leave()
 	if err := c.enter(folder); err != nil {

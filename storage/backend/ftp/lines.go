@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// A lineParser parses one line of a listing, and reports whether it succeeded. A line that
-// describes no entry of the folder yields the name ".".
+// A lineParser parses one line of a listing and reports whether it succeeded. Lines that do not describe a folder entry
+// yield the name ".".
 type lineParser func(line string, now time.Time) (backend.Info, bool)
 
 var noEntry = backend.Info{Path: "."}
@@ -58,9 +58,8 @@ func parseMLSD(line string, _ time.Time) (backend.Info, bool) {
 var factWithoutSpaces = lazyregexp.New(`(?i)(^|;)(type=[a-z]+|(size|sizd|modify|create|perm|unique|unix\.(mode|uid|gid))=[^;]*|` +
 	`unix\.(owner|group)=\d+)$`)
 
-// splitFacts splits a line of MLSD before the name. The first space should begin the name, but some
-// servers put spaces into the name of an owner or group, or into the target of a link. Other servers
-// omit the semicolon after the last fact.
+// splitFacts splits an MLSD line into its facts and name. The name should start after the first space, but some servers
+// put spaces in owner and group names or in symlink targets. Others omit the semicolon after the last fact.
 func splitFacts(line string) (facts, name string) {
 	facts, name, _ = strings.Cut(line, " ")
 	if strings.HasSuffix(facts, ";") || factWithoutSpaces().MatchString(facts) {
@@ -90,7 +89,7 @@ var (
 	totalLine = lazyregexp.New(`^(?i:total) +[\d.]+[KMGT]?$`)
 )
 
-// parseLIST parses a line in the format of Unix or DOS.
+// parseLIST parses a line in Unix or DOS format.
 func parseLIST(line string, now time.Time) (backend.Info, bool) {
 	if m := unixLine().FindStringSubmatch(line); m != nil {
 		return unixEntry(m[1], m[2], m[3], m[4], now), true
@@ -115,7 +114,7 @@ func parseLIST(line string, now time.Time) (backend.Info, bool) {
 	return backend.Info{}, false
 }
 
-// parseLink is like parseLIST, but ignores the lines of other entries than links, whatever format they have.
+// parseLink is like parseLIST, but parses only symlinks. It ignores all other lines, whatever their format.
 func parseLink(line string, now time.Time) (backend.Info, bool) {
 	if !strings.HasPrefix(line, "lrwx") {
 		return noEntry, true
@@ -140,7 +139,7 @@ func unixEntry(kind, size, date, name string, now time.Time) backend.Info {
 	return entry
 }
 
-// unixTime parses a date of ls, which has either a year or, if it is recent, the time of day.
+// unixTime parses an ls date, which includes either the year or, for recent files, the time of day.
 func unixTime(date string, now time.Time) (time.Time, time.Duration) {
 	const day = 24 * time.Hour
 	if t, err := time.Parse("Jan 2 2006", date); err == nil {

@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// listFolder is List without the guard. It sends MLSD, or LIST where a server lacks MLSD.
+// listFolder is List without the guard. It uses MLSD, falling back to LIST if the server does not support it.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	u, err := c.parse(at.URL())
 	if err != nil {
@@ -38,7 +38,8 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	}.List(ctx, opts)
 }
 
-// describeTarget describes what a symbolic link leads to. Only CWD tells a folder from a missing file.
+// describeTarget stats a symlink's target. It uses CWD, which is the only way to distinguish a folder from a missing
+// file.
 func (c *Client) describeTarget(ctx context.Context, link backend.Location) (backend.Info, error) {
 	if folder, err := c.realPath(ctx, link); err != nil || folder != "" {
 		return backend.Info{Dir: true}, err
@@ -53,9 +54,9 @@ type lister struct {
 	account account
 	// top is the listed folder.
 	top string
-	// allLinks is set if the listing must also have the broken links.
+	// allLinks is set if the listing must include broken symlinks.
 	allLinks bool
-	// noMLSD is set if the server refuses MLSD although it offers MLST.
+	// noMLSD is set if the server rejects MLSD despite advertising MLST.
 	noMLSD atomic.Bool
 }
 
@@ -98,11 +99,11 @@ func (l *lister) list(ctx context.Context, on *conn, add func(backend.Info) erro
 	return l.sendLIST(ctx, on, parseLIST, add)
 }
 
-// maxLinks bounds the links of one folder that sendMLSD keeps in memory.
+// maxLinks limits how many symlinks per folder sendMLSD keeps in memory.
 const maxLinks = 1 << 20
 
-// sendMLSD lists the current folder, and returns the number of lines with an entry. ProFTPD omits broken links from
-// MLSD but not from LIST. Without them, a sync would delete the copies of a link whose target is away.
+// sendMLSD lists the current folder and returns the number of entry lines. ProFTPD omits broken symlinks from MLSD, so
+// they are added from LIST. Otherwise a sync would delete the copies of a symlink whose target is temporarily missing.
 func (l *lister) sendMLSD(ctx context.Context, on *conn, add func(backend.Info) error) (int, error) {
 	omitted := map[string]backend.Info{}
 	if l.allLinks {
@@ -133,7 +134,7 @@ func (l *lister) sendMLSD(ctx context.Context, on *conn, add func(backend.Info) 
 func (l *lister) sendLIST(ctx context.Context, on *conn, parse lineParser, add func(backend.Info) error) error {
 	// Without -a many servers hide names that begin with a dot. Other servers treat -a as a name.
 	lines, err := l.transfer(ctx, on, "LIST", "-a", parse, add)
-	// A transient failure is no reason to do without -a.
+	// Retry without -a if nothing was found, but not after other transient failures.
 	notFound := err == nil || isPermanent(err) || codeOf(err) == codeFileBusy
 	if lines == 0 && !on.lost && notFound {
 		_, err = l.transfer(ctx, on, "LIST", "", parse, add)
@@ -141,7 +142,7 @@ func (l *lister) sendLIST(ctx context.Context, on *conn, parse lineParser, add f
 	return err
 }
 
-// transfer sends a command for a listing, and returns the number of lines with an entry.
+// transfer runs a listing command and returns the number of entry lines.
 func (l *lister) transfer(ctx context.Context, on *conn, command, argument string, parse lineParser, add func(backend.Info) error) (int, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -158,7 +159,7 @@ func (l *lister) transfer(ctx context.Context, on *conn, command, argument strin
 	data.interruptWith(ctx)
 	lines, err := readLines(timeoutReader{ctx, data, timeout}, parse, add)
 	if err != nil {
-		on.lost = true // the final reply is of no use
+		on.lost = true // the final reply won't be read
 		_ = data.Close()
 		return lines, err
 	}
@@ -177,9 +178,8 @@ func (l *lister) transfer(ctx context.Context, on *conn, command, argument strin
 	return lines, err
 }
 
-// saysEmpty reports whether a server has refused to list the current folder because it has no entries.
-// Only the text tells: the same codes, also with "No such file or directory", are sent for a folder
-// that cannot be read.
+// saysEmpty reports whether the server rejected a listing because the current folder is empty. It has to inspect the
+// reply text: servers send the same codes, even with "No such file or directory", for unreadable folders.
 func saysEmpty(err error) bool {
 	r, ok := errors.AsType[*reply](err)
 	if !ok || (r.code != codeFileUnavailable && r.code != codeFileBusy) || r.mentions(denials...) {
@@ -188,10 +188,10 @@ func saysEmpty(err error) bool {
 	return r.mentions("no files found", "directory is empty", "empty directory")
 }
 
-// denials are phrases with which servers refuse access.
+// denials are phrases that servers use when they deny access.
 var denials = []string{"denied", "not permitted"}
 
-// timeoutReader fails if a connection is silent for too long.
+// timeoutReader fails if no data arrives within the timeout.
 type timeoutReader struct {
 	ctx     context.Context
 	conn    net.Conn
@@ -200,18 +200,17 @@ type timeoutReader struct {
 
 // Read implements io.Reader.
 func (r timeoutReader) Read(p []byte) (int, error) {
-	_ = r.conn.SetDeadline(time.Now().Add(r.timeout)) // reading fails too if this does
+	_ = r.conn.SetDeadline(time.Now().Add(r.timeout)) // if this fails, so does the read
 	if err := r.ctx.Err(); err != nil {
 		return 0, err
 	}
 	return r.conn.Read(p)
 }
 
-// maxLine bounds a line of a listing in bytes.
+// maxLine is the maximum length of a listing line in bytes.
 const maxLine = 16 << 10
 
-// readLines parses a listing, and returns the number of its lines with an entry, which may be "."
-// or "..".
+// readLines parses a listing and returns the number of entry lines, including "." and "..".
 func readLines(r io.Reader, parse lineParser, add func(backend.Info) error) (lines int, err error) {
 	in := bufio.NewReaderSize(r, maxLine)
 	now := time.Now().UTC()

@@ -20,12 +20,11 @@ import (
 )
 
 const (
-	// explicitPort is the port on which TLS begins after the greeting.
+	// explicitPort is the port that uses explicit TLS, negotiated after the greeting.
 	explicitPort = "21"
 	// codeLoggedIn in a greeting means that no login is needed.
 	codeLoggedIn = 230
-	// codeInvalidLogin means that the login was refused, although the code is in the class of
-	// transient failures.
+	// codeInvalidLogin indicates a rejected login, even though 4xx codes normally indicate transient failures.
 	codeInvalidLogin = 430
 	// The anonymous login is used when there are no credentials.
 	anonymousUser     = "anonymous"
@@ -164,7 +163,7 @@ func (c *conn) authenticate() error {
 	return err
 }
 
-// configure sets the options of a connection that is logged in.
+// configure sets connection options after login.
 func (c *conn) configure() error {
 	switch features, err := c.optional("FEAT", ""); {
 	case err == nil:
@@ -190,9 +189,8 @@ func (c *conn) configure() error {
 	return c.setupFailed(err, "server does not support encrypted data connections")
 }
 
-// setupFailed converts a negative reply that was received while setting up a connection. If the
-// refusal is permanent, the error message starts with the text in permanent. An error that is not a
-// reply is returned unchanged.
+// setupFailed converts a negative reply received during connection setup. If the failure is permanent, the error
+// message starts with the text in permanent. Errors that are not replies are returned unchanged.
 func (c *conn) setupFailed(err error, permanent string) error {
 	r, ok := errors.AsType[*reply](err)
 	if !ok {
@@ -207,8 +205,8 @@ func (c *conn) setupFailed(err error, permanent string) error {
 	return errcode.Errorf(errcode.Status, "%s: %v", permanent, c.withoutPassword(r))
 }
 
-// isBusy reports whether a reply complains about the number of connections. Many servers use the
-// code of a refused login for this.
+// isBusy reports whether r indicates too many connections. It inspects the text, because many servers use the "login
+// failed" code for this.
 func isBusy(r *reply) bool {
 	aboutNumber := r.mentions("too many", "maximum", "limit", "more than", "simultaneous", "concurrent", "already connected")
 	return aboutNumber && !r.mentions("fail", "attempt", "tries", "incorrect")
@@ -230,7 +228,7 @@ func (c *conn) loginFailed(err error) error {
 	return errcode.Errorf(errcode.Login, "login failed for %s: %v%s", c.account.user, c.withoutPassword(r), hint)
 }
 
-// withoutPassword hides the password in a reply, because some servers repeat the command.
+// withoutPassword redacts the password in a reply, because some servers echo the command.
 func (c *conn) withoutPassword(r *reply) *reply {
 	if c.account.password == "" || c.account.password == anonymousPassword {
 		return r

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxIdle is how many connections are kept for an account.
+// maxIdle is the maximum number of idle connections per account.
 const maxIdle = 16
 
 // command calls run with an idle or a new connection. The commands that run sends must be
@@ -61,7 +61,7 @@ func (c *Client) working(ctx context.Context, to account) (*conn, error) {
 	}
 }
 
-// borrow returns a connection that was kept idle, or else a new one.
+// borrow returns an idle connection from the pool, or opens a new one.
 func (c *Client) borrow(ctx context.Context, to account) (on *conn, kept bool, err error) {
 	request := hostgate.Request{Host: to.gate}
 	if walk.IsAhead(ctx) {
@@ -124,7 +124,7 @@ func (c *Client) release(ctx context.Context, on *conn) {
 	c.give(on)
 }
 
-// Close drops the connections that are idle. Bodies that are open stay open.
+// Close closes idle connections. Open bodies are not affected.
 func (c *Client) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

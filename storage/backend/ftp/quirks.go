@@ -6,10 +6,9 @@ import (
 )
 
 const (
-	// maxBreaks is how many times a command may end a connection before the command is omitted.
+	// maxBreaks is how many times a command may cause a disconnect before it is skipped.
 	maxBreaks = 2
-	// quirksLifetime is how long quirks are remembered. maxServers is the number of servers for
-	// which they are remembered.
+	// quirksLifetime is how long quirks are cached. maxServers limits the number of servers in the cache.
 	quirksLifetime = time.Hour
 	maxServers     = 1024
 )
@@ -23,7 +22,7 @@ type quirks struct {
 	// breaks counts, for each command, how often the server closed the connection instead of
 	// replying. The count is -1 once the server has replied to the command.
 	breaks map[string]int
-	// pasvFirst is set if PASV has worked after EPSV failed.
+	// pasvFirst is set if PASV worked after EPSV failed.
 	pasvFirst bool
 }
 
@@ -42,7 +41,7 @@ func (c *Client) quirksOf(to account) *quirks {
 	return q
 }
 
-// record notes whether a command has ended the connection.
+// record records whether a command caused a disconnect.
 func (q *quirks) record(command string, broke bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -53,14 +52,14 @@ func (q *quirks) record(command string, broke bool) {
 	}
 }
 
-// breaksOn reports whether a command has ended every connection that it was sent on.
+// breaksOn reports whether the server has disconnected every time it received command, and at least maxBreaks times.
 func (q *quirks) breaksOn(command string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.breaks[command] >= maxBreaks
 }
 
-// passiveCommands returns the commands that ask for a data connection, in the order to try them.
+// passiveCommands returns the commands that request a data connection, in the order to try them.
 func (q *quirks) passiveCommands() [2]string {
 	q.mu.Lock()
 	defer q.mu.Unlock()

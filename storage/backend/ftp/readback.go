@@ -23,14 +23,14 @@ func (c *uploadConn) Read(name string, from, to int64) (io.ReadCloser, error) {
 	return r, nil
 }
 
-// readBack reads an uploaded file, of which left more bytes are expected.
+// readBack reads back an uploaded file. left is the number of bytes still expected.
 type readBack struct {
 	owner *uploadConn
 	data  *dataConn
 	left  int64
 }
 
-// Read fails if the data ends early, because the end of the file looks like a broken connection.
+// Read fails if the data ends early, because EOF is indistinguishable from a broken connection.
 func (r *readBack) Read(p []byte) (int, error) {
 	c := r.owner
 	c.dog.Allow(c.conn.transport.Config().StallTimeout)
@@ -48,12 +48,12 @@ func (r *readBack) Read(p []byte) (int, error) {
 	return n, errcode.Errorf(errcode.Reset, "connection lost while reading the file back")
 }
 
-// Close gives up the transfer. Some servers then end the control connection, so it goes back to the
-// pool, where the next operation tests it.
+// Close aborts the transfer. Some servers then close the control connection, so it is returned to the pool, where the
+// next operation checks it.
 func (r *readBack) Close() error {
 	c := r.owner
 	c.dog.Allow(confirmTimeout)
-	_, _ = c.conn.finish(r.data) // the bytes have been compared, whatever the reply is
+	_, _ = c.conn.finish(r.data) // the data was already compared, so ignore the reply
 	c.release()
 	return nil
 }

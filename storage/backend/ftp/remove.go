@@ -60,8 +60,8 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	return errcode.Errorf(errcode.Status, "failed to remove folder: %v", err)
 }
 
-// lacks reports whether a listing shows that a file does not exist. FTP uses the same reply for
-// missing and for protected files.
+// lacks lists the parent folder and reports whether name is absent from it. This is needed because FTP uses the same
+// reply for missing and inaccessible files.
 func (c *Client) lacks(ctx context.Context, at backend.Location, name string) bool {
 	at.Place = place.Of(at.URL()[:strings.LastIndexByte(at.URL(), '/')+1])
 	other := func(path string) bool { return strings.TrimSuffix(path, "/") != name }
@@ -69,7 +69,7 @@ func (c *Client) lacks(ctx context.Context, at backend.Location, name string) bo
 		if err == nil || backend.AsError(err).Code != errcode.SourceMissing {
 			return false
 		}
-		// The folder is missing or protected too, so look for the folder in its parent.
+		// The folder itself is either missing or inaccessible, so look for it in its parent.
 		at.Place = place.Of(strings.TrimSuffix(at.URL(), "/"))
 		u, err := c.parse(at.URL())
 		return err == nil && strings.Trim(u.Path, "/") != "" && c.lacks(ctx, at, path.Base(u.Path))

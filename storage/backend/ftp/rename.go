@@ -15,7 +15,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// renameFile is Rename without the guard. It looks first, because most servers replace a file.
+// renameFile is Rename without the guard. It first checks that the target does not exist, because most servers would
+// overwrite it.
 func (c *Client) renameFile(ctx context.Context, from, to backend.Location) error {
 	to.Place = place.Of(strings.TrimSuffix(to.URL(), "/"))
 	target, err := c.parse(to.URL())
@@ -37,8 +38,8 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	return c.replaceFile(ctx, from, to)
 }
 
-// checkNoFolder fails with dest.exists if a name is that of a folder, or of a link to one. Some servers describe
-// both as missing, and a rename would replace the link.
+// checkNoFolder fails with dest.exists if at is a folder or a symlink to one. Some servers report both as missing, and
+// a rename would replace the symlink.
 func (c *Client) checkNoFolder(ctx context.Context, at backend.Location, u *url.URL) error {
 	name := path.Base(u.Path)
 	if _, _, aside := place.ParseAside(name); aside {
@@ -55,7 +56,7 @@ func (c *Client) checkNoFolder(ctx context.Context, at backend.Location, u *url.
 		return network.Describe(ctx, err, u.Host)
 	}
 	c.give(on)
-	if c.lacks(ctx, at, name) { // a server in front of a bucket enters any folder
+	if c.lacks(ctx, at, name) { // bucket-backed servers accept CWD to any folder
 		return nil
 	}
 	return fileserver.Exists()

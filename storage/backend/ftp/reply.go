@@ -31,18 +31,18 @@ const (
 	codeStorageAllocation = 552
 )
 
-// The classes of replies: the first digit of a code.
+// Reply classes, given by the first digit of the code.
 const (
 	preliminary = iota + 1
 	completed
 	intermediate
 	transientFailure
 	permanentFailure
-	// protectedReply is encoded by a mechanism of RFC 2228, which godwit never asks for.
+	// protectedReply is a reply encoded by an RFC 2228 security mechanism, which godwit never requests.
 	protectedReply
 )
 
-// maxReply bounds a reply in bytes, and maxQuote the part of it that a message quotes.
+// maxReply is the maximum size of a reply in bytes. maxQuote limits how much of it is quoted in error messages.
 const (
 	maxReply = 256 << 10
 	maxQuote = 200
@@ -65,7 +65,7 @@ func (r *reply) Error() string {
 	return chars.Printable(strings.TrimSpace(fmt.Sprintf("%d %.*s", r.code, maxQuote, text)))
 }
 
-// codeOf returns the code of the reply in an error, and 0 for any other error.
+// codeOf returns the reply code in err, or 0 if err is not a reply.
 func codeOf(err error) int {
 	if r, ok := errors.AsType[*reply](err); ok {
 		return r.code
@@ -73,10 +73,10 @@ func codeOf(err error) int {
 	return 0
 }
 
-// isRefusal reports whether the server has refused a command and keeps the connection.
+// isRefusal reports whether the server rejected a command without closing the connection.
 func isRefusal(err error) bool { return codeOf(err) != 0 && codeOf(err) != codeClosing }
 
-// ignoreRefusal returns nil for a refusal, and any other error unchanged.
+// ignoreRefusal returns nil if isRefusal(err), and err otherwise.
 func ignoreRefusal(err error) error {
 	if isRefusal(err) {
 		return nil
@@ -84,7 +84,7 @@ func ignoreRefusal(err error) error {
 	return err
 }
 
-// isPermanent reports whether the server has refused a command permanently.
+// isPermanent reports whether err is a permanent failure (5xx) reply.
 func isPermanent(err error) bool { return codeOf(err)/100 == permanentFailure }
 
 // readReply reads the next reply. Like curl, it skips lines without a code before a reply, and lets
@@ -121,7 +121,7 @@ func readReply(in *bufio.Reader) (*reply, error) {
 	}
 }
 
-// cutCode splits a line of a reply. The code is 0 if the line has none; last reports whether the line
+// cutCode splits a reply line into its code and text. The code is 0 if the line has none. last reports whether the line
 // can end a reply.
 func cutCode(line string) (code int, last bool, text string) {
 	if len(line) < 3 || (len(line) > 3 && line[3] != ' ' && line[3] != '-') {
@@ -203,7 +203,7 @@ func (r *reply) folder() string {
 	}
 }
 
-// offers reports whether a reply to FEAT names a feature.
+// offers reports whether a FEAT reply lists the given feature.
 func (r *reply) offers(feature string) bool {
 	return slices.ContainsFunc(r.lines, func(line string) bool {
 		name, _, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -211,7 +211,7 @@ func (r *reply) offers(feature string) bool {
 	})
 }
 
-// mentions reports whether the reply contains one of the phrases, which are in lower case.
+// mentions reports whether the reply contains any of the phrases, ignoring case. The phrases must be lowercase.
 func (r *reply) mentions(phrases ...string) bool {
 	text := strings.ToLower(r.text())
 	return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(text, phrase) })

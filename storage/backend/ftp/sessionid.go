@@ -13,17 +13,16 @@ import (
 	"golang.org/x/crypto/cryptobyte"
 )
 
-// A TLS 1.2 session is resumed by a ticket or by its session ID (RFC 5246, section 7.3). Package
-// crypto/tls keeps only sessions that have a ticket, and ProFTPD issues none by default. This file
-// supplies the two things that are missing: the state of the session, and its ID in the ClientHello.
-// It relies on two details of crypto/tls, which the tests check: the encoding of a tls.SessionState,
-// and the order in which a handshake draws random numbers. The handshake itself and all its checks
-// remain those of crypto/tls.
+// A TLS 1.2 session is resumed with either a ticket or its session ID (RFC 5246, section 7.3). Package crypto/tls
+// caches only sessions that have a ticket, and ProFTPD issues none by default. This file supplies the two missing
+// pieces: the session state, and the session ID in the ClientHello. It relies on two crypto/tls implementation details,
+// both covered by tests: the encoding of a tls.SessionState, and the order in which a handshake reads random numbers.
+// The handshake and all its checks are still performed by crypto/tls.
 
 const (
-	// sessionIDSize is the only size of a session ID that crypto/tls sends.
+	// sessionIDSize is the fixed size of the session IDs that crypto/tls sends.
 	sessionIDSize = 32
-	// recordedSize is how many bytes of a server are recorded, enough for a ServerHello.
+	// recordedSize is how many bytes from the server are recorded, enough for a ServerHello.
 	recordedSize = 1024
 
 	recordHandshake      = 22
@@ -36,7 +35,7 @@ const (
 type handshakeRecord struct {
 	net.Conn
 	received []byte
-	// keyLog gets the master secret, as a line "CLIENT_RANDOM <random> <secret>".
+	// keyLog receives the master secret, as a line "CLIENT_RANDOM <random> <secret>".
 	keyLog bytes.Buffer
 }
 
@@ -139,8 +138,8 @@ func restoreSession(state tls.ConnectionState, secret []byte, extended bool) (*t
 	return tls.NewResumptionState(nil, session)
 }
 
-// sessionIDSource is the source of random numbers for one handshake. A client first draws its random
-// value, and then a session ID, which is public and need not be random.
+// sessionIDSource is a source of randomness that injects a session ID into one handshake. The client first reads its
+// random value and then the session ID, which is public and need not be random.
 type sessionIDSource struct {
 	id    []byte
 	reads int

@@ -45,7 +45,7 @@ func (c *Client) setModTime(ctx context.Context, at backend.Location, change bac
 	return "", nil
 }
 
-// setModTime sends MFMT, which the server must offer.
+// setModTime sends MFMT. The caller must check that the server supports it.
 func (c *conn) setModTime(path string, modified time.Time) error {
 	return c.run("MFMT", modified.UTC().Format(timeLayout)+" "+path)
 }

@@ -22,7 +22,7 @@ func (c *conn) startTLS() error {
 	if err := secured.HandshakeContext(c.ctx); err != nil {
 		return err
 	}
-	// what was sent in the clear is dropped
+	// Discard any buffered plaintext.
 	c.out = secured
 	c.in = bufio.NewReader(secured)
 	c.dataTLS = func() *tls.Config { return config }
@@ -34,8 +34,8 @@ func (c *conn) startTLS() error {
 	return nil
 }
 
-// lastSession is a [tls.ClientSessionCache] for one server. It keeps its session after a failed
-// handshake, which is normal for the data connection of a refused command.
+// lastSession is a [tls.ClientSessionCache] for a single server. It keeps its session after a failed handshake, which
+// is expected on the data connection when a command is rejected.
 type lastSession struct {
 	atomic.Pointer[tls.ClientSessionState]
 }

@@ -29,7 +29,7 @@ type uploadConn struct {
 	// destination and partial are paths on the server.
 	destination, partial string
 
-	// conn is nil until an operation needs it. dog watches it until unwatch is called.
+	// conn is nil until an operation needs it. The watchdog dog applies to it until unwatch is called.
 	conn    *conn
 	dog     *fileserver.Watchdog
 	unwatch func()
@@ -59,7 +59,7 @@ func (c *uploadConn) Traits() fileserver.Traits {
 	return fileserver.Traits{Resume: fileserver.ResumeAtSize, VagueRefusals: true}
 }
 
-// call sends commands on a working connection. They have openTimeout, unless they reset the watchdog.
+// call runs commands on a live connection. They time out after openTimeout unless they reset the watchdog.
 func (c *uploadConn) call(commands func() error) error {
 	if c.conn != nil && c.conn.lost {
 		c.release()
@@ -94,7 +94,7 @@ func (c *uploadConn) release() {
 	c.conn = nil
 }
 
-// asRefusal marks a negative reply as a refusal for the publisher. It returns other errors unchanged.
+// asRefusal wraps a negative reply in a fileserver.Refusal. It returns other errors unchanged.
 func asRefusal(err error) error {
 	if !isRefusal(err) {
 		return err
@@ -102,7 +102,7 @@ func asRefusal(err error) error {
 	return &fileserver.Refusal{Err: err, Reason: err.Error()}
 }
 
-// openData is like transfer, but the data connection ends with the watchdog.
+// openData is like transfer, but the watchdog also interrupts the data connection.
 func (c *uploadConn) openData(command, argument string, offset int64) (*dataConn, error) {
 	data, err := c.conn.transfer(command, argument, offset)
 	if err == nil {
@@ -139,7 +139,7 @@ func (c *uploadConn) find(name string) (fileserver.Entry, error) {
 		return fileserver.Entry{}, err
 	}
 	there, err := c.findUnsized(name, refusal)
-	// Only the destination can be a folder, and asking costs a command.
+	// Check for a folder only at the destination: other names can't be folders, and the check costs a round trip.
 	if err != nil || name != c.destination {
 		return there, err
 	}
@@ -154,7 +154,8 @@ func (c *uploadConn) find(name string) (fileserver.Entry, error) {
 	return fileserver.Entry{Exists: true, Dir: true, File: fileserver.UnknownFile}, nil
 }
 
-// findUnsized queries a file with MDTM and NLST, after SIZE has met a refusal, which may be nil.
+// findUnsized looks up a file with MDTM and NLST after SIZE returned no size. refusal is the negative reply to SIZE, if
+// any.
 func (c *uploadConn) findUnsized(name string, refusal error) (fileserver.Entry, error) {
 	there := fileserver.Entry{File: fileserver.UnknownFile}
 	modified, refusal, err := c.conn.modTime(name, refusal)
@@ -177,7 +178,7 @@ func (c *uploadConn) findUnsized(name string, refusal error) (fileserver.Entry, 
 	return there, nil
 }
 
-// maxNames bounds the response to NLST in bytes. For a file it has one name.
+// maxNames limits the size of an NLST response in bytes. For a file, the response is a single name.
 const maxNames = 64 << 10
 
 // listNames returns the first names that NLST lists for a path.
@@ -194,7 +195,7 @@ func (c *uploadConn) listNames(name string) ([]string, error) {
 	return strings.FieldsFunc(string(listing), func(r rune) bool { return r == '\r' || r == '\n' }), err
 }
 
-// SetAttributes sets the file's time to that of the source. Permissions are up to the server.
+// SetAttributes sets the file's modification time to the source's. Permissions are left to the server.
 func (c *uploadConn) SetAttributes(name string, _, _ fileserver.Entry) error {
 	modified := c.upload.Outgoing.SourcePin.Modified
 	return c.call(func() error {
@@ -205,7 +206,7 @@ func (c *uploadConn) SetAttributes(name string, _, _ fileserver.Entry) error {
 	})
 }
 
-// Rename cannot say whether a file may be replaced; the server decides.
+// Rename ignores the overwrite mode, because FTP cannot specify one. The server decides whether to replace a file.
 func (c *uploadConn) Rename(from, to string, _ fileserver.Overwrite) error {
 	return c.call(func() error {
 		c.dog.Allow(c.storeTimeout())
@@ -221,7 +222,7 @@ func (c *uploadConn) Explain(err error) *upload.Failure {
 	_, own := errors.AsType[*errcode.Error](err)
 	switch code := codeOf(err); {
 	case own, code == 0:
-	case code == codeStorageAllocation: // a server may say so only after the last byte, so each attempt would send the file
+	case code == codeStorageAllocation: // may arrive only after the last byte, so each retry would resend the file
 		err = errcode.Errorf(errcode.UploadTooLarge, "file exceeds the server's quota or size limit (%v); free up space on the server and retry", err)
 	case code == codeNoSpace:
 		err = errcode.Errorf(errcode.StatusRetry, "temporarily unable to write file; the server's disk may be full: %v", err)

@@ -32,8 +32,8 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 	if w.begun && !c.upload.Outgoing.InPlace && codeOf(err) == codeFileBusy {
 		err = w.afterLateRefusal(err)
 	}
-	// The control connection was silent during the transfer, and the server may end it now. It goes
-	// back to the pool, where the next operation tests it.
+	// The control connection was idle during the transfer, so the server may be about to close it. Return it to the
+	// pool, where the next operation checks it.
 	c.release()
 	return fileserver.Written{Begun: w.begun, Appended: w.appends}, err
 }
@@ -46,14 +46,14 @@ type writer struct {
 	// from is the offset of the first byte; sent is the offset of the next byte.
 	from int64
 	sent atomic.Int64
-	// appends means that the file is resumed with APPE, not with REST and STOR.
+	// appends is true if the file is resumed with APPE instead of REST and STOR.
 	appends bool
 	// begun is set once the server has accepted the command that writes the file.
 	begun bool
 }
 
-// write writes the content, which it opens if it is nil. If the server refuses the file, it tries
-// once more: with APPE for a resumed file, and with the folders that it needs for a new one.
+// write uploads content, opening the source if content is nil. If the server rejects the file, write retries once: with
+// APPE for a resumed file, or after creating the parent folders for a new one.
 func (w *writer) write(content io.Reader) error {
 	if content == nil {
 		opened, err := w.upload.Open(w.ctx, w.from, w.upload.Size-w.from)
@@ -89,9 +89,9 @@ func (w *writer) write(content io.Reader) error {
 
 func errNoResume() error { return fileserver.StartOver("server does not support resuming uploads") }
 
-// afterLateRefusal handles a refusal that arrives after STOR was accepted. Some servers, such as
-// "rclone serve ftp", accept every STOR and open the file only afterwards. If nothing was written,
-// the cause is a missing folder or a server that cannot resume.
+// afterLateRefusal handles a negative reply that arrives after STOR was accepted. Some servers, such as "rclone serve
+// ftp", accept every STOR and open the file only afterwards. If nothing was written, the cause is a missing folder or a
+// server that cannot resume.
 func (w *writer) afterLateRefusal(refusal error) error {
 	there, err := w.Lookup(w.name)
 	switch {
@@ -109,13 +109,13 @@ func (w *writer) afterLateRefusal(refusal error) error {
 	return w.write(nil)
 }
 
-// makeFolders is [conn.makeFolders] on a working connection.
+// makeFolders calls [conn.makeFolders] on a live connection.
 func (c *uploadConn) makeFolders(name string) error {
 	return c.call(func() error { return c.conn.makeFolders(name) })
 }
 
-// store sends one command that writes the file, and the content if the server accepts the command.
-// refused means that the server has refused the command for a reason that may lie with the file.
+// store sends STOR or APPE and, if the server accepts it, the content. refused reports whether the server rejected the
+// command for a reason that may be specific to the file.
 func (w *writer) store(content io.Reader) (refused bool, err error) {
 	command := "STOR"
 	offset := w.from
@@ -142,11 +142,11 @@ func (w *writer) store(content io.Reader) (refused bool, err error) {
 			return err
 		}
 		if broken != nil {
-			w.dog.Allow(closeTimeout) // for the reply that says why
+			w.dog.Allow(closeTimeout) // wait briefly for the error reply
 		}
 		_, err = w.conn.finish(data)
 		if broken != nil {
-			w.conn.lost = true // replies and commands may be out of step
+			w.conn.lost = true // replies and commands may be out of sync
 			return cmp.Or[error](err, errcode.Errorf(errcode.Reset, "data connection lost"))
 		}
 		return err
@@ -188,7 +188,7 @@ func (w *writer) feed(data *dataConn, content io.Reader) (broken, err error) {
 // Closing a connection with unread session tickets would reset it, and the last bytes would be
 // lost.
 func shutDown(data *tls.Conn) error {
-	if err := data.Handshake(); err != nil { // an empty file has had none
+	if err := data.Handshake(); err != nil { // an empty file hasn't triggered the handshake yet
 		return err
 	}
 	if err := data.CloseWrite(); err != nil {
@@ -198,7 +198,7 @@ func shutDown(data *tls.Conn) error {
 		_ = wire.CloseWrite() // the server may have closed the connection already
 	}
 	_ = data.SetReadDeadline(time.Now().Add(closeTimeout))
-	_, _ = io.Copy(io.Discard, data) // the reply on the control connection decides
+	_, _ = io.Copy(io.Discard, data) // only the reply on the control connection matters
 	return nil
 }
 
@@ -207,12 +207,12 @@ func shutDown(data *tls.Conn) error {
 func (c *conn) abort(data *dataConn) {
 	c.lost = true
 	c.disconnect()
-	_ = data.SetDeadline(time.Unix(1, 0)) // nothing more is written
+	_ = data.SetDeadline(time.Unix(1, 0)) // prevent further writes
 	_ = data.Close()
 }
 
-// poll reports the size of the file as progress, until stop is called. It needs a second
-// connection, and ends if the server refuses that connection.
+// poll periodically reports the file's size on the server as progress, until stop is called. It uses a second
+// connection, and stops if the server rejects that connection.
 func (w *writer) poll(parent context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(parent)
 	ended := make(chan struct{})

@@ -22,7 +22,7 @@ const (
 	tokenTimeout    = 30 * time.Second
 )
 
-// Provider describes the accounts of Google Cloud Storage.
+// Provider describes Google Cloud Storage accounts.
 var Provider = account.Provider{
 	Scheme:          "gs",
 	FromEnvironment: fromEnvironment,
@@ -75,7 +75,7 @@ func complete(s account.Settings) (account.Settings, error) {
 	return s, nil
 }
 
-// credentialFile has the fields of a credential file that the library does not report.
+// credentialFile holds the credential file fields that the OAuth library does not expose.
 type credentialFile struct {
 	Type         google.CredentialsType `json:"type"`
 	Project      string                 `json:"project_id"`

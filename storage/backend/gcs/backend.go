@@ -13,10 +13,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// urlPrefix turns the name of an object into its URL.
+// urlPrefix is prepended to an object name to form its URL.
 const urlPrefix = "gs://"
 
-// The parameter that makes a request conditional, and its value for a free name.
+// The query parameter for a generation precondition, and the value that requires the object not to exist.
 const (
 	ifGeneration = "ifGenerationMatch"
 	noGeneration = "0"
@@ -42,7 +42,7 @@ var (
 	_ backend.Guarded         = (*Backend)(nil)
 )
 
-// permit asks the guard about the URL of an object, and returns the client that makes the call.
+// permit checks access to the object at url with the guard and returns the client to use.
 func (b *Backend) permit(ctx context.Context, use backend.Access, url string) (context.Context, *client, error) {
 	ctx, c, err := b.account.Permit(ctx, use, url)
 	if err == nil {
@@ -60,13 +60,13 @@ func (b *Backend) Permits(ctx context.Context, use backend.Access, at backend.Lo
 
 // Limits implements [backend.PartWriter].
 func (b *Backend) Limits() backend.Limits {
-	// The connection is idle while the server stores a part, so large parts are faster. An upload holds two.
+	// The connection is idle while the server stores a part, so large parts are faster. Each upload buffers two parts.
 	preferred := min(32<<20, b.pool.Budget()/8)
 	return backend.Limits{
 		MinPart:    chunkUnit,
 		MaxPart:    5 << 30,
 		Preferred:  max(preferred-preferred%chunkUnit, chunkUnit),
-		MaxParts:   10000, // the server has no limit, but a record lists the parts
+		MaxParts:   10000, // not a server limit, but a transfer's record lists every part
 		MaxPut:     5 << 20,
 		Buffered:   true,
 		Fenced:     true,
@@ -75,7 +75,7 @@ func (b *Backend) Limits() backend.Limits {
 	}
 }
 
-// Site implements [backend.PartWriter]. Package account ties a transfer to its server.
+// Site implements [backend.PartWriter]. It returns "", because package account tracks which server a transfer uses.
 func (*Backend) Site() string { return "" }
 
 // Remove implements [backend.Remover].
@@ -93,7 +93,8 @@ func (b *Backend) RemoveVersion(ctx context.Context, at backend.Location, etag s
 	return c.remove(ctx, at.Name(), etag)
 }
 
-// remove removes an object, if it has the generation or that is "". A bucket with versions keeps the content.
+// remove deletes an object if its generation matches, or unconditionally if generation is empty. A versioned bucket
+// keeps the old content.
 func (c *client) remove(ctx context.Context, name, generation string) error {
 	r := objectRequest("delete", http.MethodDelete, name)
 	if generation != "" {

@@ -25,9 +25,9 @@ import (
 
 const (
 	apiPath = "/storage/v1"
-	// requestTimeout bounds a request that moves no content.
+	// requestTimeout is the timeout for requests that transfer no file data.
 	requestTimeout = time.Minute
-	// maxResponse bounds a JSON response in bytes.
+	// maxResponse is the maximum size of a JSON response in bytes.
 	maxResponse = 16 << 20
 	// maxKey is the maximum length of a key in bytes.
 	maxKey = 1024
@@ -36,7 +36,7 @@ const (
 // client sends requests to one server with one identity. Its errors are of type *storage.Error.
 type client struct {
 	account.Login
-	// noXML is set when the server has shown that it lacks the XML API, as emulators may.
+	// noXML is set once the server is known not to support the XML API, as with some emulators.
 	noXML atomic.Bool
 }
 
@@ -50,14 +50,14 @@ func newClient(login account.Login) (c *client, err error) {
 // request is one HTTP request. Its op and name appear in errors.
 type request struct {
 	op, name string
-	// path is escaped.
+	// path is already URL-escaped.
 	method, path string
 	query        url.Values
 	header       http.Header
 	// body, if not nil, opens a body of size bytes.
 	body func() io.ReadCloser
 	size int
-	// transport, if not nil, replaces that of the client.
+	// transport, if not nil, overrides the client's transport.
 	transport *http.Transport
 	// sentToken is the access token of the last attempt.
 	sentToken string
@@ -67,16 +67,16 @@ func (r *request) fail(kind storage.Kind, cause error) error {
 	return &storage.Error{Op: r.op, Name: r.name, Kind: kind, Err: cause}
 }
 
-// setJSON makes a value the body of the request.
+// setJSON sets the request body to the JSON encoding of v.
 func (r *request) setJSON(v any) {
-	data, _ := json.Marshal(v) // the types of this package cannot fail
+	data, _ := json.Marshal(v) // cannot fail for this package's types
 	payload := &objstore.Payload{Data: data}
 	r.header = http.Header{"Content-Type": {"application/json"}}
 	r.body = payload.Reader
 	r.size = len(data)
 }
 
-// checkName refuses a name that no object can have.
+// checkName returns an error if name is not a valid object name.
 func checkName(name string) error {
 	_, key, _ := strings.Cut(name, "/")
 	switch {
@@ -93,7 +93,7 @@ func checkName(name string) error {
 // escape escapes all but the unreserved characters, because the server reads a plus sign in a path as a space.
 func escape(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
-// objectsPath returns the path, below that of the API, of the objects in the bucket of a name.
+// objectsPath returns the path of the object collection for name's bucket, relative to apiPath.
 func objectsPath(name string) string {
 	bucket, _, _ := strings.Cut(name, "/")
 	return "/b/" + escape(bucket) + "/o"
@@ -106,7 +106,7 @@ func keyOf(name string) string {
 
 func objectPath(name string) string { return objectsPath(name) + "/" + escape(keyOf(name)) }
 
-// objectRequest returns a request for the resource of an object.
+// objectRequest returns a JSON API request for the named object.
 func objectRequest(op, method, name string) *request {
 	return &request{op: op, name: name, method: method, path: apiPath + objectPath(name), query: url.Values{}}
 }
@@ -122,8 +122,8 @@ func (c *client) identity(ctx context.Context) (token, project string, err error
 
 var errNoProject = errors.New("project is required; set GOOGLE_CLOUD_PROJECT or the remote's --user")
 
-// send sends a request, and repeats it once with a new token if the server refuses the old one. Of the responses
-// it returns only successes and the status 308 of an upload.
+// send sends a request and retries once with a new token if the server rejects the old one. Any status other than 2xx,
+// or 308 for an upload, is returned as an error.
 func (c *client) send(ctx context.Context, r *request) (*http.Response, error) {
 	resp, err := c.sendOnce(ctx, r)
 	if c.Tokens == nil || statusOf(err) != http.StatusUnauthorized {
@@ -189,13 +189,13 @@ func (c *client) sendOnce(ctx context.Context, r *request) (_ *http.Response, er
 
 // result is the JSON body of a response.
 type result interface {
-	// valid reports whether the body was of this type, and not some other JSON.
+	// valid reports whether the decoded body has the expected fields, as opposed to being unrelated JSON.
 	valid() bool
 }
 
 var errNotAPI = objstore.IfForeign(errors.New("not a Google Cloud Storage response"), http.StatusOK)
 
-// exchange is like send, but reads and closes the body. It decodes that of a success into out, which may be nil.
+// exchange is like send, but reads and closes the body. On success it decodes the body into out, unless out is nil.
 func (c *client) exchange(ctx context.Context, r *request, out result) (*http.Response, error) {
 	resp, err := c.send(ctx, r)
 	if err != nil {
@@ -224,7 +224,8 @@ func (c *client) call(ctx context.Context, r *request, timeout time.Duration, ou
 	return resp, err
 }
 
-// retry is like [objstore.Retry], but an outage does not hide that an earlier attempt may have succeeded.
+// retry is like [objstore.Retry], but returns ErrUnknown instead of ErrUnavailable if an earlier attempt may have
+// succeeded.
 func retry(ctx context.Context, do func() error) error {
 	unknown := false
 	err := objstore.Retry(ctx, func() error {

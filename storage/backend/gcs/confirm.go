@@ -8,7 +8,7 @@ import (
 	"godwit/storage/backend"
 )
 
-// write describes the object that a call is to publish.
+// write describes an object to be written.
 type write struct {
 	name string
 	opts backend.CompleteOptions
@@ -16,12 +16,12 @@ type write struct {
 	crc string
 }
 
-// hasContent reports whether an object has the content of the write, as far as that is known.
+// hasContent reports whether o matches the write's size and, if known, its checksum.
 func (w *write) hasContent(o *object) bool {
 	return o.Size == w.opts.Size && (w.crc == "" || o.CRC32C == "" || o.CRC32C == w.crc)
 }
 
-// result describes an object that has the content of the write.
+// result returns the Info for o, which must match the write.
 func (w *write) result(o *object) backend.Info {
 	info := o.info()
 	if w.crc != "" && o.CRC32C == w.crc {
@@ -32,8 +32,8 @@ func (w *write) result(o *object) backend.Info {
 	return info
 }
 
-// verify checks the object that a write has created. Google never publishes content with a wrong checksum, but
-// emulators do; such an object is removed.
+// verify checks a newly written object and removes it if the content does not match. Google never publishes content
+// with a wrong checksum, but emulators do.
 func (c *client) verify(ctx context.Context, w write, o *object) (backend.Info, error) {
 	if w.hasContent(o) {
 		return w.result(o), nil
@@ -43,12 +43,13 @@ func (c *client) verify(ctx context.Context, w write, o *object) (backend.Info, 
 	return backend.Info{}, &storage.Error{Op: "verify", Name: w.name, Kind: storage.ErrCorrupt, Err: cause}
 }
 
-// confirm returns the failure of a write, unless the write or an earlier attempt has published the object.
+// confirm checks whether a failed write, or an earlier attempt, created the object after all. If not, it returns
+// failure.
 func (c *client) confirm(ctx context.Context, w write, failure error) (backend.Info, error) {
 	switch storage.KindOf(failure) {
 	case storage.ErrExists, storage.ErrUnknown, backend.ErrNoUpload, backend.ErrPartLost:
 	case storage.ErrMismatch:
-		if w.crc == "" { // all attempts of a sync share the token, whichever version they copy
+		if w.crc == "" { // the token is not enough: a sync reuses it for every source version
 			return backend.Info{}, failure
 		}
 	default:

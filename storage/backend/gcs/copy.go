@@ -11,10 +11,11 @@ import (
 	"godwit/transfer/place"
 )
 
-// rewriteTimeout bounds one step of a copy. The server ends a step after about 30 seconds.
+// rewriteTimeout is the timeout for one step of a copy. The server ends a step after about 30 seconds.
 const rewriteTimeout = 5 * time.Minute
 
-// rewriteStep is the response to one request of a copy. A copy to another location or storage class has many.
+// rewriteStep is the response to one rewrite request. Copying to another location or storage class takes multiple
+// requests.
 type rewriteStep struct {
 	Done         bool
 	RewriteToken string
@@ -38,12 +39,12 @@ func (b *Backend) CopyFile(ctx context.Context, from backend.CopySource, to back
 	return c.rewrite(ctx, from, write{name: to.Name(), opts: opts})
 }
 
-// CopyPart implements [backend.Copier]: the server copies only whole objects.
+// CopyPart implements [backend.Copier]. It is unsupported, because the server copies only whole objects.
 func (b *Backend) CopyPart(ctx context.Context, _ backend.CopySource, up backend.Upload, _ backend.Part) (string, error) {
 	return "", b.unsupported(ctx, backend.Change, "copy part", up)
 }
 
-// Duplicate implements [backend.Copier]. A copy needs no other permissions than reading and writing do.
+// Duplicate implements [backend.Copier]. A server-side copy needs only read and write permissions.
 func (b *Backend) Duplicate(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) (err error) {
 	defer backend.Convert(&err)
 	ctx, c, err := b.permitCopy(ctx, from, to.URL())
@@ -64,7 +65,7 @@ func (b *Backend) Duplicate(ctx context.Context, from backend.CopySource, to bac
 	return err
 }
 
-// permitCopy is like permit, for both ends of a copy.
+// permitCopy is like permit, but checks both the source and the destination of a copy.
 func (b *Backend) permitCopy(ctx context.Context, from backend.CopySource, to string) (context.Context, *client, error) {
 	if _, _, err := b.permit(ctx, backend.Read, from.URL); err != nil {
 		return ctx, nil, err
@@ -80,7 +81,7 @@ func (c *client) rewrite(ctx context.Context, from backend.CopySource, w write) 
 		r.query.Set("destinationKmsKeyName", key)
 	}
 	r.setJSON(newObject(w.name, w.opts))
-	if !w.opts.Replace { // emulators ignore the condition
+	if !w.opts.Replace { // emulators ignore the precondition
 		if _, err := c.stat(ctx, w.name); err == nil {
 			return c.confirm(ctx, w, r.fail(storage.ErrExists, nil))
 		}
@@ -90,7 +91,7 @@ func (c *client) rewrite(ctx context.Context, from backend.CopySource, w write) 
 		_, err := c.call(ctx, r, rewriteTimeout, &step)
 		switch {
 		case errors.Is(err, storage.ErrNotFound) && !errors.Is(err, backend.ErrNoBucket):
-			return backend.Info{}, withKind(err, storage.ErrMismatch) // the source no longer has the generation
+			return backend.Info{}, withKind(err, storage.ErrMismatch) // the source generation is gone
 		case err != nil:
 			return c.confirm(ctx, w, err)
 		case step.Done:

@@ -18,19 +18,19 @@ import (
 )
 
 const (
-	// maxErrorBody is how many bytes of an error response are read, and maxMessage how many are shown.
+	// maxErrorBody limits the bytes read from an error response, and maxMessage the bytes shown to the user.
 	maxErrorBody = 16 << 10
 	maxMessage   = 300
-	// statusCanceled is the status for an upload that was deleted.
+	// statusCanceled is the HTTP status returned for a deleted upload.
 	statusCanceled = 499
-	// maxSkew is the error of the clock above which Google may reject a token that this machine has signed.
+	// maxSkew is the clock skew beyond which Google may reject a locally signed token.
 	maxSkew = 5 * time.Minute
 )
 
 // responseError is a response with an error status.
 type responseError struct {
 	status int
-	// The message names the account and the permission that it lacks, which the reason does not.
+	// Unlike reason, message names the account and the missing permission.
 	reason, message string
 }
 
@@ -59,8 +59,8 @@ func parseError(status int, body []byte) *responseError {
 	return e
 }
 
-// otherMessage returns the message of an error in XML, or the first line of one in plain text. It returns "" for
-// other markup, and for a text that may quote the query or the token of the request.
+// otherMessage returns the message of an XML error, or the first line of a plain text error. It returns "" for other
+// markup and for text that may contain the request's query or token.
 func otherMessage(body []byte) string {
 	var doc struct{ Message string }
 	if xml.Unmarshal(body, &doc) != nil {
@@ -72,14 +72,14 @@ func otherMessage(body []byte) string {
 	return doc.Message
 }
 
-// oneLine makes a text from a server short and printable.
+// oneLine reduces a server message to one short line of printable ASCII.
 func oneLine(s string) string {
 	words := strings.FieldsFunc(s, func(r rune) bool { return r <= ' ' || r > '~' })
 	s = strings.Join(words, " ")
 	return s[:min(len(s), maxMessage)]
 }
 
-// statusOf returns the HTTP status that has caused an error, or 0.
+// statusOf returns the HTTP status that caused err, or 0.
 func statusOf(err error) int {
 	if e, ok := errors.AsType[*responseError](err); ok {
 		return e.status
@@ -87,13 +87,13 @@ func statusOf(err error) int {
 	return 0
 }
 
-// withKind returns a *storage.Error with another kind.
+// withKind returns a copy of the *storage.Error in err with its kind replaced.
 func withKind(err error, kind storage.Kind) error {
 	e, _ := errors.AsType[*storage.Error](err)
 	return &storage.Error{Op: e.Op, Name: e.Name, Kind: kind, Err: e.Err}
 }
 
-// refused returns the error for a response.
+// refused converts an error response to a *storage.Error.
 func (r *request) refused(e *responseError, header http.Header) error {
 	because := func(cause error) error { return fmt.Errorf("%w: %w", cause, e) }
 	switch {
@@ -118,7 +118,7 @@ func (r *request) refused(e *responseError, header http.Header) error {
 		return r.fail(storage.ErrDenied, fmt.Errorf("%w; pass --request-payer requester to accept the charges", e))
 	case strings.HasPrefix(e.reason, "cloudKms"), e.reason == "resourceIsEncryptedWithCustomerEncryptionKey":
 		return r.fail(storage.ErrDenied, because(backend.ErrKeyUnusable))
-	case e.status == http.StatusForbidden, e.status == http.StatusPreconditionFailed: // or a policy of the organization
+	case e.status == http.StatusForbidden, e.status == http.StatusPreconditionFailed: // a 412 here is an organization policy violation
 		return r.fail(storage.ErrDenied, because(backend.ErrNotPermitted))
 	case e.mentions("calculated crc32c"):
 		return r.fail(storage.ErrCorrupt, e)
@@ -128,7 +128,7 @@ func (r *request) refused(e *responseError, header http.Header) error {
 	return r.fail(storage.ErrInvalid, objstore.IfForeign(e, e.status))
 }
 
-// interrupted returns the error for a request without a usable response.
+// interrupted returns the error for a request that got no usable response.
 func (r *request) interrupted(cause error) error {
 	if kind, unsent := objstore.Unsent(cause); unsent != nil {
 		return r.fail(kind, unsent)

@@ -9,14 +9,15 @@ import (
 	"net/http"
 )
 
-// maxHeaderLine bounds a line of a header in bytes. All metadata of an object has at most 8 KiB.
+// maxHeaderLine is the maximum length of a header line in bytes. An object's metadata totals at most 8 KiB.
 const maxHeaderLine = 32 << 10
 
-// withoutMetadata returns a copy of a store's transport that drops the headers with custom metadata before
-// net/http, which has no lenient mode, sees them. It cannot look into the tunnel of a proxy.
+// withoutMetadata returns a copy of base that strips custom metadata headers from responses before net/http parses
+// them, because net/http has no lenient mode for malformed headers. It cannot filter connections tunneled through a
+// proxy.
 func withoutMetadata(base *http.Transport) *http.Transport {
 	t := base.Clone()
-	t.DisableKeepAlives = true // the filter knows only where the first header is
+	t.DisableKeepAlives = true // the filter handles only the first response
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := base.DialContext(ctx, network, address)
 		if err != nil {
@@ -30,7 +31,7 @@ func withoutMetadata(base *http.Transport) *http.Transport {
 			return nil, err
 		}
 		config := base.TLSClientConfig.Clone()
-		config.ServerName, _, _ = net.SplitHostPort(address) // it was just dialed
+		config.ServerName, _, _ = net.SplitHostPort(address) // valid, because the dial succeeded
 		ctx, cancel := context.WithTimeout(ctx, base.TLSHandshakeTimeout)
 		defer cancel()
 		secure := tls.Client(conn, config)
@@ -43,11 +44,11 @@ func withoutMetadata(base *http.Transport) *http.Transport {
 	return t
 }
 
-// headerFilter is a connection whose first response lacks custom metadata.
+// headerFilter is a connection that strips custom metadata headers from its first response.
 type headerFilter struct {
 	net.Conn
 	in *bufio.Reader
-	// line is the unread rest of a line of the header.
+	// line is the unread remainder of the current header line.
 	line         []byte
 	begun, ended bool
 }
@@ -63,7 +64,7 @@ func (f *headerFilter) Read(p []byte) (int, error) {
 			return 0, err
 		}
 		f.begun = true
-		f.ended = first[0] != 'H' // a SOCKS proxy sends no lines
+		f.ended = first[0] != 'H' // not HTTP, such as a SOCKS handshake
 	}
 	for len(f.line) == 0 {
 		if f.ended {

@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// listResponse is a page of a listing of objects or buckets.
+// listResponse is one page of an object or bucket listing.
 type listResponse struct {
 	Kind          string
 	NextPageToken string
@@ -25,12 +25,12 @@ type listResponse struct {
 	Items         []object
 }
 
-// valid keeps the response of another service from passing for an empty bucket.
+// valid checks Kind so that another service's response is not mistaken for an empty bucket.
 func (r *listResponse) valid() bool {
 	return r.Kind == "storage#objects" || r.Kind == "storage#buckets"
 }
 
-// pages yields the pages of a listing, any of which may be empty. Of q it uses the timeout and the retries.
+// pages yields the pages of a listing, any of which may be empty. Only the timeout and retry settings of q are used.
 func (c *client) pages(ctx context.Context, r *request, q objstore.KeyQuery) iter.Seq2[*listResponse, error] {
 	return func(yield func(*listResponse, error) bool) {
 		r.query.Set("prettyPrint", "false")
@@ -51,14 +51,14 @@ func (c *client) pages(ctx context.Context, r *request, q objstore.KeyQuery) ite
 	}
 }
 
-// keys returns the objects and the prefixes of a page in one order.
+// keys merges the page's objects and prefixes into one sorted list.
 func (r *listResponse) keys() []objstore.Key {
 	keys := make([]objstore.Key, 0, len(r.Items)+len(r.Prefixes))
 	for _, o := range r.Items {
 		keys = append(keys, objstore.Key{Name: o.Name, Size: o.Size, ModTime: o.uploaded(), ETag: o.Generation})
 	}
 	if len(r.Prefixes) == 0 {
-		return keys // in the order of the server, so that callers can check it
+		return keys // keep the server's order so that callers can check it
 	}
 	for _, prefix := range r.Prefixes {
 		keys = append(keys, objstore.Key{Name: prefix, Prefix: true, Size: content.UnknownSize})
@@ -67,7 +67,7 @@ func (r *listResponse) keys() []objstore.Key {
 	return keys
 }
 
-// keys implements [objstore.Keys]. Google lists in byte order, so q.Ahead needs no care.
+// keys implements [objstore.Keys]. Google lists in byte order, so q.Ahead can be ignored.
 func (c *client) keys(ctx context.Context, q objstore.KeyQuery) iter.Seq2[objstore.Key, error] {
 	return func(yield func(objstore.Key, error) bool) {
 		r := &request{op: "list", name: q.Bucket + "/" + q.Prefix, method: http.MethodGet, path: apiPath + objectsPath(q.Bucket)}
@@ -111,7 +111,7 @@ func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.Li
 	}
 }
 
-// ListBuckets implements [backend.BucketLister] for the project of the account.
+// ListBuckets implements [backend.BucketLister]. It lists the buckets in the account's project.
 func (b *Backend) ListBuckets(ctx context.Context, at backend.Location) (buckets []backend.Info, err error) {
 	defer backend.Convert(&err)
 	ctx, c, err := b.account.Permit(ctx, backend.Read, at.URL())
@@ -143,7 +143,8 @@ func (b *Backend) MarkFolder(ctx context.Context, at backend.Location, opts back
 	return objstore.PutMarker(ctx, b, at, opts)
 }
 
-// RemoveFolder implements [backend.FolderRemover]. It removes the marker of a prefix that has no other key.
+// RemoveFolder implements [backend.FolderRemover]. It removes the folder marker if no other key has the folder's
+// prefix.
 func (b *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err error) {
 	defer backend.Convert(&err)
 	ctx, c, err := b.permit(ctx, backend.Change, at.URL())

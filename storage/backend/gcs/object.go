@@ -17,17 +17,17 @@ import (
 	"godwit/transfer/content"
 )
 
-// userPrefix begins the names of the headers that hold custom metadata.
+// userPrefix is the header name prefix for custom metadata.
 const userPrefix = "x-goog-meta-"
 
-// Names of custom metadata.
+// Custom metadata keys.
 const (
 	tokenKey = "godwit-token"
 	// gsutilTimeKey holds the modification time for gsutil and gcloud, in seconds since 1970.
 	gsutilTimeKey = "goog-reserved-file-mtime"
 )
 
-// object is the resource of an object in the JSON API.
+// object is the JSON API's object resource.
 type object struct {
 	Name               string            `json:"name,omitempty"`
 	Generation         string            `json:"generation,omitempty"`
@@ -45,19 +45,19 @@ type object struct {
 	CacheControl       string            `json:"cacheControl,omitempty"`
 	Metadata           map[string]string `json:"metadata,omitempty"`
 
-	// serverTime is the date of the response that has described the object, or zero.
+	// serverTime is the Date of the response that the object was decoded from, or zero.
 	serverTime time.Time
 }
 
 func (o *object) valid() bool { return o.Generation != "" && o.Size >= 0 }
 
-// uploaded returns when the content was stored. Updated stands in only for a server that does not tell, because
-// it also changes with the metadata, and when a lifecycle rule changes the storage class.
+// uploaded returns the time the content was stored. It falls back to Updated only if the server omits TimeCreated,
+// because Updated also changes on metadata updates and when a lifecycle rule changes the storage class.
 func (o *object) uploaded() time.Time {
 	return cmp.Or(o.TimeCreated, o.Updated).UTC().Truncate(time.Second)
 }
 
-// newObject returns the resource with which an object is created.
+// newObject returns the resource to send when creating an object.
 func newObject(name string, opts backend.CompleteOptions) *object {
 	m, class := objstore.ApplyHeader(opts.Metadata, opts.Header)
 	o := &object{
@@ -77,7 +77,7 @@ func newObject(name string, opts backend.CompleteOptions) *object {
 	return o
 }
 
-// timeMetadata returns a modification time in the forms of rclone and of gsutil.
+// timeMetadata encodes a modification time as metadata in both the rclone and gsutil formats.
 func timeMetadata(t time.Time) map[string]string {
 	if t.IsZero() {
 		return nil
@@ -91,7 +91,7 @@ func timeMetadata(t time.Time) map[string]string {
 // privateCaching is the Cache-Control that the XML API reports for a private object that has none.
 const privateCaching = "private, max-age=0"
 
-// objectOf returns the resource that the headers of the XML API describe. It is not valid if they are incomplete.
+// objectOf builds an object from XML API response headers. The result is not valid if required headers are missing.
 func objectOf(h http.Header) *object {
 	o := &object{
 		Generation:         h.Get("X-Goog-Generation"),
@@ -114,14 +114,14 @@ func objectOf(h http.Header) *object {
 		}
 	}
 	for name, values := range h {
-		if key, found := strings.CutPrefix(strings.ToLower(name), userPrefix); found { // a name with a space is not canonical
+		if key, found := strings.CutPrefix(strings.ToLower(name), userPrefix); found { // net/http does not canonicalize names with spaces
 			o.Metadata[key] = strings.Join(values, ",")
 		}
 	}
 	return o
 }
 
-// without returns a value, or "" if the value is the default.
+// without returns value, or "" if it equals byDefault.
 func without(value, byDefault string) string {
 	if value == byDefault {
 		return ""

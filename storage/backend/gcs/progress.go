@@ -2,19 +2,20 @@ package gcs
 
 import "sync"
 
-// maxUploads bounds the uploads that a driver remembers. Those that move to other nodes are never ended here.
+// maxUploads limits the number of uploads a driver tracks. Entries for uploads that move to another node are never
+// removed individually.
 const maxUploads = 1024
 
-// progress is what this process knows about an upload. If it is lost, one part is sent again.
+// progress is the in-memory state of an upload. If it is lost, one part is resent.
 type progress struct {
-	// stored is how many bytes the server has confirmed.
+	// stored is the number of bytes the server has acknowledged.
 	stored int64
-	// tail is the end of the content, after the last multiple of chunkUnit. The server accepts it only in the
-	// request that publishes the object.
+	// tail holds the bytes after the last multiple of chunkUnit. The server accepts them only in the final request,
+	// which publishes the object.
 	tail []byte
 }
 
-// uploads has the progress of uploads by their ids.
+// uploads tracks upload progress by upload ID.
 type uploads struct {
 	mu    sync.Mutex
 	known map[string]progress

@@ -19,7 +19,8 @@ import (
 	"godwit/storage/backend/objstore"
 )
 
-// maxJoined is the size in bytes up to which copying content costs less than writing its envelope separately.
+// maxJoined is the largest content size, in bytes, that is copied into one buffer with its multipart envelope. Up to
+// this size, the copy is cheaper than separate writes.
 const maxJoined = 64 << 10
 
 // Put implements [backend.PartWriter] with one request.
@@ -40,7 +41,7 @@ func (b *Backend) Put(ctx context.Context, at backend.Location, data []byte, opt
 	w.crc = encodeCRC(crc32c(data))
 	resource := newObject(w.name, opts)
 	resource.CRC32C = w.crc
-	metadata, _ := json.Marshal(resource) // it cannot fail
+	metadata, _ := json.Marshal(resource) // cannot fail
 	boundary := rand.Text()
 	head := fmt.Appendf(nil, "--%s\r\nContent-Type: application/json\r\n\r\n%s\r\n--%[1]s\r\nContent-Type: %[3]s\r\n\r\n",
 		boundary, metadata, resource.ContentType)
@@ -77,7 +78,7 @@ func enclose(head []byte, body io.ReadCloser, foot []byte) io.ReadCloser {
 
 func uploadPath(name string) string { return "/upload" + apiPath + objectsPath(name) }
 
-// insertRequest returns a request that creates an object or its upload.
+// insertRequest returns a request that creates an object or starts a resumable upload.
 func insertRequest(op, name, uploadType string, opts backend.CompleteOptions) *request {
 	r := &request{op: op, name: name, method: http.MethodPost, path: uploadPath(name), query: conditionOf(opts)}
 	r.query.Set("uploadType", uploadType)
@@ -87,7 +88,8 @@ func insertRequest(op, name, uploadType string, opts backend.CompleteOptions) *r
 	return r
 }
 
-// insertError names the only thing that an insertRequest can fail to find.
+// insertError maps a not-found error to ErrNoBucket, since the bucket is the only thing that an insertRequest requires
+// to exist.
 func insertError(r *request, err error) error {
 	if errors.Is(err, storage.ErrNotFound) {
 		return r.fail(storage.ErrNotFound, backend.ErrNoBucket)
@@ -95,7 +97,7 @@ func insertError(r *request, err error) error {
 	return err
 }
 
-// conditionOf returns the query that restricts what a write may replace.
+// conditionOf returns the query parameters that restrict what a write may overwrite.
 func conditionOf(opts backend.CompleteOptions) url.Values {
 	switch {
 	case !opts.Replace:

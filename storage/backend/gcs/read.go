@@ -33,7 +33,8 @@ func (b *Backend) Stat(ctx context.Context, at backend.Location) (backend.Info, 
 	return info, nil
 }
 
-// explainMissing asks for the bucket if an error does not say what is missing, as those of emulators do not.
+// explainMissing checks whether the bucket exists when a 404 does not say whether the object or the bucket is missing,
+// as happens with emulators.
 func (c *client) explainMissing(ctx context.Context, name string, err error) error {
 	if e, ok := errors.AsType[*responseError](err); !ok || e.status != http.StatusNotFound || e.mentions("no such object") {
 		return err
@@ -55,7 +56,7 @@ func (c *client) stat(ctx context.Context, name string) (*object, error) {
 	return &o, err
 }
 
-// Open implements [backend.Backend]. It returns the stored bytes, also those of a compressed object.
+// Open implements [backend.Backend]. It returns the bytes as stored, without decompressing them.
 func (b *Backend) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	ctx, c, err := b.permit(ctx, backend.Read, req.URL)
 	if err != nil {
@@ -69,8 +70,8 @@ func (b *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	return backend.StoredResponse(req, o.info(), body)
 }
 
-// open reads a range with one request to the XML API. After a refusal it uses the JSON API, which needs two
-// requests, but which every emulator has and whose errors this package understands.
+// open reads a byte range with a single XML API request. If that is rejected, it falls back to the JSON API, which
+// takes two requests but is supported by every emulator and returns errors that this package can classify.
 func (c *client) open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, *object, error) {
 	if length == 0 || c.noXML.Load() {
 		return c.openJSON(ctx, name, offset, length)
@@ -80,12 +81,12 @@ func (c *client) open(ctx context.Context, name string, offset, length int64) (i
 	body, o, xmlErr := c.get(ctx, r, nil, offset, length)
 	switch {
 	case xmlErr == nil && (mayBeCached(o.CacheControl) || mayBeMisread(o.Metadata)):
-		// Cache-Control may be a default, and the response may come from a cache.
+		// Fetch the current metadata, because Cache-Control may be a server default and the response may be stale.
 		now, err := c.stat(hostgate.Nested(ctx), name)
 		if err == nil && now.Generation == o.Generation {
 			return body, now, nil
 		}
-		_ = body.Close() // the response is of no use
+		_ = body.Close() // discard the response
 	case hasMalformedHeader(xmlErr):
 	case xmlErr == nil, errors.Is(xmlErr, storage.ErrUnavailable):
 		return body, o, xmlErr
@@ -97,11 +98,12 @@ func (c *client) open(ctx context.Context, name string, offset, length int64) (i
 	return body, o, err
 }
 
-// hasMalformedHeader reports whether net/http has refused a response for a line of its header. The XML API sends
-// custom metadata there, even if no header may have its name or value.
+// hasMalformedHeader reports whether net/http rejected a response because of a malformed header line. The XML API sends
+// custom metadata as headers even if the name or value is not valid in a header.
 func hasMalformedHeader(err error) bool { return errors.As(err, new(textproto.ProtocolError)) }
 
-// mayBeMisread reports whether metadata from headers may have had a colon in a name, which ends the name of a header.
+// mayBeMisread reports whether a metadata key may have contained a colon, in which case its header was split in the
+// wrong place.
 func mayBeMisread(metadata map[string]string) bool {
 	for _, value := range metadata {
 		if strings.Contains(value+" ", ": ") {
@@ -111,7 +113,8 @@ func mayBeMisread(metadata map[string]string) bool {
 	return false
 }
 
-// mayBeCached reports whether a Cache-Control lets Google serve an object after it was replaced or removed.
+// mayBeCached reports whether cacheControl allows Google to serve a cached copy of an object after it is replaced or
+// removed.
 func mayBeCached(cacheControl string) bool {
 	for directive := range strings.SplitSeq(cacheControl, ",") {
 		switch strings.TrimSpace(directive) {
@@ -146,9 +149,10 @@ func (c *client) openJSON(ctx context.Context, name string, offset, length int64
 	return body, o, err
 }
 
-// get sends a request for content. The object is the known one, or else the one that the response describes.
+// get requests a byte range. It returns the body along with known or, if known is nil, the object described by the
+// response headers.
 func (c *client) get(ctx context.Context, r *request, known *object, offset, length int64) (_ io.ReadCloser, o *object, err error) {
-	// Without this header the server decompresses, and neither sizes nor ranges nor checksums apply.
+	// Without this header the server decompresses the object, which invalidates sizes, ranges and checksums.
 	r.header = http.Header{"Accept-Encoding": {"gzip"}}
 	if length > 0 {
 		r.header.Set("Range", fmt.Sprintf("bytes=%d-%d", offset, offset+length-1))
@@ -185,7 +189,7 @@ func (c *client) get(ctx context.Context, r *request, known *object, offset, len
 		_, err = stream.Position(backend.Info{Size: o.Size}, header.Get("Content-Range"), offset, length, nil)
 	}
 	if err != nil {
-		_ = stream.Close() // the response is of no use
+		_ = stream.Close() // discard the response
 		return nil, nil, err
 	}
 	return stream, o, nil
@@ -201,7 +205,7 @@ func (b *Backend) Describe(ctx context.Context, at backend.Location) (content.Ob
 	if err != nil {
 		return content.Object{}, backend.ReadError(err)
 	}
-	key, _, _ := strings.Cut(o.KMSKeyName, "/cryptoKeyVersions/") // a write names no version of the key
+	key, _, _ := strings.Cut(o.KMSKeyName, "/cryptoKeyVersions/") // writes take the key name without a version
 	return content.Object{
 		ETag:       o.Generation,
 		Metadata:   objstore.WithStoredNames(o.info().Metadata, o.Metadata, tokenKey),

@@ -22,11 +22,11 @@ import (
 	"godwit/storage/backend/account"
 )
 
-// loginFile is where "gcloud auth application-default login" stores its result, in the folder of gcloud.
+// loginFile is the file in gcloud's config folder that "gcloud auth application-default login" writes.
 const loginFile = "application_default_credentials.json"
 
-// signWith returns tokens that a service account signs itself (AIP-4111). That needs no request, so no URL in
-// the key is ever used. The scope is the one with which Google's C++ client signs its tokens for this service.
+// signWith returns a source of self-signed service account tokens (AIP-4111). Signing is local, so URLs in the key are
+// never contacted. The scope matches the one that Google's C++ client uses for this service.
 func signWith(key string) (*account.Tokens, error) {
 	sign := func(context.Context) (account.Token, error) {
 		source, err := google.JWTAccessTokenSourceWithScope([]byte(key), scope)
@@ -46,8 +46,8 @@ func signWith(key string) (*account.Tokens, error) {
 	return tokens, nil
 }
 
-// findToken uses the Application Default Credentials. The library's own search ignores CLOUDSDK_CONFIG, and decides
-// once for the whole process whether the machine has a token service, which in a new pod may still be starting.
+// findToken gets a token from the Application Default Credentials. It does not use the library's lookup, which ignores
+// CLOUDSDK_CONFIG and checks only once per process for a metadata server, which may still be starting in a new pod.
 func findToken(ctx context.Context) (account.Token, error) {
 	credentials, err := readCredentials()
 	switch {
@@ -78,7 +78,7 @@ func readCredentials() ([]byte, error) {
 	if home == "" {
 		return nil, nil
 	}
-	data, _ := os.ReadFile(filepath.Join(home, ".config", "gcloud", loginFile)) // a service may be denied its home folder
+	data, _ := os.ReadFile(filepath.Join(home, ".config", "gcloud", loginFile)) // a service may not be able to read its home folder
 	return data, nil
 }
 
@@ -92,7 +92,7 @@ func homeFolder() string {
 	return ""
 }
 
-// exchangeCredentials gets a token for the content of a credential file.
+// exchangeCredentials exchanges the contents of a credential file for an access token.
 func exchangeCredentials(ctx context.Context, credentials []byte) (account.Token, error) {
 	var file credentialFile
 	if json.Unmarshal(credentials, &file) == nil && file.Type == "" {
@@ -115,10 +115,10 @@ func exchangeCredentials(ctx context.Context, credentials []byte) (account.Token
 	return account.Token{Value: t.AccessToken, Expires: t.Expiry, QuotaProject: cmp.Or(file.QuotaProject, found.ProjectID)}, nil
 }
 
-// grantAdvice returns the remedy for credentials that the token service has refused, or "".
+// grantAdvice returns a hint for fixing credentials that the token service rejected, or "".
 func grantAdvice(err error, kind google.CredentialsType) string {
 	switch {
-	case !strings.Contains(err.Error(), "invalid_grant"): // the library parses the code only for some kinds
+	case !strings.Contains(err.Error(), "invalid_grant"): // the library parses the error code only for some credential types
 	case kind == google.ServiceAccount:
 		return "; check the system clock, and that the service account and its key still exist"
 	case kind == google.AuthorizedUser:
@@ -127,7 +127,8 @@ func grantAdvice(err error, kind google.CredentialsType) string {
 	return ""
 }
 
-// tokenServer is a transport that tells an outage from a refusal, which the errors of the library do not.
+// tokenServer is a transport that records whether the token service was unreachable or busy. The library's errors do
+// not distinguish that from rejected credentials.
 type tokenServer struct{ unreachable, busy bool }
 
 func (s *tokenServer) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -155,7 +156,7 @@ func machineToken(ctx context.Context, server *metadata.Client) (account.Token, 
 		return account.Token{}, noCredentials("metadata server response has no token")
 	}
 	expires := time.Now().Add(time.Duration(t.ExpiresIn) * time.Second)
-	project, _ := server.GetWithContext(ctx, "project/project-id") // few requests need a project
+	project, _ := server.GetWithContext(ctx, "project/project-id") // optional: few requests need a project
 	return account.Token{Value: t.AccessToken, Expires: expires, QuotaProject: strings.TrimSpace(project)}, nil
 }
 

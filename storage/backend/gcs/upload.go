@@ -17,15 +17,15 @@ import (
 	"godwit/storage/backend/web/httpupload"
 )
 
-// An upload is a resumable session. Only Complete tells the server the size, so that no part publishes the object.
-// The server ignores bytes that it already has, and each response tells how many it has. The ETag of a part is
-// its CRC-32C, from which Complete computes that of the object.
+// An upload is a resumable session. Only Complete sends the total size, so uploading a part never publishes the object.
+// The server ignores bytes that it already has, and each response reports how many it has stored. A part's ETag is its
+// CRC-32C, and Complete combines these into the object's checksum.
 
-// chunkUnit divides the size of every request of an upload but the last.
+// chunkUnit is the upload alignment: every chunk except the last must be a multiple of this size.
 const chunkUnit = 256 << 10
 
-// modeOf returns the beginning of the id of an upload, which the query of its session follows. It names the
-// condition, because the server fixes that when the session begins.
+// modeOf returns the prefix of an upload ID; the rest of the ID is the session's query string. The prefix encodes the
+// write precondition, which cannot be changed once the session starts.
 func modeOf(opts backend.CompleteOptions) string {
 	if opts.Replace {
 		return "replace" + opts.ReplaceETag + "?"
@@ -33,20 +33,22 @@ func modeOf(opts backend.CompleteOptions) string {
 	return "create?"
 }
 
-// sessionRequest returns a request for an upload. It goes to the endpoint, whichever host the server has named.
+// sessionRequest returns a request for an upload session. It always targets the configured endpoint, regardless of the
+// host in the session URL.
 func sessionRequest(op, method string, up backend.Upload) *request {
 	_, session, _ := strings.Cut(up.ID, "?")
-	query, _ := url.ParseQuery(session) // the server refuses a damaged id
+	query, _ := url.ParseQuery(session) // the server rejects a malformed ID
 	return &request{op: op, name: up.Name, method: method, path: uploadPath(up.Name), query: query, header: http.Header{}}
 }
 
-// isGone reports whether the server has refused a request because its upload has ended or expired.
+// isGone reports whether the server rejected a request because the upload session was closed or expired.
 func isGone(err error) bool {
 	status := statusOf(err)
 	return errors.Is(err, storage.ErrNotFound) || status == http.StatusGone || status == statusCanceled
 }
 
-// Begin implements [backend.PartWriter]. The session of an earlier call cannot be found; it is empty, and expires.
+// Begin implements [backend.PartWriter]. It always starts a new session, because sessions from earlier calls cannot be
+// looked up. Those are empty and eventually expire.
 func (b *Backend) Begin(ctx context.Context, at backend.Location, opts backend.BeginOptions) (_ backend.Upload, err error) {
 	defer backend.Convert(&err)
 	ctx, c, err := b.permit(ctx, backend.Change, at.URL())
@@ -96,8 +98,8 @@ func (b *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, o
 	return objstore.NewSink(ctx, b.pool, up.Name, backend.Part{Number: number, Offset: offset, Size: size}, store)
 }
 
-// appendAt sends the bytes of data, which begins at offset, that follow the stored bytes. It returns how many bytes the
-// server has then.
+// appendAt uploads data, which starts at offset, skipping chunks that the server already stored. It returns the
+// server's new byte count.
 func (c *client) appendAt(ctx context.Context, up backend.Upload, stored, offset int64, data []byte) (int64, error) {
 	r := sessionRequest("put part", http.MethodPut, up)
 	end := offset + int64(len(data))
@@ -107,7 +109,7 @@ func (c *client) appendAt(ctx context.Context, up backend.Upload, stored, offset
 		resp, err := c.sendChunk(ctx, r, data[from-offset:], nil)
 		switch statusOf(err) {
 		case http.StatusBadRequest, http.StatusForbidden, http.StatusPreconditionFailed:
-			// A session that has failed repeats its error. A new one shows whether the cause remains.
+			// A failed session keeps returning the same error. Start a new one to find out whether the cause persists.
 			return 0, withKind(err, backend.ErrNoUpload)
 		}
 		if err != nil {
@@ -115,7 +117,7 @@ func (c *client) appendAt(ctx context.Context, up backend.Upload, stored, offset
 		}
 		has, _ := httpupload.Received(resp.Header)
 		switch {
-		case resp.StatusCode != http.StatusPermanentRedirect: // an earlier owner has published; Complete checks what
+		case resp.StatusCode != http.StatusPermanentRedirect: // a previous owner finished the upload; Complete verifies it
 			return end, nil
 		case has < offset:
 			return 0, r.fail(backend.ErrNoUpload, errBytesLost)
@@ -129,7 +131,7 @@ func (c *client) appendAt(ctx context.Context, up backend.Upload, stored, offset
 
 var errBytesLost = errors.New("server lost data that it had acknowledged")
 
-// sendChunk sends a request of an upload, with retries.
+// sendChunk sends one chunk of an upload, with retries.
 func (c *client) sendChunk(ctx context.Context, r *request, data []byte, out result) (resp *http.Response, err error) {
 	err = retry(ctx, func() error {
 		ctx, payload, end := objstore.NewUpload(ctx, data, nil)
@@ -145,7 +147,8 @@ func (c *client) sendChunk(ctx context.Context, r *request, data []byte, out res
 	return resp, err
 }
 
-// Complete implements [backend.PartWriter]. It returns ErrPartLost if another process has committed the last part.
+// Complete implements [backend.PartWriter]. It returns ErrPartLost if another process committed the last part, because
+// the unsent tail of that part is kept only in memory.
 func (b *Backend) Complete(ctx context.Context, up backend.Upload, parts []backend.Part, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	defer backend.Convert(&err)
 	ctx, c, err := b.permit(ctx, backend.Change, urlPrefix+up.Name)
@@ -157,7 +160,7 @@ func (b *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	}
 	var crc uint32
 	for _, p := range parts {
-		sum, _ := strconv.ParseUint(p.ETag, 16, 32) // the server refuses a wrong checksum
+		sum, _ := strconv.ParseUint(p.ETag, 16, 32) // the server rejects a wrong checksum
 		crc = backend.CombineCRC32C(crc, uint32(sum), p.Size)
 	}
 	w := write{name: up.Name, opts: opts, crc: encodeCRC(crc)}
@@ -217,30 +220,30 @@ func (b *Backend) Abort(ctx context.Context, up backend.Upload) (err error) {
 	_, err = c.call(ctx, sessionRequest("abort", http.MethodDelete, up), requestTimeout, nil)
 	kind := storage.KindOf(err)
 	if isGone(err) || (kind != storage.ErrUnavailable && kind != storage.ErrUnknown) {
-		return nil // a session that has failed repeats its error, and every session expires
+		return nil // a failed session keeps returning its error, and will expire anyway
 	}
 	return err
 }
 
-// Sync implements [backend.PartWriter]: the server confirms only bytes that are durable.
+// Sync implements [backend.PartWriter]. It does nothing, because the server acknowledges only durable bytes.
 func (*Backend) Sync(context.Context, backend.Upload) error { return nil }
 
-// ListParts implements [backend.PartWriter]: the server knows no parts.
+// ListParts implements [backend.PartWriter]. It is unsupported, because the server does not track parts.
 func (b *Backend) ListParts(ctx context.Context, up backend.Upload) ([]backend.Part, error) {
 	return nil, b.unsupported(ctx, backend.Read, "list parts", up)
 }
 
-// ContinuePart implements [backend.PartWriter]: parts are stored whole.
+// ContinuePart implements [backend.PartWriter]. It is unsupported, because parts are stored whole.
 func (b *Backend) ContinuePart(ctx context.Context, up backend.Upload, _ backend.Part, _ int64) (backend.PartSink, error) {
 	return nil, b.unsupported(ctx, backend.Stage, "continue part", up)
 }
 
-// ReadBack implements [backend.PartWriter]: an upload cannot be read.
+// ReadBack implements [backend.PartWriter]. It is unsupported, because an unfinished upload cannot be read.
 func (b *Backend) ReadBack(ctx context.Context, up backend.Upload, _ int64) (io.ReadCloser, error) {
 	return nil, b.unsupported(ctx, backend.Read, "read back", up)
 }
 
-// unsupported returns the refusal of the guard, or else ErrUnsupported.
+// unsupported returns the guard's error if access is denied, and ErrUnsupported otherwise.
 func (b *Backend) unsupported(ctx context.Context, use backend.Access, op string, up backend.Upload) error {
 	if _, _, err := b.permit(ctx, use, urlPrefix+up.Name); err != nil {
 		return err

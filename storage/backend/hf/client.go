@@ -24,7 +24,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Client is the backend of one hub. It is safe for concurrent use.
+// Client is the backend for a single hub. It is safe for concurrent use.
 type Client struct {
 	guard  backend.Guard
 	web    *web.Client
@@ -37,7 +37,7 @@ var (
 	_ backend.Pinner = (*Client)(nil)
 )
 
-// New returns a Client that reaches the hub by these routes.
+// New returns a Client that connects to the hub using the given routes.
 func New(routes *network.Routes, config Config) *Client {
 	return &Client{web: web.New(routes), config: config}
 }
@@ -50,7 +50,7 @@ func (c *Client) statFile(ctx context.Context, at backend.Location) (backend.Inf
 	return backend.StatByHead(ctx, c.openFile, at)
 }
 
-// openFile is [Client.Open] without the guard. Every response has the checksum of the whole file.
+// openFile is [Client.Open] without the guard. Every response includes the whole file's checksum.
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	file, e := place.ParseRepoPath(req.URL, "url")
 	if e != nil {
@@ -62,20 +62,20 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	pinned := file
 	pinned.Revision = cmp.Or(req.Validator.Revision, file.Revision)
 	for _, h := range req.Headers {
-		if h.Name == place.CommitHeader && req.Home == req.URL { // a mirror has other commits
+		if h.Name == place.CommitHeader && req.Home == req.URL { // commit IDs differ on mirrors
 			file.Revision = h.Value
 			pinned = file
 		}
 	}
 	r, e := c.open(ctx, req, pinned)
 	if e != nil && e.Code == errcode.HubNotFound && pinned != file {
-		r, e = c.open(ctx, req, file) // the history was rewritten, and the file may be the same
+		r, e = c.open(ctx, req, file) // history was rewritten, but the file may be unchanged
 	}
 	if e != nil {
 		return nil, e
 	}
 	if want := req.Validator.ETag; (want != "" && want != r.Validator.ETag) || (req.Size >= 0 && req.Size != r.Size) {
-		_ = r.Body.Close() // the content is not wanted
+		_ = r.Body.Close() // discard the content
 		return nil, backend.Changed("hash on the hub differs")
 	}
 	return r, nil
@@ -97,7 +97,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 	get.Whole = req.Whole
 	get.Unprotected = req.Unprotected
 	describes := req.DescribesOnly()
-	if describes { // a CDN may refuse HEAD
+	if describes { // CDNs may reject HEAD
 		get.Offset = 0
 		get.Length = 1
 		get.Whole = false
@@ -116,7 +116,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 		return nil, e
 	}
 	if e = c.identify(ctx, at, file, r, header); e != nil || describes {
-		_ = r.Body.Close() // the content is not wanted
+		_ = r.Body.Close() // discard the content
 		r.Body = http.NoBody
 		r.Length = 0
 	}
@@ -126,7 +126,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file place.RepoP
 	return r, nil
 }
 
-// identify replaces the CDN's description of a file with the hub's description.
+// identify replaces the CDN's file metadata in r with the hub's.
 func (c *Client) identify(ctx context.Context, at backend.Location, file place.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
 	commit := header.Get(place.CommitHeader)
 	if !place.IsCommit(commit) {
@@ -175,8 +175,8 @@ func revisionOf(p place.RepoPath) string {
 
 func escape(path string) string { return place.BelowURL("", path) }
 
-// request returns a request for a path on the hub. The location's own login takes precedence over
-// the configured token. Package web does not send either credential to a different origin.
+// request returns a request for a path on the hub. The location's own credentials take precedence over the configured
+// token. Package web does not send either to a different origin.
 func (c *Client) request(at backend.Location, path string) (backend.Request, *errcode.Error) {
 	endpoint, e := c.config.endpoint()
 	if e != nil {
@@ -197,9 +197,9 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 	return at.Request(), nil
 }
 
-// send makes a request about a repository. It also returns the headers of the hub's own responses;
-// later responses take precedence. A mirror may redirect to a hub, and a hub to a CDN. The hub is the
-// server that names the commit, or else the last one.
+// send sends a request for a repository. It also returns the merged headers of the hub's own responses, with later
+// responses taking precedence. A mirror may redirect to a hub, and a hub to a CDN. The hub is taken to be the server
+// that returns the commit ID or, if none does, the last server.
 func (c *Client) send(ctx context.Context, req backend.Request, about place.RepoPath) (*backend.Response, http.Header, *errcode.Error) {
 	all := http.Header{}
 	lastStatus := 0
@@ -212,14 +212,14 @@ func (c *Client) send(ctx context.Context, req backend.Request, about place.Repo
 			hub = from
 		}
 	})
-	if err == nil && first.RawQuery != "" && hub.RawQuery == "" { // a listing would silently lack its subfolders
+	if err == nil && first.RawQuery != "" && hub.RawQuery == "" { // the listing would silently omit subfolders
 		_ = r.Body.Close()
 		return nil, nil, c.notHub("API redirect dropped the query string")
 	} else if err == nil {
 		return r, all, nil
 	}
 	e := c.suspectPortal(backend.AsError(err))
-	if e.Status == 0 || e.Status != lastStatus { // the error is that of a CDN
+	if e.Status == 0 || e.Status != lastStatus { // the error came from a CDN
 		return nil, nil, e
 	}
 	hasToken := network.SameOrigin(first, hub) && slices.ContainsFunc(req.Headers, place.Header.IsAuthorization)
@@ -227,8 +227,8 @@ func (c *Client) send(ctx context.Context, req backend.Request, about place.Repo
 	case e.Status != http.StatusUnauthorized:
 	case !network.SameOrigin(first, hub):
 		e.Message += "; the mirror redirects to " + place.OriginOf(hub.String()) + ", which receives the token only if set as HF_ENDPOINT"
-	case c.config.SavedIn == "" || c.config.Token == "": // a token that the user has given is never dropped
-	case slices.Contains(req.Headers, c.config.login()): // a saved login expires, and a public repository needs none
+	case c.config.SavedIn == "" || c.config.Token == "": // never drop an explicitly provided token
+	case slices.Contains(req.Headers, c.config.login()): // a saved token may have expired; public repositories don't need one
 		req.Headers = slices.DeleteFunc(slices.Clone(req.Headers), place.Header.IsAuthorization)
 		return c.send(ctx, req, about)
 	case !hasToken:

@@ -13,18 +13,17 @@ import (
 
 const defaultEndpoint = "https://huggingface.co"
 
-// maxTokenFile is the size in bytes above which a file is no saved token.
+// maxTokenFile is the maximum size in bytes of a saved token file. Larger files are ignored.
 const maxTokenFile = 64 << 10
 
-// Config specifies the hub that a Client reads and the credentials that it uses. With the zero
-// value all requests fail temporarily, so that a transfer waits for the command that has its
-// settings.
+// Config specifies a Client's hub and credentials. With the zero value, all requests fail with a temporary error, so
+// that a transfer waits until the command that holds its settings runs again.
 type Config struct {
 	// Endpoint is the URL of the hub. Token is secret, and may be empty.
 	Endpoint, Token string
-	// SavedIn is the file from which Token was read, or "" if the user has given the token.
+	// SavedIn is the file that Token was read from, or "" if the user provided the token explicitly.
 	SavedIn string
-	// Shared means that the token does not belong to the user who makes the request.
+	// Shared is true if the token does not belong to the user making the request.
 	Shared bool
 }
 
@@ -36,8 +35,8 @@ func FromEnvironment() Config {
 	}
 }
 
-// ForUser is like [FromEnvironment], but without HF_TOKEN it uses the token that "hf auth login" has
-// saved. That token is the user's own, so a service must not use it for its callers.
+// ForUser is like [FromEnvironment], but if HF_TOKEN is not set, it uses the token saved by "hf auth login". That token
+// is personal, so a service must not use it for its clients.
 func ForUser() Config {
 	c := FromEnvironment()
 	disabled := strings.ToUpper(os.Getenv("HF_HUB_DISABLE_IMPLICIT_TOKEN"))
@@ -47,7 +46,8 @@ func ForUser() Config {
 	cache := cmp.Or(os.Getenv("XDG_CACHE_HOME"), "~/.cache")
 	folder := cmp.Or(os.Getenv("HF_HOME"), cache+"/huggingface")
 	path := ExpandPath(cmp.Or(os.Getenv("HF_TOKEN_PATH"), folder+"/token"))
-	// Every command gets here, so a pipe must not block it. Without a token, the hub's refusal names the way out.
+	// Every command runs this code, so read only regular files: a pipe could block. Errors are ignored, because without
+	// a token the hub's error tells the user what to do.
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() <= maxTokenFile {
 		saved, _ := os.ReadFile(path)
 		c.Token = strings.TrimSpace(string(saved))
@@ -56,7 +56,7 @@ func ForUser() Config {
 	return c
 }
 
-// ExpandPath replaces ~/, $NAME and ${NAME} as the hub's client does. A variable that is not set stays.
+// ExpandPath expands ~/, $NAME and ${NAME} as the official hub client does. Unset variables are not expanded.
 func ExpandPath(path string) string {
 	if rest, inHome := strings.CutPrefix(path, "~/"); inHome {
 		path = "$HOME/" + rest
@@ -69,12 +69,12 @@ func ExpandPath(path string) string {
 	})
 }
 
-// login returns the header with the token.
+// login returns the Authorization header for the token.
 func (c Config) login() place.Header {
 	return place.Header{Name: "Authorization", Value: "Bearer " + c.Token}
 }
 
-// endpoint checks the settings, and returns the URL of the hub without a final slash.
+// endpoint validates the settings and returns the hub's URL without a trailing slash.
 func (c Config) endpoint() (string, *errcode.Error) {
 	if c.Endpoint == "" {
 		return "", errcode.Errorf(errcode.StoreUnavailable, "transfer settings are not available from any running command; run the original command again")

@@ -9,9 +9,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// explain returns the error for a request that the hub refused. Only a missing entry is
-// source.not_found, because a repository that has become invisible must not be mistaken for deleted
-// files. The hub's own message is not shown, because a server could repeat the token in it.
+// explain returns the error for a request that the hub rejected. Only a missing entry maps to source.not_found, so that
+// an inaccessible repository is not mistaken for deleted files. The hub's own message is not shown, because a server
+// could echo the token in it.
 func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasToken bool) *errcode.Error {
 	e := *refusal
 	set := func(code errcode.Code, format string, args ...any) {
@@ -49,14 +49,15 @@ func explain(refusal *errcode.Error, header http.Header, p place.RepoPath, hasTo
 	return &e
 }
 
-// notHub returns the error for a response that lacks something that a hub always sends.
+// notHub returns the error for a response that is missing something a real hub always sends.
 func (c *Client) notHub(what string) *errcode.Error {
 	e := errcode.Errorf(errcode.Status, "%s; check that HF_ENDPOINT points to a Hugging Face hub", what)
 	e.Status = http.StatusOK
 	return c.suspectPortal(e)
 }
 
-// suspectPortal marks an error that a portal may have caused. An hf:// URL does not show whether its hub has TLS.
+// suspectPortal marks e if a captive portal may have caused it. This is done here because an hf:// URL does not show
+// whether the hub uses TLS.
 func (c *Client) suspectPortal(e *errcode.Error) *errcode.Error {
 	if e.MayBePortal() && !place.SchemeOf(c.config.Endpoint).TLS {
 		e.Reason = errcode.Unproved

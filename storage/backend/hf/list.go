@@ -21,13 +21,13 @@ import (
 )
 
 const (
-	// maxPage bounds a response of the API, in bytes. A page of 1,000 entries has about 300 KB.
+	// maxPage is the maximum size of an API response in bytes. A page of 1,000 entries is about 300 KB.
 	maxPage = 32 << 20
 	// attempts is how many times a page is requested if the errors are transient.
 	attempts   = 3
 	retryDelay = 200 * time.Millisecond
-	// maxWait is the longest that a listing waits before a retry. It equals the window of the hub's
-	// rate limits, because a listing that gave up and started over would reach the limit again.
+	// maxWait is the maximum time a listing waits before a retry. It equals the hub's rate limit window, because a
+	// listing that gave up and started over would hit the limit again.
 	maxWait = 5 * time.Minute
 )
 
@@ -40,7 +40,7 @@ func (c *Client) pinRevision(ctx context.Context, at backend.Location) (string, 
 	return p.String(), nil
 }
 
-// pin returns the path of a location, with its revision replaced by the commit.
+// pin parses the repository path in at and resolves its revision to a commit.
 func (c *Client) pin(ctx context.Context, at backend.Location) (place.RepoPath, *errcode.Error) {
 	p, e := place.ParseRepoPath(at.URL(), "url")
 	if e != nil || place.IsCommit(p.Revision) {
@@ -59,8 +59,8 @@ func (c *Client) pin(ctx context.Context, at backend.Location) (place.RepoPath, 
 	return p, nil
 }
 
-// listFolder is [Client.List] without the guard. All pages are those of one commit. The hub lists folders before
-// files, so the whole listing is sorted before its first entry.
+// listFolder is [Client.List] without the guard. All pages come from the same commit. The hub lists folders before
+// files, so the whole listing is sorted before the first entry is yielded.
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	opts.SortFirst = true
 	return walk.Keys(func(ctx context.Context, _ string) iter.Seq2[backend.Info, error] {
@@ -76,13 +76,13 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	}).List(ctx, opts)
 }
 
-// The types of entries.
+// Values of treeEntry.Type.
 const (
 	typeFile   = "file"
 	typeFolder = "directory"
 )
 
-// treeEntry is an entry of a page of the tree.
+// treeEntry is an entry in a tree API response.
 type treeEntry struct {
 	Type string `json:"type"`
 	// Path is relative to the repository.
@@ -111,7 +111,7 @@ func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 	info := backend.Info{Path: name, Size: *t.Size}
 	hash := t.OID
 	if t.LFS != nil {
-		hash = t.LFS.OID // masked in a gated repository without access
+		hash = t.LFS.OID // masked in gated repositories without access
 	}
 	if sum := content.RepositoryChecksum(hash, info.Size); sum.Digits != "" {
 		info.ETag = `"` + sum.Digits + `"`
@@ -119,8 +119,7 @@ func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 	return info, nil
 }
 
-// readTree calls the function each for every entry of a folder, in the hub's order, until the
-// function returns false.
+// readTree calls each for every entry in a folder, in the hub's order, until each returns false.
 func (c *Client) readTree(ctx context.Context, at backend.Location, dir place.RepoPath, recursive bool, each func(backend.Info) bool) *errcode.Error {
 	route := "/tree/" + revisionOf(dir)
 	prefix := ""
@@ -170,14 +169,14 @@ func nextQuery(header http.Header) (string, *errcode.Error) {
 
 // isFolder reports whether a path that is not a file is a folder.
 func (c *Client) isFolder(ctx context.Context, at backend.Location, p place.RepoPath) (found bool) {
-	_ = c.readTree(ctx, at, p, false, func(backend.Info) bool { // after an error nothing is found
+	_ = c.readTree(ctx, at, p, false, func(backend.Info) bool { // an error leaves found false
 		found = true
 		return false
 	})
 	return found
 }
 
-// lookUp finds a file in the listing of its folder.
+// lookUp finds a file by listing its parent folder.
 func (c *Client) lookUp(ctx context.Context, at backend.Location, file place.RepoPath) (found backend.Info, e *errcode.Error) {
 	dir := file
 	name := ""
@@ -191,7 +190,7 @@ func (c *Client) lookUp(ctx context.Context, at backend.Location, file place.Rep
 	return found, e
 }
 
-// call decodes a response of the API of a repository, and repeats the request after transient errors.
+// call sends a repository API request and decodes the response into result. It retries transient errors.
 func (c *Client) call(ctx context.Context, at backend.Location, p place.RepoPath, route string, result any) (http.Header, *errcode.Error) {
 	req, e := c.request(at, "/api/"+p.Type+"/"+p.ID+route)
 	if e != nil {

@@ -15,7 +15,7 @@ import (
 const (
 	// copiedPart is the preferred size in bytes of the parts that the server copies for Duplicate.
 	copiedPart = 256 << 20
-	// MaxRelays is how many calls of Duplicate may hold a part in memory at a time.
+	// MaxRelays limits how many Duplicate calls may hold a part in memory at once.
 	MaxRelays = 4
 )
 
@@ -27,20 +27,20 @@ type Duplicator struct {
 	}
 	// MaxCopy is the size in bytes of the largest object that CopyFile accepts.
 	MaxCopy int64
-	// Relays has an element for each call that sends content. Its capacity is MaxRelays.
+	// Relays is a semaphore for the calls that download and re-upload content. Its capacity is MaxRelays.
 	Relays chan struct{}
-	// StorePart asks the guard, stores a part from memory that is not the pool's, and returns its ETag.
+	// StorePart checks the guard, uploads a part from a buffer that does not belong to the pool, and returns its ETag.
 	StorePart func(ctx context.Context, up backend.Upload, part backend.Part, data []byte) (string, error)
 }
 
-// Duplicate implements [backend.Copier]. It tries a copy with one request, then a copy in parts, and
-// then reads and sends the parts itself.
+// Duplicate implements [backend.Copier]. It tries a single-request copy, then a multipart copy, and finally falls back
+// to downloading and re-uploading the parts.
 func (d Duplicator) Duplicate(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) error {
 	original, err := d.openVersion(ctx, from, 0, 0)
 	if err != nil {
 		return err
 	}
-	_ = original.Body.Close() // it has no bytes
+	_ = original.Body.Close() // the body is empty
 	opts.Size = original.Size
 	opts.Metadata = opts.Metadata.Or(original.Metadata())
 	opts.NoCRC64 = true
@@ -80,7 +80,7 @@ func (d Duplicator) Duplicate(ctx context.Context, from backend.CopySource, to b
 			return part, err
 		}
 		_, err = io.ReadFull(resp.Body, data)
-		_ = resp.Body.Close() // it was only read
+		_ = resp.Body.Close()
 		if err != nil {
 			return part, err
 		}
@@ -95,7 +95,7 @@ func (d Duplicator) Duplicate(ctx context.Context, from backend.CopySource, to b
 	return err
 }
 
-// openVersion opens a range of the source of a copy.
+// openVersion opens a range of the copy's source, at the version given by its ETag.
 func (d Duplicator) openVersion(ctx context.Context, from backend.CopySource, offset, length int64) (*backend.Response, error) {
 	at := backend.At(from.URL)
 	req := at.Request()
@@ -107,7 +107,7 @@ func (d Duplicator) openVersion(ctx context.Context, from backend.CopySource, of
 	return d.Store.Open(ctx, req)
 }
 
-// refusesCopy reports whether an error may mean that the server does not copy in the requested way.
+// refusesCopy reports whether err may indicate that the server does not support the requested kind of copy.
 func refusesCopy(err error) bool {
 	invalid := errors.Is(err, storage.ErrInvalid) && !errors.Is(err, backend.ErrPathTaken)
 	return invalid || errors.Is(err, storage.ErrUnsupported) || errors.Is(err, backend.ErrNotPermitted)

@@ -16,11 +16,11 @@ func Invalid(op, name, why string) error {
 	return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: errors.New(why)}
 }
 
-// Unsent classifies the error of a request that was stopped before it reached its server. It returns the kind and the
-// cause for a [storage.Error], or "" and nil if the request may have arrived.
+// Unsent classifies the error from a request that never reached the server. It returns the kind and cause for a
+// [storage.Error], or "" and nil if the request may have arrived.
 //
-// A wrong certificate is not ErrInvalid or ErrDenied. Callers take those for the server's response, and would conclude
-// behind a portal that the server lacks a feature.
+// A certificate error is not classified as ErrInvalid or ErrDenied. Callers treat those as responses from the server,
+// so behind a captive portal they would wrongly conclude that the server lacks a feature.
 func Unsent(err error) (storage.Kind, error) {
 	if withheld, ok := errors.AsType[*WithheldError](err); ok {
 		return storage.ErrUnavailable, withheld
@@ -34,7 +34,7 @@ func Unsent(err error) (storage.Kind, error) {
 	return "", nil
 }
 
-// Printable shortens a text from a server and removes control characters, for logs.
+// Printable sanitizes text from a server for logging. It keeps only printable ASCII and truncates the result.
 func Printable(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {
@@ -45,7 +45,8 @@ func Printable(s string) string {
 	return s[:min(len(s), 80)]
 }
 
-// IfForeign wraps a cause in a [backend.ForeignError] if portals respond with the status, and stores do not.
+// IfForeign wraps cause in a [backend.ForeignError] if status is typical of a captive portal rather than an object
+// store.
 func IfForeign(cause error, status int) error {
 	if status < http.StatusBadRequest || status == http.StatusNetworkAuthenticationRequired {
 		return &backend.ForeignError{Status: status, Err: cause}
@@ -53,7 +54,7 @@ func IfForeign(cause error, status int) error {
 	return cause
 }
 
-// WithPause adds to a cause the pause that the response has asked for, if any.
+// WithPause wraps cause in a [backend.PauseError] if the response asks the client to wait before retrying.
 func WithPause(cause error, status int, header http.Header) error {
 	if status != http.StatusTooManyRequests && status != http.StatusServiceUnavailable {
 		return cause

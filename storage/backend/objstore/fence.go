@@ -6,12 +6,12 @@ import (
 	"godwit/storage"
 )
 
-// Two things keep a node that has lost its lease from replacing a newer object. The precondition of
-// the context is checked before each request that changes something. A request that is delayed after
-// that check is refused by the server, because it names the version that it replaces.
+// Two fencing mechanisms prevent a node that lost its lease from overwriting a newer object. First, the context's
+// precondition is checked before each mutating request. Second, if a request is delayed after that check, the server
+// rejects it, because the request is conditional on the version it replaces.
 
-// Fenced is a transport that sends a request that changes something only if the precondition of its
-// context holds. It lies below all retries.
+// Fenced is a transport that sends a mutating request only if its context's precondition holds. It sits below all retry
+// layers.
 type Fenced struct{ Next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -21,14 +21,14 @@ func (t Fenced) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	if err := storage.CheckPrecondition(r.Context()); err != nil {
 		if r.Body != nil {
-			_ = r.Body.Close() // it was not read
+			_ = r.Body.Close() // RoundTrip must close the body
 		}
 		return nil, &WithheldError{err}
 	}
 	return t.Next.RoundTrip(r)
 }
 
-// WithheldError is the cause for a request that was not sent, or not to its end, because of its precondition.
+// WithheldError indicates that a request was not sent, or was cut short, because its precondition failed.
 type WithheldError struct{ error }
 
 func (e *WithheldError) Unwrap() error { return e.error }

@@ -8,31 +8,32 @@ import (
 )
 
 const (
-	// rangeMemory is how many bytes of keys a range reads ahead. keyOverhead is the memory of a key without its strings.
+	// rangeMemory limits how many bytes of keys a range prefetches. keyOverhead is a key's size in memory, excluding
+	// its strings.
 	rangeMemory = 3 << 20
 	keyOverhead = 100
-	// overlapKeys is how many keys a range reads beyond its end. The next range may lack the first of them.
+	// overlapKeys is how many keys a range reads past its end. The next range may omit the first one.
 	overlapKeys = 2
 )
 
 var errOutOfOrder = errcode.Errorf(errcode.ListUnsorted, "server ignored the range start or returned unsorted keys")
 
-// keyRange is a chain of pages that begins after a key, and can be followed to the end of the listing.
+// keyRange is a paginated listing that starts after a given key and can continue to the end of the whole listing.
 type keyRange struct {
 	after string
 	pull  func() (Key, error, bool)
 	stop  func()
-	// early is set until the listing continues with the range. Meanwhile a failed page is not waited for.
+	// early is set until the listing switches to this range. While it is set, failed pages are not retried.
 	early bool
-	// buffer has the keys that were read ahead.
+	// buffer holds the prefetched keys.
 	buffer []Key
-	// filled, if not nil, receives the result of fill. Until then the range belongs to that call.
+	// filled, if not nil, receives the result of fill. Until then, the fill call owns the range.
 	filled <-chan error
-	// failure is that result.
+	// failure is the error returned by fill.
 	failure error
 }
 
-// openRange returns the range of a query, without a request.
+// openRange returns the range for q. It does not send a request yet.
 func (keys Keys) openRange(ctx context.Context, q KeyQuery) *keyRange {
 	r := &keyRange{after: q.After, early: q.Ahead}
 	retryable := q.Retry.Retryable
@@ -41,7 +42,8 @@ func (keys Keys) openRange(ctx context.Context, q KeyQuery) *keyRange {
 	return r
 }
 
-// fill reads ahead until the range has passed a key, or its memory is used up. If until is "", the range has no end.
+// fill prefetches keys until it has passed until or reached the memory limit. If until is "", the range has no upper
+// bound.
 func (r *keyRange) fill(until string) error {
 	last := r.after
 	var memory, beyond int
@@ -63,7 +65,8 @@ func (r *keyRange) fill(until string) error {
 	return nil
 }
 
-// await waits for fill. A range that has failed keeps no keys, so the listing never continues with it.
+// await waits for fill to finish. If it failed, the buffered keys are dropped so that the listing never switches to
+// this range.
 func (r *keyRange) await() {
 	if r.filled == nil {
 		return
@@ -75,7 +78,7 @@ func (r *keyRange) await() {
 	r.filled = nil
 }
 
-// skipThrough drops the buffered keys up to and including a name, and reports whether the name was among them.
+// skipThrough drops the buffered keys up to and including name, and reports whether name was among them.
 func (r *keyRange) skipThrough(name string) (found bool) {
 	r.await()
 	for len(r.buffer) > 0 && r.buffer[0].Name <= name {
@@ -85,7 +88,7 @@ func (r *keyRange) skipThrough(name string) (found bool) {
 	return found
 }
 
-// next returns the next key, from the buffer or else from the server.
+// next returns the next key from the buffer or, if that is empty, from the server.
 func (r *keyRange) next() (key Key, more bool, err error) {
 	if len(r.buffer) == 0 {
 		key, err, more = r.pull()

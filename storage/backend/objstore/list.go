@@ -28,22 +28,22 @@ type Key struct {
 // KeyQuery selects the keys of a listing, as the parameters of ListObjectsV2 do.
 type KeyQuery struct {
 	Bucket, Prefix, Delimiter, After string
-	// Timeout is how long a page may take; 0 means the default of the store.
+	// Timeout is the timeout for each page. Zero means the store's default.
 	Timeout time.Duration
-	// Ahead marks a range that is read ahead. It may omit its first keys, but from then on must have every key that a
-	// listing without After has there, even one that is out of order.
+	// Ahead marks a prefetched range. Such a range may omit its first keys, but must then contain every key that a
+	// listing without After would, even keys that are out of order.
 	Ahead bool
-	// Retry is the policy of [KeyQuery.RequestPage].
+	// Retry is the retry policy for [KeyQuery.RequestPage].
 	Retry retry.Policy
 }
 
-// RequestPage makes the request for a page, and returns its last error. It repeats the request only if the listing
-// has begun; until then the caller loses nothing by starting again.
+// RequestPage requests a page and returns the last error. It retries only if the listing has begun, because before that
+// the caller can start over at no cost.
 func (q KeyQuery) RequestPage(ctx context.Context, begun bool, request func() error) (err error) {
 	if !begun {
 		return request()
 	}
-	_ = retry.Do(ctx, q.Retry, func() error { // err keeps the backend's own form of the result
+	_ = retry.Do(ctx, q.Retry, func() error { // return the backend's unconverted error via err
 		err = request()
 		converted := err
 		backend.Convert(&converted)
@@ -52,13 +52,13 @@ func (q KeyQuery) RequestPage(ctx context.Context, begun bool, request func() er
 	return err
 }
 
-// keyAt returns a value for After that does not sort after the key of a path.
+// keyAt returns a value for After that sorts no later than the key for path.
 func (q KeyQuery) keyAt(path string) string {
-	return strings.ToValidUTF8(q.Prefix+path, "\x01") // which sorts before the bytes that it replaces
+	return strings.ToValidUTF8(q.Prefix+path, "\x01") // "\x01" sorts before the bytes it replaces
 }
 
-// Keys yields the keys of a bucket in the order of the server, perhaps also some before q.After. An error, which
-// is an *errcode.Error, ends the sequence.
+// Keys yields a bucket's keys in the server's order, possibly including some before q.After. The sequence ends at the
+// first error, which is an *errcode.Error.
 type Keys func(ctx context.Context, q KeyQuery) iter.Seq2[Key, error]
 
 // List implements [backend.Lister]. A folder is a prefix that ends in a slash. It exists if it is a
@@ -67,7 +67,7 @@ func (keys Keys) List(ctx context.Context, at backend.Location, opts backend.Lis
 	return keys.Below(at, opts).List(ctx, opts)
 }
 
-// Below returns the entries of a folder in the order of the server.
+// Below returns a folder's entries in the server's order.
 func (keys Keys) Below(at backend.Location, opts backend.ListOptions) walk.Keys {
 	q := KeyQuery{Timeout: at.Network.FirstByteTimeout, Retry: opts.Retry}
 	if q.Bucket, q.Prefix, _ = strings.Cut(at.Name(), "/"); q.Prefix != "" && !strings.HasSuffix(q.Prefix, "/") {

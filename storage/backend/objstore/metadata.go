@@ -8,10 +8,10 @@ import (
 	"godwit/transfer/content"
 )
 
-// ModTimeKey is the name of the user metadata that holds the modification time, as in rclone.
+// ModTimeKey is the user metadata key for the modification time. rclone uses the same key.
 const ModTimeKey = "mtime"
 
-// StandardHeaders returns the fields of m by the names of their headers.
+// StandardHeaders returns pointers to m's fields, keyed by HTTP header name.
 func StandardHeaders(m *content.Metadata) map[string]*string {
 	return map[string]*string{
 		"Content-Type":        &m.ContentType,
@@ -23,8 +23,8 @@ func StandardHeaders(m *content.Metadata) map[string]*string {
 	}
 }
 
-// WithStoredNames returns m with user metadata exactly as it is stored, but without the token. A stored
-// modification time is then written back as it is.
+// WithStoredNames returns m with its user metadata replaced by stored, except for the token. A modification time in
+// stored is written back verbatim.
 func WithStoredNames(m content.Metadata, stored map[string]string, tokenKey string) content.Metadata {
 	m.User = map[string]string{}
 	for name, value := range stored {
@@ -38,7 +38,7 @@ func WithStoredNames(m content.Metadata, stored map[string]string, tokenKey stri
 	return m
 }
 
-// ContentTypeFor returns the type that the source has reported, or else the type of the name's extension.
+// ContentTypeFor returns the content type reported by the source, falling back to the type for name's extension.
 func ContentTypeFor(name, reported string) string {
 	if reported != "" && isContentType(reported) {
 		return reported

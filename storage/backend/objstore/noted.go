@@ -10,10 +10,9 @@ import (
 	"godwit/transfer/content"
 )
 
-// NotedModTime returns the modification time that godwit or another tool has put into user metadata, or
-// the zero time.
+// NotedModTime returns the modification time that godwit or another tool stored in the user metadata, or the zero time.
 func NotedModTime(user map[string]string) time.Time {
-	stamp, _ := time.Parse(time.RFC3339Nano, user[ModTimeKey]) // rclone's form for Google Cloud Storage
+	stamp, _ := time.Parse(time.RFC3339Nano, user[ModTimeKey]) // rclone's format for Google Cloud Storage
 	seconds, nanoseconds, _ := strings.Cut(attribute(user["mc-attrs"], "mtime"), "#")
 	fraction, _ := strconv.ParseUint(nanoseconds, 10, 30) // 0 if there is none
 	minio := parseModTime(seconds)
@@ -31,8 +30,8 @@ func NotedModTime(user map[string]string) time.Time {
 	)
 }
 
-// parseCount parses a time since 1970 in nanoseconds or milliseconds. Without a unit, the number of digits
-// decides. It returns the zero time for any other text.
+// parseCount parses a Unix time in nanoseconds or milliseconds. Without a suffix, the unit is inferred from the number
+// of digits. It returns the zero time for any other text.
 func parseCount(text string) time.Time {
 	digits, inNanoseconds := strings.CutSuffix(text, "ns")
 	n, err := strconv.ParseInt(digits, 10, 64)
@@ -47,7 +46,7 @@ func parseCount(text string) time.Time {
 	return time.Time{}
 }
 
-// NotedMD5 returns the MD5 that rclone or s3cmd has put into user metadata, or the zero value.
+// NotedMD5 returns the MD5 that rclone or s3cmd stored in the user metadata, or the zero value.
 func NotedMD5(user map[string]string) content.Checksum {
 	text := cmp.Or(user["md5chksum"], attribute(user["s3cmd-attrs"], "md5"))
 	if text == "" {
@@ -67,11 +66,11 @@ func attribute(list, name string) string {
 	return ""
 }
 
-// maxSeconds bounds a modification time, in both directions from 1970. File systems and rclone take
-// times as nanoseconds in an int64.
+// maxSeconds limits how far a modification time may be before or after 1970, because file systems and rclone represent
+// times as int64 nanoseconds.
 const maxSeconds = 9_000_000_000
 
-// FormatModTime returns "" for the zero time and for other times out of range.
+// FormatModTime formats t as decimal Unix seconds. It returns "" if t is zero or otherwise out of range.
 func FormatModTime(t time.Time) string {
 	if t.Unix() < -maxSeconds || t.Unix() > maxSeconds {
 		return ""
@@ -86,7 +85,7 @@ func FormatModTime(t time.Time) string {
 	return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
 }
 
-// parseModTime returns the zero time for a text that is not a time in range.
+// parseModTime parses decimal Unix seconds. It returns the zero time if text is invalid or out of range.
 func parseModTime(text string) time.Time {
 	digits, negative := strings.CutPrefix(text, "-")
 	whole, fraction, _ := strings.Cut(digits, ".")
@@ -94,7 +93,7 @@ func parseModTime(text string) time.Time {
 	if err != nil || seconds >= maxSeconds || strings.Trim(fraction, "0123456789") != "" {
 		return time.Time{}
 	}
-	nanoseconds, _ := strconv.ParseInt((fraction + "000000000")[:9], 10, 64) // it has only digits
+	nanoseconds, _ := strconv.ParseInt((fraction + "000000000")[:9], 10, 64) // checked above to be all digits
 	if negative {
 		return time.Unix(-int64(seconds), -nanoseconds).UTC()
 	}

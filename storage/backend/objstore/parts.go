@@ -14,14 +14,14 @@ import (
 	"godwit/storage/backend"
 )
 
-// maxEmptyReads is how often a source may return nothing and no error.
+// maxEmptyReads limits how many consecutive reads may return 0, nil.
 const maxEmptyReads = 100
 
-// StorePart stores the content of a part, with retries, and returns its ETag. It does not keep data.
+// StorePart uploads a part, with retries, and returns its ETag. It does not retain data.
 type StorePart func(ctx context.Context, part backend.Part, data []byte) (etag string, err error)
 
-// NewSink waits for memory, and returns a writer that collects a part of the named object. The Size of part is its
-// maximum length. The requests of store pass the gate of ctx.
+// NewSink waits for a buffer and returns a sink that collects one part of the named object. part.Size is the maximum
+// length. Requests made by store use the host limiter from ctx.
 func NewSink(ctx context.Context, pool *backend.BufferPool, name string, part backend.Part, store StorePart) (backend.PartSink, error) {
 	buf, err := pool.Get(ctx, int(part.Size))
 	if err != nil {
@@ -33,15 +33,15 @@ func NewSink(ctx context.Context, pool *backend.BufferPool, name string, part ba
 	return &partWriter{pool: pool, store: gated, name: name, number: part.Number, offset: part.Offset, buf: buf, crc: crc64nvme.New()}, nil
 }
 
-// partWriter buffers one part in memory of the pool.
+// partWriter holds one part in a buffer from the pool.
 type partWriter struct {
 	pool   *backend.BufferPool
 	store  StorePart
 	name   string
 	number int
 	offset int64
-	// buf has the maximum length of the part; the first n bytes are used. It is nil after the
-	// memory was returned.
+	// buf is sized for the part's maximum length; the first n bytes are used. It is nil once it has been returned to
+	// the pool.
 	buf []byte
 	n   int
 	crc hash.Hash64
@@ -50,8 +50,8 @@ type partWriter struct {
 	stored backend.Part
 }
 
-// ReadFrom implements [backend.PartSink]. The checksum is computed piece by
-// piece, while the bytes are still in the processor's cache.
+// ReadFrom implements [backend.PartSink]. It updates the checksum after each read, while the data is still in the CPU
+// cache.
 func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 	start := w.n
 	empty := 0
@@ -120,9 +120,9 @@ func (w *partWriter) Discard() {
 	w.n = 0
 }
 
-// CheckParts checks that the parts form the object to be published: numbers increase, offsets are
-// contiguous, and sizes and checksums add up. It returns ErrCorrupt if they do not, and ErrInvalid
-// for a part below minPart, which a server would refuse only after all parts were uploaded.
+// CheckParts checks that the parts form the object to be published: numbers increase, offsets are contiguous, and sizes
+// and checksums add up. It returns ErrCorrupt if they do not, and ErrInvalid for a part smaller than minPart, which a
+// server would reject only after all parts were uploaded.
 func CheckParts(name string, parts []backend.Part, opts backend.CompleteOptions, minPart int64) error {
 	const op = "complete"
 	wrong := func(format string, args ...any) error {

@@ -10,26 +10,26 @@ import (
 	"godwit/storage"
 )
 
-// A request with content may be without progress for partTimeout plus the time to transfer the content
-// at slowestRate, because buffers on the way may have taken all of it.
+// A request with a body times out if it makes no progress for partTimeout plus the time needed to send the body at
+// slowestRate. The extra time is needed because network buffers may have absorbed the whole body.
 const (
 	partTimeout = time.Minute
 	slowestRate = 64 << 10 // bytes per second
 )
 
-// Payload is the content of a request, in memory that is reused afterwards.
+// Payload is a request body backed by a buffer that is reused afterwards.
 type Payload struct {
 	Data []byte
-	// progressed is called for each piece of Data, and beforeEnd before the last one. Both may be nil.
+	// progressed is called for each chunk of Data, and beforeEnd before the last one. Both may be nil.
 	progressed func()
 	beforeEnd  func() error
 	// readers counts the readers that the transport has not closed yet.
 	readers sync.WaitGroup
 }
 
-// NewUpload returns a payload and the context for its request. The timeout starts again with each piece of the
-// content, because many requests may share a slow link. The argument beforeEnd is CompleteOptions.BeforeEnd, and may
-// be nil. When end has returned, the transport no longer reads data.
+// NewUpload returns a payload and the context for its request. The timeout restarts with each chunk, because many
+// requests may share a slow network link. beforeEnd is CompleteOptions.BeforeEnd, and may be nil. Once end returns, the
+// transport is done reading data.
 func NewUpload(ctx context.Context, data []byte, beforeEnd func() error) (_ context.Context, p *Payload, end func()) {
 	timeout := partTimeout + time.Duration(len(data)/slowestRate)*time.Second
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -37,7 +37,7 @@ func NewUpload(ctx context.Context, data []byte, beforeEnd func() error) (_ cont
 	p = &Payload{Data: data, progressed: func() { timer.Reset(timeout) }}
 	if beforeEnd != nil {
 		p.beforeEnd = func() error {
-			if err := storage.CheckPrecondition(ctx); err != nil { // the request may have begun minutes ago
+			if err := storage.CheckPrecondition(ctx); err != nil { // the request may have started minutes ago
 				return err
 			}
 			return beforeEnd()
@@ -56,17 +56,17 @@ func (p *Payload) Reader() io.ReadCloser {
 	return &payloadReader{payload: p, unread: p.Data}
 }
 
-// Wait returns when every reader is closed, so that the memory can be reused.
+// Wait blocks until all readers are closed, after which the buffer can be reused.
 func (p *Payload) Wait() { p.readers.Wait() }
 
-// payloadReader is a request body in memory that reports when the transport has closed it.
+// payloadReader is an in-memory request body that notifies its Payload when the transport closes it.
 type payloadReader struct {
 	payload *Payload
 	unread  []byte
 	once    sync.Once
 }
 
-// next returns the next piece, of at most n bytes.
+// next returns the next chunk of at most n bytes.
 func (p *payloadReader) next(n int) ([]byte, error) {
 	if len(p.unread) == 0 {
 		return nil, io.EOF

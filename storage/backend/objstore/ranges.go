@@ -10,27 +10,27 @@ import (
 )
 
 const (
-	// serialKeys is how many keys must arrive in order before any range is read ahead.
+	// serialKeys is how many keys must arrive in sorted order before prefetching starts.
 	serialKeys = 10_000
-	// rangeKeys is the intended number of keys in a range. A range costs about two requests more than its pages.
+	// rangeKeys is the target number of keys per range. Each range costs about two extra requests.
 	rangeKeys = 8000
-	// maxSpan keeps the correction of wrong split points from overflowing.
+	// maxSpan caps span, so that adjusting for inaccurate split points cannot overflow.
 	maxSpan = 1 << 40
-	// firstRanges is how many ranges are read ahead at first. Each range that is used adds one, up to maxRanges, and
-	// each that was read in vain takes one away.
+	// firstRanges is the initial number of ranges to prefetch. The window grows by one for each range that is used, up
+	// to maxRanges, and shrinks by one for each range that is discarded.
 	firstRanges = 4
 	maxRanges   = 16
 )
 
-// inRanges returns Keys with the same result that read later ranges of a large listing ahead.
+// inRanges returns a Keys that yields the same result, but prefetches later ranges of a large listing in parallel.
 //
-// Neither the split points nor the server's handling of After can make the result wrong. The listing follows one
-// chain of pages until it meets a key that the next range has too, and only then continues with that range. A
-// range that has failed or does not overlap is dropped, and the chain simply goes on.
+// The result is correct regardless of the split points and of how the server handles After. The listing follows the
+// current range's pages until it reaches a key that the next range also contains, and only then switches to that range.
+// A range that failed or does not overlap is discarded, and the current range continues.
 func (keys Keys) inRanges(opts backend.ListOptions) Keys {
 	limit := maxRanges
 	if opts.Concurrency > 0 {
-		limit = min(limit, opts.Concurrency-2) // the current range and the search for folders need one each
+		limit = min(limit, opts.Concurrency-2) // reserve one each for the current range and the folder search
 	}
 	if limit <= 0 || !opts.Recursive || opts.SortFirst {
 		return keys
@@ -47,21 +47,22 @@ func (keys Keys) inRanges(opts backend.ListOptions) Keys {
 type rangedListing struct {
 	keys  Keys
 	query KeyQuery
-	// ahead has the ranges after following, in order. permits has an element for each range that may be added.
+	// ahead queues the ranges that come after following, in order. permits is a semaphore that limits how many ranges
+	// may be added.
 	ahead   chan *keyRange
 	permits chan struct{}
-	// span is how many keys the split points must promise for a range to get rangeKeys.
+	// span is the estimated key count, according to the split points, that corresponds to rangeKeys actual keys.
 	span atomic.Int64
 
-	// The remaining fields belong to the goroutine that yields.
+	// The remaining fields are owned by the goroutine that yields the keys.
 
-	// current is the range whose keys are yielded, and following the next one or nil.
+	// current is the range whose keys are being yielded. following is the next range, or nil.
 	current, following *keyRange
-	// window counts the permits, including those in use. limit bounds it.
+	// window is the number of permits, including those in use. limit is its maximum.
 	window, limit int
 }
 
-// run yields all keys. The split points of the caller may be nil.
+// run yields all keys. given holds the caller's split points, and may be nil.
 func (l *rangedListing) run(ctx context.Context, given backend.SplitPoints, yield func(Key, error) bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	l.current = l.keys.openRange(ctx, l.query)
@@ -84,7 +85,7 @@ func (l *rangedListing) run(ctx context.Context, given backend.SplitPoints, yiel
 	}
 }
 
-// start begins to read ranges after a path, from the first of the sources that has enough split points.
+// start starts prefetching the ranges after the given path, using the first source that provides enough split points.
 func (l *rangedListing) start(ctx context.Context, after string, sources ...backend.SplitPoints) {
 	l.ahead = make(chan *keyRange, l.limit)
 	l.permits = make(chan struct{}, l.limit)
@@ -108,8 +109,8 @@ func (l *rangedListing) grant(n int) {
 	}
 }
 
-// split adds the ranges between split points, and reports whether there were any. The keys before the first of them
-// are left to the current range.
+// split adds a range for each interval between split points, and reports whether it added any. The current range covers
+// the keys before the first one.
 func (l *rangedListing) split(ctx context.Context, points iter.Seq2[string, int64]) bool {
 	var after string
 	var promised int64
@@ -132,7 +133,7 @@ func (l *rangedListing) split(ctx context.Context, points iter.Seq2[string, int6
 	return true
 }
 
-// addRange waits for a permit, and begins to read a range. It returns false if ctx ends first.
+// addRange waits for a permit and starts prefetching a range. It returns false if ctx is done first.
 func (l *rangedListing) addRange(ctx context.Context, after, until string, promised int64) bool {
 	select {
 	case <-l.permits:
@@ -147,7 +148,7 @@ func (l *rangedListing) addRange(ctx context.Context, after, until string, promi
 		if err := r.fill(until); err != nil {
 			return err
 		}
-		found := max(len(r.buffer), rangeKeys/8) // so that the span grows in steps
+		found := max(len(r.buffer), rangeKeys/8) // limit how fast span grows
 		l.span.Store(min(promised*rangeKeys/int64(found), maxSpan))
 		return nil
 	})
@@ -155,7 +156,7 @@ func (l *rangedListing) addRange(ctx context.Context, after, until string, promi
 	return true
 }
 
-// switchAt continues with a later range if that range has the key that was just yielded.
+// switchAt switches to a later range if that range contains name, the key that was just yielded.
 func (l *rangedListing) switchAt(name string) {
 	for {
 		r := l.peek()
@@ -164,14 +165,14 @@ func (l *rangedListing) switchAt(name string) {
 		}
 		found := r.skipThrough(name)
 		if !found && len(r.buffer) > 0 {
-			return // the range begins later
+			return // the range starts after name
 		}
 		l.following = nil
 		l.window--
 		if !found {
 			r.close()
 			if l.window == 0 && backend.IsTemporary(r.failure) {
-				l.grant(1) // an outage must not leave the rest of a long listing serial
+				l.grant(1) // keep prefetching after a temporary outage
 			}
 			continue
 		}
@@ -182,7 +183,7 @@ func (l *rangedListing) switchAt(name string) {
 	}
 }
 
-// peek returns the next range, or nil if none has begun.
+// peek returns the next range, or nil if none has been started.
 func (l *rangedListing) peek() *keyRange {
 	if l.following == nil {
 		select {
@@ -193,7 +194,7 @@ func (l *rangedListing) peek() *keyRange {
 	return l.following
 }
 
-// close waits for all goroutines. Their context must have ended.
+// close waits for all goroutines to exit. Their context must already be canceled.
 func (l *rangedListing) close() {
 	l.current.close()
 	if l.following != nil {

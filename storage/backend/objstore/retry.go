@@ -26,7 +26,7 @@ func Retry(ctx context.Context, do func() error) error {
 	return RetryIf(ctx, Repeatable, do)
 }
 
-// RetryIf is like [Retry], for the errors that repeatable accepts.
+// RetryIf is like [Retry], but retries only errors for which repeatable returns true.
 func RetryIf(ctx context.Context, repeatable func(error) bool, do func() error) error {
 	policy := retry.Policy{
 		Retries:          Attempts - 1,
@@ -37,8 +37,8 @@ func RetryIf(ctx context.Context, repeatable func(error) bool, do func() error) 
 	return retry.Do(ctx, policy, do)
 }
 
-// Repeatable reports whether a retry may succeed. That includes wrong checksums, because bytes may
-// have been damaged in transit. A pause that the server asks for is left to the caller.
+// Repeatable reports whether a retry may succeed. This includes checksum mismatches, because data may have been
+// corrupted in transit. If the server asked for a pause, waiting is left to the caller.
 func Repeatable(err error) bool {
 	if errors.As(err, new(*WithheldError)) || errors.As(err, new(*backend.PauseError)) || errcode.Has(err, errcode.TLSVerify) {
 		return false

@@ -9,31 +9,32 @@ import (
 )
 
 const (
-	// sampleStep is the distance between the keys whose folders decide at which depth a listing is split.
+	// sampleStep is the interval between the sampled keys that determine the folder depth at which a listing is split.
 	sampleStep = serialKeys / 5
-	// maxSplitDepth bounds that depth.
+	// maxSplitDepth is the maximum folder depth at which a listing is split.
 	maxSplitDepth = 8
-	// The search for folders gets freeRequests, and one more for each keysPerRequest keys that it divides.
+	// The folder search has a budget of freeRequests requests, plus one for every keysPerRequest keys covered by the
+	// folders it finds.
 	freeRequests   = 2 * maxSplitDepth
 	keysPerRequest = 4000
 	// pageKeys is the usual number of keys in a response.
 	pageKeys = 1000
 )
 
-// keySample learns from the first keys of a listing how its folders are laid out.
+// keySample infers the folder layout from the first keys of a listing.
 type keySample struct {
 	prefix string
 	count  int
-	// last is the path of the latest key, and marked that of the key that began the current step.
+	// last is the path of the most recent key. marked is the path of the first key in the current sampleStep interval.
 	last, marked string
 	unsorted     bool
-	// entered counts the keys by their result of newFolderDepth.
+	// entered is a histogram of the newFolderDepth results for consecutive keys.
 	entered [maxSplitDepth + 1]int64
-	// depth is that of the folders that are small enough to split the listing, or 0.
+	// depth is the depth at which folders are small enough to use as split points, or 0.
 	depth int
 }
 
-// add notes the next key.
+// add adds the next key to the sample.
 func (s *keySample) add(name string) {
 	path := strings.TrimPrefix(name, s.prefix)
 	s.unsorted = s.unsorted || path < s.last
@@ -50,7 +51,7 @@ func (s *keySample) add(name string) {
 	s.count++
 }
 
-// keysPerFolder estimates the size of a folder at s.depth.
+// keysPerFolder estimates the number of keys in a folder at s.depth.
 func (s *keySample) keysPerFolder() int64 {
 	var folders int64
 	for _, n := range s.entered[1 : s.depth+1] {
@@ -59,8 +60,8 @@ func (s *keySample) keysPerFolder() int64 {
 	return serialKeys / max(folders, 1)
 }
 
-// newFolderDepth returns the depth of the outermost folder that has path but not previous, counting from 1. It
-// returns 0 if there is none up to maxSplitDepth.
+// newFolderDepth returns the 1-based depth of the outermost folder that contains path but not previous. It returns 0 if
+// there is none within maxSplitDepth.
 func newFolderDepth(previous, path string) int {
 	end := 0
 	for depth := 1; depth <= maxSplitDepth; depth++ {
@@ -76,7 +77,7 @@ func newFolderDepth(previous, path string) int {
 	return 0
 }
 
-// folders returns the folders of a listing as its split points, or nil if the sample has no folders that divide it.
+// folders returns split points based on the listing's folders, or nil if the sample contains no suitable folders.
 func (keys Keys) folders(q KeyQuery, sample *keySample) backend.SplitPoints {
 	if sample.depth == 0 {
 		return nil
@@ -95,8 +96,8 @@ func (keys Keys) folders(q KeyQuery, sample *keySample) backend.SplitPoints {
 	}
 }
 
-// folderSearch finds the folders at one depth with listings of common prefixes. It ends at the first error, and when
-// it costs too many requests.
+// folderSearch finds the folders at a given depth by listing common prefixes. It stops at the first error, or when it
+// exceeds its request budget.
 type folderSearch struct {
 	keys  Keys
 	query KeyQuery
@@ -104,16 +105,17 @@ type folderSearch struct {
 	after         string
 	keysPerFolder int64
 	yield         func(path string, keys int64) bool
-	// listings and entries count what was read, and divided the keys that were promised.
+	// listings and entries count the listings and entries read so far. divided is the estimated number of keys in the
+	// folders yielded so far.
 	listings, entries, divided int64
 }
 
-// visit yields the folders that are a number of levels below a prefix, and reports whether to continue.
+// visit yields the folders that are the given number of levels below prefix, and reports whether to continue.
 func (s *folderSearch) visit(ctx context.Context, prefix string, levels int) bool {
 	q := KeyQuery{Bucket: s.query.Bucket, Prefix: prefix, Delimiter: "/", Timeout: s.query.Timeout}
 	if rest, inside := strings.CutPrefix(s.after, prefix); inside {
 		q.After = s.after
-		// Servers differ in whether they list the folder in which a listing begins.
+		// Not all servers list the folder that contains the start key, so visit it explicitly.
 		begun, _, nested := strings.Cut(rest, "/")
 		if nested && levels > 1 && !s.visit(ctx, prefix+begun+"/", levels-1) {
 			return false
@@ -132,7 +134,7 @@ func (s *folderSearch) visit(ctx context.Context, prefix string, levels int) boo
 	return true
 }
 
-// found yields a folder, or those that are a number of levels below it.
+// found yields folder if levels is 0, and otherwise its subfolders that many levels down.
 func (s *folderSearch) found(ctx context.Context, folder string, levels int) bool {
 	if levels > 0 {
 		return s.visit(ctx, folder, levels)

@@ -16,13 +16,13 @@ import (
 	"godwit/storage/backend"
 )
 
-// readStall is how long a stream may return nothing.
+// readStall is how long a read may block before the stream is considered stalled.
 const readStall = time.Minute
 
 var errStalled = fmt.Errorf("%w for one minute", network.ErrStall)
 
-// Get sends a GET request for the named object with send, and returns the body. Waiting for the response counts
-// as a stall. The caller calls [Stream.Position] before it reads.
+// Get calls send to issue a GET request for the named object, and returns the body. The stall timeout also applies to
+// waiting for the response. The caller must call [Stream.Position] before reading.
 func Get(ctx context.Context, name string, send func(context.Context) (io.ReadCloser, error)) (*Stream, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	ctx, stallTimer := hostgate.AfterFunc(ctx, readStall, func() { cancel(errStalled) })
@@ -35,11 +35,11 @@ func Get(ctx context.Context, name string, send func(context.Context) (io.ReadCl
 	return &Stream{body: body, ctx: ctx, cancel: cancel, stallTimer: stallTimer, name: name}, nil
 }
 
-// StatFunc describes the named object.
+// StatFunc returns information about the named object.
 type StatFunc func(ctx context.Context, name string) (backend.Info, error)
 
-// OpenEnd handles an offset that the server reports as out of range. Unlike servers, Open accepts the
-// end of the object as an offset.
+// OpenEnd handles an offset that the server reports as out of range. Servers reject an offset equal to the object's
+// size, but Open accepts it and returns an empty body.
 func OpenEnd(ctx context.Context, name string, offset int64, stat StatFunc) (io.ReadCloser, backend.Info, error) {
 	info, err := stat(ctx, name)
 	switch {
@@ -51,8 +51,8 @@ func OpenEnd(ctx context.Context, name string, offset int64, stat StatFunc) (io.
 	return http.NoBody, info, nil
 }
 
-// Position advances the body of a response to offset, and returns the size of the object. If the
-// server has ignored the range, the body continues to the end of the object.
+// Position advances the response body to offset and returns the object's size. If the server ignored the range, the
+// body continues to the end of the object.
 func (s *Stream) Position(info backend.Info, contentRange string, offset, length int64, stat StatFunc) (size int64, err error) {
 	unusable := func(err error) error {
 		return &storage.Error{Op: "open", Name: s.name, Kind: storage.ErrUnavailable, Err: err}
@@ -79,7 +79,7 @@ func (s *Stream) Position(info backend.Info, contentRange string, offset, length
 	if size < offset {
 		return 0, backend.BeyondEnd(s.name)
 	}
-	// The response is the whole object, also if the server was asked for a range.
+	// The response is the whole object, even if a range was requested.
 	s.left = size
 	if size == 0 {
 		return 0, s.checkEnd()
@@ -107,7 +107,7 @@ type Stream struct {
 	cancel     context.CancelCauseFunc
 	stallTimer *hostgate.Timer
 	name       string
-	// left is the number of bytes up to the end of the response.
+	// left is the number of bytes remaining in the response.
 	left int64
 }
 
@@ -134,7 +134,7 @@ func (s *Stream) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// checkEnd fails unless the body has no more bytes.
+// checkEnd returns an error unless the body is at EOF.
 func (s *Stream) checkEnd() error {
 	for {
 		switch n, err := s.read(make([]byte, 1)); {
@@ -148,7 +148,7 @@ func (s *Stream) checkEnd() error {
 	}
 }
 
-// read reads from the body. Only the time spent here counts as a stall.
+// read reads from the body. The stall timer runs only during this call.
 func (s *Stream) read(p []byte) (int, error) {
 	s.stallTimer.Reset(readStall)
 	n, err := s.body.Read(p)
@@ -166,7 +166,7 @@ func (s *Stream) failure(err error) error {
 	return &storage.Error{Op: "read", Name: s.name, Kind: storage.ErrUnavailable, Err: err}
 }
 
-// Close ends the request.
+// Close cancels the request and closes the body.
 func (s *Stream) Close() error {
 	s.stallTimer.Stop()
 	s.cancel(nil)

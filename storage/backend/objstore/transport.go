@@ -14,18 +14,18 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// Timeouts of the transport. Nothing may wait for ever on a silent server.
+// Transport timeouts and limits. No operation may wait forever for an unresponsive server.
 const (
 	dialTimeout = 10 * time.Second
 	// idleTimeout is shorter than what servers use (minio 30 s, AWS about
 	// 20 s), so that we close an idle connection before they do.
 	idleTimeout = 15 * time.Second
-	// idlePerHost is the number of idle connections kept per host. The limits of hosts bound how many are
-	// opened; with a lower bound here, requests would need new connections.
+	// idlePerHost is the number of idle connections kept per host. The host limiter already caps how many are opened; a
+	// lower value here would force requests to open new connections.
 	idlePerHost = hostlimit.MaxConnections
 	// writePiece is the size in bytes of one write to the socket.
 	writePiece = 256 << 10
-	// maxResponseHeader bounds a response header in bytes.
+	// maxResponseHeader is the maximum size of the response headers in bytes.
 	maxResponseHeader = 256 << 10
 )
 
@@ -55,8 +55,8 @@ func NewTransport(dial Dialer, proxy func(*http.Request) (*url.URL, error), root
 	}
 }
 
-// Direct returns the Dialer for a server that the operator or the user of a command has named. It uses dial,
-// or else the network of this machine.
+// Direct returns the Dialer for a server specified by the operator or by the user running a command. It uses dial or,
+// if that is nil, the default store dialer.
 func Direct(dial Dialer) Dialer {
 	if dial == nil {
 		dial = network.StoreDialer()
@@ -68,7 +68,7 @@ func Direct(dial Dialer) Dialer {
 	}
 }
 
-// bodyConn sends a body in memory without copying it.
+// bodyConn is a connection that sends in-memory request bodies without copying them.
 type bodyConn struct{ net.Conn }
 
 // NetConn returns the wrapped connection.

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// ApplyHeader returns the metadata and the storage class with which the user's object headers store an object in
-// a store other than S3. The class is "" if the headers name none.
+// ApplyHeader applies the user's object headers to m, for stores other than S3. It also returns the storage class, or
+// "" if the headers do not specify one.
 func ApplyHeader(m content.Metadata, header http.Header) (_ content.Metadata, class string) {
 	fields := StandardHeaders(&m)
 	user := map[string]string{}

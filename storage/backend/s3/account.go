@@ -14,19 +14,19 @@ import (
 	"godwit/transfer/place"
 )
 
-// Account holds the settings of one end of a transfer that override the settings of a store.
+// Account holds the settings for a transfer's source or destination that override the store's settings.
 type Account struct {
 	place.S3
 	// Find returns the account's own credentials. If Find is nil, the credentials of the profile or
 	// of the store are used.
 	Find aws.Finder
-	// Refresh, if not nil, is called before Find when the server has refused the credentials.
+	// Refresh, if not nil, is called before Find after the server rejects the credentials.
 	Refresh func(context.Context) error
 	// Authorities holds CA certificates in PEM form that are trusted in addition to the store's.
 	Authorities string
-	// Proxy, if it is not zero, replaces the proxy variables and applies to any server.
+	// Proxy, if not zero, overrides the proxy environment variables and applies to every server.
 	Proxy place.Network
-	// Dial, when not nil, makes the connections to the server.
+	// Dial, if not nil, opens connections to the server.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
@@ -74,9 +74,9 @@ func (s *Backend) As(a Account) (*Backend, error) {
 	return New(cfg)
 }
 
-// useProfile replaces server and credentials by those of a profile in the AWS files.
+// useProfile replaces the server and credentials with those of a profile in the AWS config files.
 func (c *Config) useProfile(name string) error {
-	if c.profiles == nil { // the AWS files are those of a command that is not running
+	if c.profiles == nil { // the command that supplied the AWS files is not running
 		c.Keys = Keys{}
 		c.find = func(context.Context, aws.Server) (aws.Credentials, error) {
 			return aws.Credentials{}, &aws.CredentialsError{

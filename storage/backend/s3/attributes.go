@@ -34,7 +34,7 @@ func (s *Backend) Describe(ctx context.Context, at backend.Location) (content.Ob
 	o.Redirect = header.Get(headerRedirect)
 	o.Class = header.Get(headerStorageClass)
 	o.Key = header.Get(headerKey)
-	if o.Key != "" || !aws.IsAWS(s.cfg.Endpoint) { // AWS encrypts every object, and the bucket may ask for more
+	if o.Key != "" || !aws.IsAWS(s.cfg.Endpoint) { // AWS encrypts every object, and the bucket may require stronger encryption
 		o.Encryption = header.Get(headerEncryption)
 	}
 	o.Tags, err = s.tags(ctx, at.Name())
@@ -44,14 +44,14 @@ func (s *Backend) Describe(ctx context.Context, at backend.Location) (content.Ob
 		return content.Object{}, backend.StoreError(err)
 	case err != nil && info.Tagged:
 		o.Hidden = content.HiddenTags
-	case errors.Is(err, storage.ErrDenied): // the response to HEAD does not count the tags either
+	case errors.Is(err, storage.ErrDenied): // HEAD did not report a tag count either
 		o.Hidden = content.UnknownTags
 	}
 	return o, nil
 }
 
-// sendInherited calls send, which creates an object or its upload, with the headers of [Backend.withInherited]. If
-// the server has no tags, as Cloudflare R2, send is called again without the optional ones.
+// sendInherited calls send, which creates an object or starts an upload, with the headers from [Backend.withInherited].
+// If the server does not support tags (Cloudflare R2, for example) and the tags are optional, it retries without them.
 func (s *Backend) sendInherited(user http.Header, a content.Attributes, send func(http.Header) error) error {
 	header := s.withInherited(user, a)
 	err := send(header)
@@ -65,13 +65,14 @@ func (s *Backend) sendInherited(user http.Header, a content.Attributes, send fun
 	return withHeaderHint(err, header)
 }
 
-// refusesHeader reports whether an error may mean that the server does not know a header of the request.
+// refusesHeader reports whether err may indicate that the server does not support one of the request headers.
 func refusesHeader(err error) bool {
 	answer, ok := errors.AsType[*ResponseError](err)
 	return errors.Is(err, storage.ErrUnsupported) || (ok && answer.Code == "InvalidArgument")
 }
 
-// withInherited returns the user's headers together with those for the inherited attributes that they do not set.
+// withInherited returns the user's headers plus headers for the inherited attributes. The user's headers take
+// precedence.
 func (s *Backend) withInherited(user http.Header, a content.Attributes) http.Header {
 	if a.TagsOptional && s.noTags.Load() {
 		a.Tags = nil

@@ -31,13 +31,13 @@ const (
 	maxParts = 10000
 )
 
-// fewParts is the limit of some other servers, such as those of Scaleway.
+// fewParts is the part limit on some S3-compatible servers, such as Scaleway.
 const fewParts = 1000
 
-// checkpoint is the interval between progress records, each of which is a request that costs money.
+// checkpoint is the interval between progress checkpoints. Each checkpoint is a billable request.
 const checkpoint = 10 * time.Second
 
-// objectTimeout bounds one request about an object that moves no bytes.
+// objectTimeout is the timeout for an object request that transfers no file data.
 const objectTimeout = 20 * time.Second
 
 // Backend reads, writes and removes the objects of one S3 server, with one identity. Inside this
@@ -45,43 +45,43 @@ const objectTimeout = 20 * time.Second
 type Backend struct {
 	*server
 	guard backend.Guard
-	// prefix turns the name of an object into its URL, for the guard.
+	// prefix is prepended to an object name to form the URL that the guard checks.
 	prefix string
 	// ofRemote returns the backend for the current settings of the location's remote.
 	ofRemote func(*remote.Remote) *Backend
 }
 
-// server has the connections to a server, and what has been learned about the server.
+// server holds the connections to an S3 server and its detected capabilities.
 type server struct {
 	cfg  Config
 	core *minio.Core
 	pool *backend.BufferPool
-	// noChecksums is set when the server has refused CRC-64/NVME.
+	// noChecksums is set once the server rejects CRC-64/NVME checksums.
 	noChecksums atomic.Bool
-	// putEchoesCRC and partEchoesCRC report whether the last response to PutObject and to UploadPart had the
-	// CRC-64/NVME of the content. A server that omits it may have ignored the header.
+	// putEchoesCRC and partEchoesCRC record whether the last PutObject and UploadPart responses included the content's
+	// CRC-64/NVME. A server that omits it may have ignored the request header.
 	putEchoesCRC, partEchoesCRC atomic.Bool
 	// singleChecksum is set when the server accepted CRC-64/NVME only without Content-MD5.
 	singleChecksum atomic.Bool
-	// noChecksumMode is set when the server has refused to return checksums.
+	// noChecksumMode is set once the server rejects a request to return checksums.
 	noChecksumMode atomic.Bool
-	// badCopies is set when the server has reported success for a copy that it has not made.
+	// badCopies is set once the server reports success for a copy that it did not perform.
 	badCopies atomic.Bool
-	// conditional is set when the server has shown that it accepts conditional writes.
+	// conditional is set once the server is known to accept conditional writes.
 	conditional atomic.Bool
-	// noIfMatch and noIfNoneMatch have the operations for which the server has refused that condition.
+	// noIfMatch and noIfNoneMatch hold the operations for which the server rejected the respective header.
 	noIfMatch, noIfNoneMatch sync.Map
-	// obeysPut is set when the server has been seen to obey If-None-Match in PutObject. Until then, listedPuts
-	// counts the writes that would have relied on that.
+	// obeysPut is set once the server is known to enforce If-None-Match in PutObject. Until then, listedPuts counts the
+	// writes that could have relied on it.
 	obeysPut   atomic.Bool
 	listedPuts atomic.Int64
-	// noTags is set when the server has refused to store tags.
+	// noTags is set once the server rejects object tags.
 	noTags atomic.Bool
 	// hasFewParts is set when the server is known to accept no more than fewParts parts.
 	hasFewParts atomic.Bool
-	// relays has an element for each call of Duplicate that sends content.
+	// relays is a semaphore that limits the Duplicate calls that download and re-upload content.
 	relays chan struct{}
-	// layouts helps ListParts to compute the offsets of parts.
+	// layouts records part sizes so that ListParts can compute offsets.
 	layouts layouts
 	// sites holds the stores for other servers, keyed by site name.
 	sites sync.Map
@@ -115,7 +115,7 @@ func New(cfg Config) (*Backend, error) {
 	return &Backend{server: s}, nil
 }
 
-// permit asks the guard, and returns the backend that makes the call.
+// permit checks access with the guard and returns the backend to use for the call.
 func (s *Backend) permit(ctx context.Context, use backend.Access, url string) (context.Context, *Backend, error) {
 	ctx, r, err := s.guard.PermitWithRemote(ctx, use, url)
 	if r != nil {
@@ -172,14 +172,14 @@ func (s *Backend) stat(ctx context.Context, name string) (backend.Info, error) {
 			return err
 		})
 	})
-	if errors.Is(err, backend.ErrNotPermitted) { // the checksum of an object with a KMS key needs kms:Decrypt
+	if errors.Is(err, backend.ErrNotPermitted) { // reading a KMS-encrypted object's checksum requires kms:Decrypt
 		info, _, err = s.head(ctx, name)
 	}
 	return info, err
 }
 
-// withChecksum calls describe(true), which asks the server for the object's checksum. If the server
-// refuses that, it calls describe(false).
+// withChecksum calls describe(true) to request the object's checksum. If the server rejects that request, it falls back
+// to describe(false).
 func (s *Backend) withChecksum(describe func(wanted bool) error) error {
 	wanted := !s.noChecksumMode.Load()
 	err := describe(wanted)
@@ -218,7 +218,7 @@ func (s *Backend) RemoveVersion(ctx context.Context, at backend.Location, etag s
 	})
 }
 
-// removeOnce sends one DELETE for the version etag, or for any if that is "". A missing key is not an error.
+// removeOnce sends one DELETE request, conditional on etag unless that is empty. A missing key is not an error.
 func (s *Backend) removeOnce(ctx context.Context, name, bucket, key, etag string) error {
 	ctx, cancel := hostgate.WithTimeout(ctx, objectTimeout)
 	defer cancel()
@@ -235,12 +235,12 @@ func (s *Backend) removeOnce(ctx context.Context, name, bucket, key, etag string
 	return t.fail("delete", name, kind, err)
 }
 
-// Sync implements [backend.PartWriter]: a stored part is as durable as the
-// server makes it.
+// Sync implements [backend.PartWriter]. It does nothing, because the server is responsible for the durability of stored
+// parts.
 func (s *Backend) Sync(context.Context, backend.Upload) error { return nil }
 
-// ReadBack implements [backend.PartWriter]: parts cannot be read before they
-// are published.
+// ReadBack implements [backend.PartWriter]. It is unsupported, because parts cannot be read until the upload is
+// completed.
 func (s *Backend) ReadBack(_ context.Context, up backend.Upload, _ int64) (io.ReadCloser, error) {
 	return nil, backend.StoreError(&storage.Error{Op: "read back", Name: up.Name, Kind: storage.ErrUnsupported})
 }
@@ -251,7 +251,7 @@ func (s *Backend) ClockSkew(ctx context.Context, bucket string) (time.Duration, 
 	return clockSkew(ctx, s.core, bucket)
 }
 
-// split splits an object name, and refuses names in the state store.
+// split splits an object name into bucket and key. It rejects names reserved for the state store.
 func (s *Backend) split(op, name string) (bucket, key string, err error) {
 	bucket, key, err = splitName(name)
 	if err != nil {
@@ -268,7 +268,7 @@ func (s *Backend) split(op, name string) (bucket, key string, err error) {
 	return bucket, key, nil
 }
 
-// objectInfo converts the response to a HEAD or GET. The header is the one that the server has sent.
+// objectInfo converts a HEAD or GET response to an Info. header is the unmodified response header.
 func objectInfo(o minio.ObjectInfo, header http.Header) backend.Info {
 	info := backend.Info{
 		Size:      o.Size,

@@ -22,18 +22,18 @@ import (
 // parts of such an upload must have no checksums either.
 const noChecksumPrefix = "plain:"
 
-// These are the tolerances for comparing a server's times with ours. dateSlack allows for S3 dates
-// having whole seconds. unknownSlack applies without a Date header, when the clocks may differ by
-// as much as signatures allow.
+// Tolerances for comparing server times with local times. dateSlack allows for the one-second resolution of S3 dates.
+// unknownSlack is used when there is no Date header, in which case the clocks may differ by as much as signatures
+// allow.
 const (
 	dateSlack    = 2 * time.Second
 	unknownSlack = 15 * time.Minute
 )
 
-// maxUploadPages bounds how many pages of uploads of one key are looked at.
+// maxUploadPages is the maximum number of pages to read when listing a key's uploads.
 const maxUploadPages = 20
 
-// uploadID returns the server's id of an upload, and whether its parts have checksums.
+// uploadID returns the server's ID for an upload and reports whether its parts have checksums.
 func uploadID(up backend.Upload) (id string, checked bool) {
 	id, plain := strings.CutPrefix(up.ID, noChecksumPrefix)
 	return id, !plain
@@ -102,9 +102,8 @@ func (s *Backend) CheckConditions(ctx context.Context, at backend.Location) (err
 	return s.checkConditions(ctx, at.Name(), bucket, key)
 }
 
-// checkConditions returns, before any content is sent, the error with which [Backend.create] would refuse to
-// publish an object. To see whether the server refuses the condition, it tries to complete an upload that does
-// not exist.
+// checkConditions fails early, before any content is sent, if [Backend.create] could not publish the object safely. It
+// probes for conditional write support by trying to complete a nonexistent upload.
 func (s *Backend) checkConditions(ctx context.Context, name, bucket, key string) error {
 	if s.conditional.Load() {
 		return nil
@@ -130,7 +129,7 @@ func (s *Backend) checkConditions(ctx context.Context, name, bucket, key string)
 	return nil
 }
 
-// withHeaderHint adds the user's headers to an error that they may have caused.
+// withHeaderHint adds the names of the user's headers to an error that they may have caused.
 func withHeaderHint(err error, header http.Header) error {
 	if e, ok := errors.AsType[*storage.Error](err); ok && len(header) > 0 && refusesChecksum(err) {
 		e.Err = fmt.Errorf("server may not support one of the object headers (%s): %w",
@@ -139,8 +138,8 @@ func withHeaderHint(err error, header http.Header) error {
 	return err
 }
 
-// refusesChecksum reports whether an error may mean that the server does not support the checksum
-// headers. The suspicion is confirmed if the same request succeeds without them.
+// refusesChecksum reports whether err may indicate that the server does not support the checksum headers. Callers
+// confirm this by repeating the request without them.
 func refusesChecksum(err error) bool {
 	return errors.Is(err, storage.ErrInvalid) || errors.Is(err, storage.ErrUnsupported)
 }
@@ -247,7 +246,6 @@ func serverTime(since time.Time, t *exchange) time.Time {
 	return since.Add(-unknownSlack)
 }
 
-// isEmpty reports whether an upload has no parts.
 func (s *Backend) isEmpty(ctx context.Context, name, bucket, key, id string) (bool, error) {
 	empty := false
 	err := s.retryRead(ctx, "list parts", name, func(ctx context.Context, _ *exchange) error {
@@ -258,12 +256,12 @@ func (s *Backend) isEmpty(ctx context.Context, name, bucket, key, id string) (bo
 	return empty && err == nil, err
 }
 
-// retryRead sends a request that changes nothing, with retries.
+// retryRead sends a read-only request, with retries.
 func (s *Backend) retryRead(ctx context.Context, op, name string, send func(context.Context, *exchange) error) error {
 	return objstore.Retry(ctx, func() error { return readWithin(ctx, objectTimeout, op, name, send) })
 }
 
-// readWithin makes one attempt at a request that changes nothing.
+// readWithin sends a read-only request once, with a timeout.
 func readWithin(
 	ctx context.Context, timeout time.Duration, op, name string, send func(context.Context, *exchange) error,
 ) error {

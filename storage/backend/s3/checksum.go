@@ -26,12 +26,12 @@ const (
 	typeFullObject  = "FULL_OBJECT"
 )
 
-// encodeCRC writes a CRC as S3 does: base64 of its big-endian bytes.
+// encodeCRC encodes a CRC in the S3 format: base64 of its big-endian bytes.
 func encodeCRC(crc uint64) string {
 	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, crc))
 }
 
-// decodeCRC is the inverse of encodeCRC; false when s is anything else.
+// decodeCRC is the inverse of encodeCRC. It reports false if s is malformed.
 func decodeCRC(s string) (uint64, bool) {
 	raw, err := base64.StdEncoding.DecodeString(s)
 	if err != nil || len(raw) != 8 {
@@ -46,11 +46,11 @@ func encodeMD5(data []byte) string {
 	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// sendContent calls send, which sends data in one request with the given Content-MD5, or without one if that is "".
-// hasCRC reports whether the request has a CRC-64/NVME.
+// sendContent uploads data by calling send with the Content-MD5 to use, or "" for none. hasCRC indicates whether the
+// request includes a CRC-64/NVME.
 //
-// Some servers, such as Ceph 16, accept that CRC without verifying it. MD5 is slow, so it is sent only until
-// echoesCRC shows that the server verifies the CRC.
+// Some servers, such as Ceph 16, accept the CRC without verifying it. MD5 is slow, so it is sent only until echoesCRC
+// shows that the server verifies the CRC.
 func (s *Backend) sendContent(ctx context.Context, data []byte, hasCRC bool, echoesCRC *atomic.Bool, send func(md5Sum string) error) error {
 	sendWith := func(md5Sum string) error {
 		return objstore.RetryIf(ctx, isDamagedRequest, func() error { return send(md5Sum) })
@@ -84,12 +84,11 @@ func (s *Backend) verifiesChecksums() bool {
 	return (s.putEchoesCRC.Load() || s.partEchoesCRC.Load()) && !s.noChecksums.Load()
 }
 
-// storedChecksums returns the digests of the whole object in the response to a HEAD or GET, by
-// algorithm.
+// storedChecksums returns the whole-object checksums in a HEAD or GET response, keyed by algorithm.
 //
-// The checksum of an object that was uploaded in parts is usually composite: it covers the checksums
-// of the parts. Not all servers mark that, so such a checksum counts only if the server says that it
-// covers the object. CRC-64/NVME has no composite form.
+// A multipart object usually has a composite checksum, computed over the checksums of its parts. Not all servers mark
+// these, so a multipart object's checksum is used only if the server says it covers the full object. CRC-64/NVME is
+// never composite.
 func storedChecksums(header http.Header) map[string][]byte {
 	kind := header.Get(headerType)
 	whole := strings.EqualFold(kind, typeFullObject)
@@ -111,8 +110,8 @@ func storedChecksums(header http.Header) map[string][]byte {
 	return sums
 }
 
-// isPartial reports whether a response has less than the whole object. Its checksums may then be those
-// of a part.
+// isPartial reports whether a response contains only part of the object, in which case its checksums may be those of a
+// single part.
 func isPartial(header http.Header) bool {
 	span := header.Get("Content-Range")
 	return span != "" && !strings.HasSuffix(span, "/"+header.Get("Content-Length"))

@@ -17,12 +17,12 @@ import (
 // requestKind describes what a failed request may have changed.
 type requestKind int
 
-// The kinds of requests.
+// Request kinds.
 const (
-	kindRead   requestKind = iota // changes nothing
-	kindWrite                     // may have happened although it failed
-	kindCreate                    // a write under If-None-Match: *
-	kindSwap                      // a write under If-Match
+	kindRead   requestKind = iota // read-only
+	kindWrite                     // may have taken effect despite the error
+	kindCreate                    // a write with If-None-Match: *
+	kindSwap                      // a write with If-Match
 )
 
 // failedReply describes the response to a failed request.
@@ -32,7 +32,7 @@ type failedReply struct {
 	Status int
 	// Code is the S3 error code, or the status line when the body held none.
 	Code string
-	// Sent reports whether the header of the request was sent.
+	// Sent reports whether the request headers were sent.
 	Sent bool
 }
 
@@ -81,7 +81,7 @@ func classify(n requestKind, r failedReply) storage.Kind {
 	return storage.ErrUnavailable
 }
 
-// statusClientGone is nginx's status for a request whose client went away.
+// statusClientGone is nginx's status for a client that closed the connection.
 const statusClientGone = 499
 
 // transientCodes are errors that do not depend on the request, whatever the status. For example, S3
@@ -93,8 +93,8 @@ var transientCodes = map[string]bool{
 	"SlowDownWrite":  true,
 }
 
-// lockedCodes mean that a retention rule protects the object. Cloudflare R2 and Alibaba OSS send them with
-// status 409, which otherwise means a temporary conflict.
+// lockedCodes are the error codes for an object protected by a retention rule. Cloudflare R2 and Alibaba OSS send them
+// with status 409, which otherwise means a temporary conflict.
 var lockedCodes = map[string]bool{
 	"ObjectLockedByBucketPolicy": true,
 	"FileImmutable":              true,
@@ -106,7 +106,7 @@ func isLocked(err error) bool {
 	return ok && lockedCodes[response.Code]
 }
 
-// InvalidRequest has many causes, which only the message tells apart.
+// InvalidRequest has many causes, which can only be distinguished by the message.
 var (
 	truncatedMessage        = lazyregexp.New(`(?i)^$|\bbody\b`)
 	tooManyChecksumsMessage = lazyregexp.New(`(?i)\b(one|single|multiple)\b.*checksum`)
@@ -120,18 +120,18 @@ func reportsDamage(resp minio.ErrorResponse) bool {
 	case "InvalidRequest": // Backblaze B2
 		return truncatedMessage().MatchString(resp.Message)
 	}
-	// minio-go uses the status line as the code if the body is no S3 error, as in the response of a proxy.
+	// minio-go uses the status line as the code if the body is not an S3 error, as in a proxy's response.
 	return strings.HasPrefix(resp.Code, "400")
 }
 
-// isDamagedRequest reports whether the server rejected a request that may succeed if it is sent again. Such an
-// error stays ErrInvalid, so that a server that always responds in this way is not mistaken for an outage.
+// isDamagedRequest reports whether the request may have been damaged in transit, so that a retry may succeed. Such an
+// error keeps the kind ErrInvalid, so that a server that always returns it is not mistaken for being unavailable.
 func isDamagedRequest(err error) bool {
 	response, ok := errors.AsType[*ResponseError](err)
 	return ok && response.damaged
 }
 
-// pathTakenCodes are the codes of versitygw and MinIO for [backend.ErrPathTaken].
+// pathTakenCodes are the versitygw and MinIO error codes that map to [backend.ErrPathTaken].
 var pathTakenCodes = map[string]bool{
 	"ExistingObjectIsDirectory":     true,
 	"ObjectParentIsFile":            true,
@@ -139,12 +139,12 @@ var pathTakenCodes = map[string]bool{
 	"XMinioParentIsObject":          true,
 }
 
-// codeKinds are the S3 codes that mean one thing whatever the status.
+// codeKinds maps the S3 error codes whose kind does not depend on the HTTP status.
 var codeKinds = map[string]storage.Kind{
 	minio.NoSuchUpload: backend.ErrNoUpload,
 	"InvalidPart":      backend.ErrPartLost,
-	// No part is ever planned below the minimum size, so this code means that a delayed, truncated
-	// write has replaced a complete part.
+	// Parts are never planned below the minimum size, so this code indicates that a delayed, truncated write overwrote
+	// a complete part.
 	"EntityTooSmall":                 backend.ErrPartLost,
 	"InvalidPartOrder":               storage.ErrInvalid,
 	"EntityTooLarge":                 storage.ErrInvalid,
@@ -179,27 +179,27 @@ var codeKinds = map[string]storage.Kind{
 // deleted, or not accessible. These codes come with status 400.
 const keyServicePrefix = "KMS."
 
-// Codes that callers look for.
+// S3 error codes that callers check for.
 const (
 	codeAccessDenied = "AccessDenied"
 	CodeNoBucket     = minio.NoSuchBucket
 	codeClockSkew    = "RequestTimeTooSkewed"
-	// codeMetadataTooLarge means that the user metadata exceeds the server's limit.
+	// codeMetadataTooLarge is returned when the user metadata exceeds the server's limit.
 	codeMetadataTooLarge = "MetadataTooLarge"
-	// codeConditionConflict means that an upload was refused permanently, so its parts must be sent
-	// again (S3 API reference, CompleteMultipartUpload, If-None-Match).
+	// codeConditionConflict is returned when an upload is rejected permanently, so that its parts must be sent again
+	// (S3 API reference, CompleteMultipartUpload, If-None-Match).
 	codeConditionConflict = "ConditionalRequestConflict"
 )
 
-// ResponseError is the cause of an error that the server returned. It holds the code but not the
-// message, which may echo the request.
+// ResponseError is an error response from the server. It holds the code but not the message, which may echo the
+// request.
 type ResponseError struct {
 	// Status is the HTTP status and Code the S3 error code.
 	Status int
 	Code   string
-	// RequestID is the server's own id of the request, for its operator.
+	// RequestID is the server's ID for the request, which its operator can use for troubleshooting.
 	RequestID string
-	// Unsigned is the reason why a request had no signature, "" if it had one.
+	// Unsigned explains why the request was not signed. It is empty for a signed request.
 	Unsigned string
 
 	// damaged is the result of [reportsDamage].
@@ -208,8 +208,7 @@ type ResponseError struct {
 	tooManyChecksums bool
 }
 
-// Is reports whether the error corresponds to target, one of the causes that package storage
-// defines.
+// Is reports whether the error corresponds to target, a sentinel error from package backend.
 func (e *ResponseError) Is(target error) bool {
 	switch target { //nolint:errorlint // Is compares the target itself
 	case backend.ErrNotPermitted:

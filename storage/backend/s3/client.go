@@ -14,8 +14,8 @@ import (
 	"godwit/storage/backend/s3/aws"
 )
 
-// newCore returns a client that sends each request once. Retries are up to this package, which
-// knows whether they are safe.
+// newCore returns a minio-go client with retries disabled. This package does its own retries, because only it knows
+// which ones are safe.
 func newCore(cfg Config) (*minio.Core, error) {
 	endpoint, err := cfg.endpoint()
 	if err != nil {
@@ -72,7 +72,7 @@ func (t byPriority) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.other.RoundTrip(r)
 }
 
-// clockSkew requests the state of a bucket and returns the clock skew of the response.
+// clockSkew measures the server's clock skew with a HEAD request for the bucket.
 func clockSkew(ctx context.Context, core *minio.Core, bucket string) (time.Duration, error) {
 	const op = "clock skew"
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)

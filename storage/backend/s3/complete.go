@@ -23,7 +23,7 @@ import (
 // because some servers, such as versitygw, copy all parts before they respond.
 const (
 	completeTimeout = 2 * time.Minute
-	assemblyRate    = 16 << 20 // bytes a second
+	assemblyRate    = 16 << 20 // bytes per second
 )
 
 // Complete implements [backend.PartWriter].
@@ -61,7 +61,7 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 		case err != nil:
 		default:
 			etag, err = s.replaceVersion(ctx, op, up.Name, opts, func(opts backend.CompleteOptions) (string, error) {
-				if len(parts) == 0 { // S3 completes no upload without parts
+				if len(parts) == 0 { // S3 cannot complete an upload with no parts
 					return s.putObject(ctx, bucket, key, nil, opts)
 				}
 				return s.assemble(ctx, up, bucket, key, parts, opts)
@@ -89,17 +89,17 @@ func (s *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	return info, nil
 }
 
-// errOnFolder is the cause for a Complete that has failed in every attempt; see mayBeOnFolder.
+// errOnFolder is the cause reported when Complete keeps failing and its key is a folder; see mayBeOnFolder.
 var errOnFolder = fmt.Errorf("%w: server keeps failing, and a folder with this name exists", backend.ErrPathTaken)
 
-// mayBeOnFolder reports whether a Complete may have failed with err because its key is a folder.
-// versitygw responds with InternalError in that case, which would be retried without end.
+// mayBeOnFolder reports whether Complete may have failed with err because its key is a folder. versitygw responds with
+// InternalError in that case, which would otherwise be retried forever.
 func (s *Backend) mayBeOnFolder(ctx context.Context, bucket, key string, err error) bool {
 	answer, ok := errors.AsType[*ResponseError](err)
 	if !ok || answer.Code != "InternalError" || aws.IsAWS(s.cfg.Endpoint) {
 		return false
 	}
-	// An empty folder shows only in the listing of its parent.
+	// An empty folder appears only in its parent's listing.
 	for found, err := range s.keys(ctx, keyQuery{Bucket: bucket, Prefix: key, Delimiter: "/"}) {
 		if err != nil || strings.HasPrefix(found.Name, key+"/") {
 			return err == nil
@@ -135,8 +135,8 @@ func (s *Backend) assemble(ctx context.Context, up backend.Upload, bucket, key s
 	return etag, nil
 }
 
-// completedETag returns the ETag of the object that a response body describes, or "". An ETag means success, although
-// minio-go treats such a response as an error if the bucket name is missing.
+// completedETag returns the ETag in a CompleteMultipartUpload response body, or "". An ETag indicates success, although
+// minio-go treats the response as an error if the bucket name is missing.
 func completedETag(answer []byte) string {
 	var object struct {
 		XMLName xml.Name
@@ -148,7 +148,7 @@ func completedETag(answer []byte) string {
 	return strings.Trim(object.ETag, `"`)
 }
 
-// confirm determines the outcome of a Complete. If that is uncertain, it looks at the object.
+// confirm determines the outcome of a Complete. Unless err is a definite failure, it checks the stored object.
 func (s *Backend) confirm(ctx context.Context, name string, opts backend.CompleteOptions, err error) (backend.Info, error) {
 	if err != nil && !isUncertain(err) {
 		return backend.Info{}, err
@@ -174,17 +174,17 @@ func (s *Backend) confirm(ctx context.Context, name string, opts backend.Complet
 	return backend.Info{}, &storage.Error{Op: "complete", Name: name, Kind: kind, Err: cause}
 }
 
-// completeOutcome derives the outcome of a Complete from its error and from the object that exists
-// afterwards. An empty kind means success.
+// completeOutcome derives the outcome of a Complete from its error and from the object that exists afterwards. An empty
+// kind means success.
 //
-// If the object's token can be read, it alone decides. Our token means success, whatever the
-// response was. A different token means failure even after a successful response: if the upload is
-// gone, some servers, such as versitygw, respond with whichever object has that name.
+// If the object's token is readable, it takes precedence over the response. Our own token means success, whatever the
+// response was. A different token means failure even after a successful response, because some servers, such as
+// versitygw, respond with any existing object of that name if the upload is gone.
 func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info, statErr error) (storage.Kind, error) {
 	absent := errors.Is(statErr, storage.ErrNotFound)
 	switch {
 	case errors.Is(statErr, backend.ErrNotPermitted):
-		// Without the permission to read the object, the response alone decides.
+		// Without permission to read the object, rely on the response.
 		return storage.KindOf(err), err
 	case statErr == nil && isOwn(info, opts, err == nil):
 		if info.Size != opts.Size || (info.HasCRC64 && !opts.NoCRC64 && info.CRC64 != opts.CRC64) {
@@ -196,7 +196,7 @@ func completeOutcome(opts backend.CompleteOptions, err error, info backend.Info,
 	case statErr != nil && (err == nil || !absent):
 		return storage.ErrUnknown, statErr
 	case absent && errors.Is(err, storage.ErrExists):
-		// The object that existed was deleted meanwhile.
+		// The conflicting object has since been deleted.
 		return storage.ErrConflict, err
 	}
 	return storage.KindOf(err), err

@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// DefaultEndpoint and DefaultRegion are used where a Config names none.
+// DefaultEndpoint and DefaultRegion are used if a Config does not specify an endpoint or region.
 const (
 	DefaultEndpoint = "https://s3.amazonaws.com"
 	DefaultRegion   = "us-east-1"
@@ -27,35 +27,33 @@ const (
 
 // Config specifies where a store is and how to reach it.
 type Config struct {
-	// Endpoint is "http://host:port" or "https://host", perhaps with a path; empty
-	// means [DefaultEndpoint].
+	// Endpoint is "http://host:port" or "https://host", optionally with a path. Empty means [DefaultEndpoint].
 	Endpoint string
-	// Region is used to sign requests until the server names a different region for a bucket. Empty
-	// means [DefaultRegion].
+	// Region is used to sign requests until the server reports a different region for a bucket. Empty means
+	// [DefaultRegion].
 	Region string
-	// Addressing selects how requests name the bucket.
+	// Addressing selects path-style or virtual-hosted-style requests.
 	Addressing Addressing
 	// Bucket and Prefix specify where records are stored. [New] ignores them, because an
 	// object's name includes its bucket. Prefix has no leading or trailing slash.
 	Bucket, Prefix string
-	// Keys are fixed credentials. If Keys is zero, credentials are looked up as in the AWS command
-	// line.
+	// Keys are static credentials. If Keys is zero, credentials are looked up as in the AWS CLI.
 	Keys Keys
-	// AwaitRenewal reports expired credentials as ErrUnavailable instead of ErrDenied. It is for
-	// the credentials of the state store, which must be renewed before a node can do anything.
+	// AwaitRenewal makes expired credentials fail with ErrUnavailable instead of ErrDenied. It is used for the state
+	// store's credentials, which must be renewed before a node can do anything.
 	AwaitRenewal bool
-	// RootCAs replace the system's roots for https endpoints when not nil.
+	// RootCAs, if not nil, replaces the system roots for HTTPS endpoints.
 	RootCAs *x509.CertPool
-	// Pool gives memory for parts; required by [New].
+	// Pool provides part buffers. It is required by [New].
 	Pool *backend.BufferPool
-	// Reserved, if not nil, reports whether "bucket/key" belongs to the state store. Such objects
-	// are refused with ErrDenied, regardless of which version of godwit recorded the transfer.
+	// Reserved, if not nil, reports whether "bucket/key" belongs to the state store. Access to such objects fails with
+	// ErrDenied, regardless of which version of godwit recorded the transfer.
 	Reserved func(name string) bool
-	// holdsState marks the client of the state store, whose requests pass no gate.
+	// holdsState marks the state store's client, whose requests bypass the host limiter.
 	holdsState bool
-	// Observer, when not nil, sees the connections to Endpoint.
+	// Observer, if not nil, is notified about connections to Endpoint.
 	Observer network.Observer
-	// Dial, when not nil, replaces TCP.
+	// Dial, if not nil, replaces the default TCP dialer.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// WrapTransport, when not nil, wraps the HTTP transport, for tests and metrics.
 	WrapTransport func(http.RoundTripper) http.RoundTripper
@@ -63,15 +61,15 @@ type Config struct {
 	proxy    place.Network
 	find     aws.Finder
 	profiles map[string]aws.Profile
-	// refresh, dial, unsigned and requesterPays are those of an [Account].
+	// refresh, dial, unsigned and requesterPays are set from an [Account].
 	refresh                 func(context.Context) error
 	dial                    func(ctx context.Context, address string) (net.Conn, error)
 	unsigned, requesterPays bool
-	// unusable, when not nil, is the error of every request.
+	// unusable, if not nil, makes every request fail with this error.
 	unusable error
 }
 
-// Addressing is a way to name the bucket in a request.
+// Addressing specifies where the bucket name appears in a request URL.
 type Addressing string
 
 // The addressing styles: the bucket is in the path, in the host name, or wherever the endpoint is
@@ -91,8 +89,8 @@ var lookups = map[Addressing]minio.BucketLookupType{
 	AddressVirtual: minio.BucketLookupDNS,
 }
 
-// lookup returns where a request names a bucket. A host name has no underscore, and without its
-// capitals a name would be that of another bucket.
+// lookup returns the addressing style for a bucket. Names with underscores or uppercase letters need path style: host
+// names cannot contain underscores, and lowercasing the name would address a different bucket.
 func (c Config) lookup(_ url.URL, bucket string) minio.BucketLookupType {
 	if bucket == "" || strings.Contains(bucket, "_") || bucket != strings.ToLower(bucket) {
 		return minio.BucketLookupPath
@@ -100,7 +98,7 @@ func (c Config) lookup(_ url.URL, bucket string) minio.BucketLookupType {
 	return lookups[c.Addressing]
 }
 
-// Keys are credentials. They print as a placeholder.
+// Keys are static credentials. They are redacted when printed or logged.
 type Keys struct{ ID, Secret, Session string }
 
 // String hides the keys from fmt.
@@ -112,8 +110,8 @@ func (Keys) GoString() string { return "[keys]" }
 // LogValue hides the keys from slog.
 func (Keys) LogValue() slog.Value { return slog.StringValue("[keys]") }
 
-// WithEnvironment fills in missing settings as the AWS command line does: from the variables
-// AWS_*, then from the profile in ~/.aws/config and ~/.aws/credentials.
+// WithEnvironment fills in missing settings as the AWS CLI does: from the AWS_* environment variables, then from the
+// profile in ~/.aws/config and ~/.aws/credentials.
 func (c Config) WithEnvironment() (Config, error) {
 	settings, err := aws.LoadSettings()
 	if err != nil {

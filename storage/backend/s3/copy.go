@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// copyTimeout returns how long a server may take to copy size bytes.
+// copyTimeout returns the timeout for a server-side copy of size bytes.
 func copyTimeout(size int64) time.Duration {
 	return completeTimeout + time.Duration(size/assemblyRate)*time.Second
 }
@@ -24,11 +24,12 @@ func copyHeaders(from backend.CopySource) map[string]string {
 	return map[string]string{"X-Amz-Copy-Source-If-Match": `"` + from.ETag + `"`}
 }
 
-// errNoETag is the cause for a response with status 200 but no result, such as that of a copy with an error in its body.
+// errNoETag is the cause reported for a 200 response without a result, such as a copy response with an error in its
+// body.
 var errNoETag = errors.New("response has no ETag")
 
-// CopyFile implements [backend.Copier]. The copy has the metadata and the headers of opts, and the
-// tags of its source. With opts.TrustServer a response with the ETag of the source needs no other check.
+// CopyFile implements [backend.Copier]. The copy gets its metadata and headers from opts and its tags from the source.
+// If opts.TrustServer is set and the response has the source's ETag, the copy is not verified further.
 func (s *Backend) CopyFile(ctx context.Context, from backend.CopySource, to backend.Location, opts backend.CompleteOptions) (_ backend.Info, err error) {
 	defer backend.Convert(&err)
 	ctx, s, err = s.permitCopy(ctx, from, to.URL())
@@ -67,7 +68,7 @@ func (s *Backend) copyFile(ctx context.Context, from backend.CopySource, to back
 	info := backend.Info{Size: opts.Size, Precision: time.Second, ETag: etag, Token: opts.Token}
 	if !opts.TrustServer {
 		info, err = s.confirm(ctx, name, opts, nil)
-		if err == nil && info.ETag != "" { // the object was seen
+		if err == nil && info.ETag != "" { // confirm verified the stored object
 			return info, nil
 		}
 	}
@@ -77,7 +78,7 @@ func (s *Backend) copyFile(ctx context.Context, from backend.CopySource, to back
 	return info, err
 }
 
-// permitCopy is like permit, for both ends of a copy.
+// permitCopy is like permit, but checks both the source and the destination of a copy.
 func (s *Backend) permitCopy(ctx context.Context, from backend.CopySource, to string) (context.Context, *Backend, error) {
 	if _, err := s.guard.Permit(ctx, backend.Read, from.URL); err != nil {
 		return ctx, s, err
@@ -104,7 +105,7 @@ func (s *Backend) copyObject(ctx context.Context, from backend.CopySource, name 
 	for header, values := range put.Header() {
 		headers[header] = values[0]
 	}
-	for _, condition := range []string{"If-None-Match", "If-Match"} { // Cloudflare R2 has its own names for them
+	for _, condition := range []string{"If-None-Match", "If-Match"} { // Cloudflare R2 uses its own header names
 		if value := headers[condition]; value != "" {
 			headers["Cf-Copy-Destination-"+condition] = value
 		}
@@ -127,8 +128,8 @@ func (s *Backend) copyObject(ctx context.Context, from backend.CopySource, name 
 	return etag, nil
 }
 
-// nameArchived makes the error of a copy name its source if the cause is an archived object. Only the
-// source is read, so that is the object to restore.
+// nameArchived rewrites an archived-object error to refer to the copy's source. A copy reads only the source, so that
+// is the object to restore.
 func nameArchived(err error, from backend.CopySource) error {
 	if e, ok := errors.AsType[*storage.Error](err); ok && errors.Is(err, backend.ErrArchived) {
 		e.Name = place.NameInStore(from.URL)
@@ -136,7 +137,7 @@ func nameArchived(err error, from backend.CopySource) error {
 	return err
 }
 
-// CopyPart implements [backend.Copier]. The upload must have been begun with NoCRC64.
+// CopyPart implements [backend.Copier]. The upload must have been started with NoCRC64.
 func (s *Backend) CopyPart(ctx context.Context, from backend.CopySource, up backend.Upload, part backend.Part) (etag string, err error) {
 	const op = "copy part"
 	defer backend.Convert(&err)

@@ -11,19 +11,20 @@ import (
 	"godwit/storage/backend"
 )
 
-// Some gateways take a copy request for an upload: they store its empty body and report success.
+// Some gateways mistake a copy request for an upload: they store its empty body and report success.
 
-// emptyETag is the MD5 of no bytes.
+// emptyETag is the ETag (MD5) of an empty object.
 const emptyETag = "d41d8cd98f00b204e9800998ecf8427e"
 
 var errBadCopy = errors.New("server reported a successful copy, but did not store the content")
 
-// badCopyError returns an error that makes the caller send the content itself.
+// badCopyError returns an error that makes the caller fall back to uploading the content.
 func badCopyError(name string) error {
 	return &storage.Error{Op: "copy", Name: name, Kind: storage.ErrUnsupported, Err: errBadCopy}
 }
 
-// copyResult returns the ETag of a copy, also from the response to an upload, which has no body.
+// copyResult returns the ETag of a copy. If the server responded as if to an upload, with no body, it takes the ETag
+// from the header.
 func (t *exchange) copyResult(etag string, err error) (string, error) {
 	if inHeader := t.received.Get("ETag"); inHeader != "" && errors.Is(err, io.EOF) {
 		return strings.Trim(inHeader, `"`), nil
@@ -31,8 +32,8 @@ func (t *exchange) copyResult(etag string, err error) (string, error) {
 	return strings.Trim(etag, `"`), err
 }
 
-// checkCopy checks the size of a copy for which the server has returned etag, unless that is the ETag of
-// the source. It removes a bad copy, and the server is not asked to copy again.
+// checkCopy verifies the size of a copy whose ETag differs from the source's. If the copy is bad, it removes it and
+// disables server-side copies for this server.
 func (s *Backend) checkCopy(ctx context.Context, from backend.CopySource, to backend.Location, size int64, etag string) error {
 	if etag == from.ETag || size < 0 {
 		return nil
@@ -43,7 +44,7 @@ func (s *Backend) checkCopy(ctx context.Context, from backend.CopySource, to bac
 	switch {
 	case err != nil && empty:
 		there.ETag = etag
-	case errors.Is(err, backend.ErrNotPermitted): // the response alone decides
+	case errors.Is(err, backend.ErrNotPermitted): // cannot verify, so trust the response
 		return nil
 	case err != nil:
 		return &storage.Error{Op: "copy", Name: name, Kind: storage.ErrUnknown, Err: err}

@@ -14,18 +14,18 @@ import (
 	"godwit/transfer/remote"
 )
 
-// DriverConfig specifies how a driver reaches the servers of accounts.
+// DriverConfig configures how a driver connects to each account's server.
 type DriverConfig struct {
-	// Store has the settings of the service or the command.
+	// Store is the default backend, configured with the service's or command's settings.
 	Store *Backend
-	// Remotes has the access keys of remotes.
+	// Remotes provides the access keys of remotes.
 	Remotes backend.Remotes
-	// Personal means that the credentials and profiles of Store belong to the same user who
-	// specifies an endpoint. If it is false, they are never used with a user-specified endpoint,
-	// and connections to such an endpoint are opened with Dial. So are those through the proxy of a user.
+	// Personal indicates that Store's credentials and profiles belong to the same user who specifies endpoints. If it
+	// is false, they are never used with a user-specified endpoint, and connections to such an endpoint or through a
+	// user's proxy are opened with Dial.
 	Personal bool
 	Dial     func(ctx context.Context, proxy place.Network, address string) (net.Conn, error)
-	// NoIdentity means that the credentials of Store are never used.
+	// NoIdentity prevents Store's credentials from being used.
 	NoIdentity bool
 }
 
@@ -54,11 +54,11 @@ type driver struct {
 	accounts map[accountKey]*openAccount
 }
 
-// openAccount is the store of an account.
+// openAccount is an account's cached store.
 type openAccount struct {
 	store *Backend
-	// remote is the latest known state of the account's remote, or nil. The client looks up its keys
-	// while it holds a lock that all its requests need, so it must not wait for the state store.
+	// remote is the latest known state of the account's remote, or nil. It is cached here because the client looks up
+	// keys while holding a lock that all its requests need, so the lookup must not block on the state store.
 	remote atomic.Pointer[remote.Remote]
 }
 
@@ -79,10 +79,10 @@ func (d *driver) site(site string) *Backend {
 	return d.cfg.Store.At(site)
 }
 
-// account returns the backend for the account of a location. The remote may be nil.
+// account returns the backend for a location's account. r may be nil.
 func (d *driver) account(at backend.Location, r *remote.Remote) *Backend {
 	key := accountKey{account: at.Account}
-	// A service reaches a remote only with the remote's own settings.
+	// A service connects to a remote using only the remote's own settings.
 	if n := at.Network; n.Proxy != "" && (d.cfg.Personal || at.Account.Remote == "") {
 		key.proxy = place.Network{Proxy: n.Proxy, NoProxy: n.NoProxy, ProxyInsecure: n.ProxyInsecure}
 	}
@@ -126,8 +126,8 @@ func (d *driver) open(key accountKey, opened *openAccount) (*Backend, error) {
 		if a.Profile != "" {
 			return nil, place.NoProfiles("")
 		}
-		a.Proxy = place.Network{} // Dial uses it, and obeys the egress rules
-		// Without TLS, the proxy of a client would see requests with the credentials of the service.
+		a.Proxy = place.Network{} // Dial applies the proxy and enforces the egress rules
+		// Require TLS, or the client's proxy would see requests carrying the service's credentials.
 		own := d.site(key.site).cfg
 		if a.Endpoint != "" || (place.SchemeOf(own.Endpoint).TLS && own.usesProxy(key.proxy)) {
 			a.Dial = func(ctx context.Context, address string) (net.Conn, error) {
@@ -142,10 +142,10 @@ func (d *driver) open(key accountKey, opened *openAccount) (*Backend, error) {
 	return d.site(key.site).As(a)
 }
 
-// keyLifetime is how long the client keeps the access key of a remote before it looks at the remote again.
+// keyLifetime is how long the client caches a remote's access key before checking the remote again.
 const keyLifetime = time.Second
 
-// keys is the [aws.Finder] of a remote.
+// keys is the [aws.Finder] for a remote.
 func (a *openAccount) keys(context.Context, aws.Server) (aws.Credentials, error) {
 	s := a.remote.Load().Secret
 	return aws.Credentials{
@@ -156,7 +156,7 @@ func (a *openAccount) keys(context.Context, aws.Server) (aws.Credentials, error)
 	}, nil
 }
 
-// refresh reads the remote again, and uses its access key if that is meant for the same server.
+// refresh reloads the remote and switches to its current access key, provided that the key is for the same server.
 func (a *openAccount) refresh(ctx context.Context, remotes backend.Remotes) error {
 	known := a.remote.Load()
 	r, err := remotes.Current(ctx, known.Name)
@@ -165,7 +165,7 @@ func (a *openAccount) refresh(ctx context.Context, remotes backend.Remotes) erro
 		e := backend.AsError(err)
 		return &aws.CredentialsError{Message: e.Message, Temporary: e.Code.Class() == errcode.Transient}
 	case r.Recipient() != known.Recipient() || r.Secret.AccessKeyID == "":
-		// The next attempt uses the changed remote, or reports why it cannot.
+		// The next attempt will use the updated remote or report why it cannot.
 		return &aws.CredentialsError{Message: "remote " + known.Name + " was changed", Temporary: true}
 	}
 	a.remote.Store(r)

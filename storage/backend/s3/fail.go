@@ -34,7 +34,7 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 			}
 			return &storage.Error{Op: op, Name: name, Kind: kind, Err: missing}
 		}
-		if wrong, ok := errors.AsType[*storage.Error](cause); ok { // of the settings
+		if wrong, ok := errors.AsType[*storage.Error](cause); ok { // a configuration error
 			return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: wrong.Err}
 		}
 		return &storage.Error{Op: op, Name: name, Kind: classify(n, r), Err: cause}
@@ -63,7 +63,7 @@ func (t *exchange) fail(op, name string, n requestKind, err error) error {
 	return failure
 }
 
-// withBundleAdvice adds to the error for a certificate how the tools of AWS are told about a CA.
+// withBundleAdvice adds a hint about AWS_CA_BUNDLE to a certificate verification error.
 func withBundleAdvice(err error) error {
 	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.TLSVerify && !errcode.HasAdvice(e.Message) {
 		return errcode.Errorf(e.Code, "%s; for a private CA, set AWS_CA_BUNDLE to its certificate file", e.Message)
@@ -71,7 +71,7 @@ func withBundleAdvice(err error) error {
 	return err
 }
 
-// cause returns the error of the transport, without the URL that net/http adds.
+// cause returns the underlying transport error, without the URL that net/http adds.
 func (t *exchange) cause(err error) error {
 	if raw := t.lastError(); raw != nil {
 		return raw

@@ -12,14 +12,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// errOtherVersion is the cause for a write that has found another version than the one to replace.
+// errOtherVersion is the cause reported when the object is not at the version that a write was meant to replace.
 var errOtherVersion = errors.New("object was replaced or deleted by another writer")
 
-// errUnprotected is the cause for a write that neither a condition nor a lookup can keep from replacing an object.
+// errUnprotected is the cause reported when neither a conditional write nor an existence check is available to prevent
+// overwriting an object.
 var errUnprotected = errors.New("cannot protect an existing object: server does not support conditional writes, and the credentials " +
 	"cannot check whether it exists; to allow replacing it, use --if-exists overwrite (ifExists OVERWRITE)")
 
-// setCondition makes a write conditional on what it may replace, and returns the kind of the write.
+// setCondition sets the If-None-Match or If-Match precondition for a write and returns its request kind.
 func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) requestKind {
 	switch {
 	case !opts.Replace:
@@ -31,9 +32,9 @@ func setCondition(put *minio.PutObjectOptions, opts backend.CompleteOptions) req
 	return kindCreate
 }
 
-// checkReplaceable fails with ErrExists if an object exists and must not be replaced, and with ErrMismatch if
-// the name lacks the version to replace. It is called just before publishing, because some servers accept
-// conditions and ignore them. Without the permission to read the object, only the server's condition protects it.
+// checkReplaceable returns ErrExists if the object exists and must not be replaced, or ErrMismatch if it is not at the
+// expected version. It is called just before publishing, because some servers accept preconditions but ignore them.
+// Without permission to read the object, only the server-side precondition protects it.
 func (s *Backend) checkReplaceable(ctx context.Context, op, name string, opts backend.CompleteOptions) error {
 	_, createLooks := s.noIfNoneMatch.Load(op)
 	if opts.OnlyCondition || (opts.Replace && opts.ReplaceETag == "") || (!opts.Replace && createLooks) {
@@ -56,9 +57,9 @@ func (s *Backend) checkReplaceable(ctx context.Context, op, name string, opts ba
 	return nil
 }
 
-// replaceVersion calls write, which sends one request of the operation op. If the server cannot
-// make that request conditional on opts.ReplaceETag, write is called again without the condition,
-// provided that the object still has that version or cannot be read.
+// replaceVersion calls write, which sends one request for the operation op. If the server does not support If-Match
+// with opts.ReplaceETag for that request, write is called again without the precondition, provided that the object is
+// still at that version or cannot be read.
 func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) (string, error)) (etag string, err error) {
 	if !opts.Replace {
 		err = s.create(ctx, op, name, opts, func(opts backend.CompleteOptions) (err error) {
@@ -73,9 +74,9 @@ func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts back
 		return write(unconditional)
 	}
 	etag, err = write(opts)
-	// AWS refuses the condition to those who may not read the object.
+	// AWS rejects If-Match from callers without permission to read the object.
 	refused := errors.Is(err, storage.ErrUnsupported) || errors.Is(err, storage.ErrInvalid) || errors.Is(err, backend.ErrNotPermitted)
-	// Some servers fail the condition for the right version too.
+	// Some servers fail the precondition even if the ETag matches.
 	failed := errors.Is(err, storage.ErrMismatch) || errors.Is(err, storage.ErrNotFound)
 	if (!refused && !failed) || isLocked(err) {
 		return etag, err
@@ -100,8 +101,9 @@ func (s *Backend) replaceVersion(ctx context.Context, op, name string, opts back
 	return etag, err
 }
 
-// create calls write, which sends one request of the operation op that creates an object. If the server refuses
-// the condition of that request, as Backblaze B2 does, write is called without it, provided that the name is free.
+// create calls write, which sends one request for the operation op to create an object. If the server does not support
+// If-None-Match (Backblaze B2, for example), create checks that the object does not exist and calls write without the
+// precondition.
 func (s *Backend) create(ctx context.Context, op, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) error) error {
 	if _, known := s.noIfNoneMatch.Load(op); !known || opts.OnlyCondition {
 		err := s.createPastMarker(ctx, name, opts, write)
@@ -121,8 +123,8 @@ func (s *Backend) create(ctx context.Context, op, name string, opts backend.Comp
 	return err
 }
 
-// checkFree fails with ErrExists if an object has the name, and with ErrUnsupported if the credentials may neither
-// look it up nor list it.
+// checkFree returns ErrExists if the object exists, or ErrUnsupported if the credentials allow neither a lookup nor a
+// listing.
 func (s *Backend) checkFree(ctx context.Context, op, name string) error {
 	_, _, err := s.head(ctx, name)
 	taken := err == nil
@@ -140,7 +142,7 @@ func (s *Backend) checkFree(ctx context.Context, op, name string) error {
 	return err
 }
 
-// isListed reports whether a listing has an object.
+// isListed reports whether the named object appears in a listing.
 func (s *Backend) isListed(ctx context.Context, name string) (bool, error) {
 	bucket, key, _ := strings.Cut(name, "/")
 	for first, err := range s.keys(ctx, keyQuery{Bucket: bucket, Prefix: key, Delimiter: "/"}) {
@@ -149,9 +151,9 @@ func (s *Backend) isListed(ctx context.Context, name string) (bool, error) {
 	return false, nil
 }
 
-// createPastMarker calls write, which sends one request that creates an object. In a bucket with
-// versions, versitygw takes the delete marker of a key for an object. So if the server refuses twice
-// to create an object that is neither found nor listed, write is called without the condition.
+// createPastMarker calls write, which sends one request to create an object. In a versioned bucket, versitygw mistakes
+// a delete marker for an existing object. So if the create fails twice with ErrExists, but neither a lookup nor a
+// listing finds the object, write is called without the precondition.
 func (s *Backend) createPastMarker(
 	ctx context.Context, name string, opts backend.CompleteOptions, write func(backend.CompleteOptions) error,
 ) (err error) {

@@ -39,7 +39,8 @@ func (s *Backend) MarkFolder(ctx context.Context, at backend.Location, opts back
 	return objstore.PutMarker(ctx, s, at, opts)
 }
 
-// RemoveFolder implements [backend.FolderRemover]. It removes the marker of a prefix that has no other key.
+// RemoveFolder implements [backend.FolderRemover]. It removes the folder marker if no other key has the folder's
+// prefix.
 func (s *Backend) RemoveFolder(ctx context.Context, at backend.Location) (err error) {
 	defer backend.Convert(&err)
 	ctx, s, err = s.permit(ctx, backend.Change, at.URL())

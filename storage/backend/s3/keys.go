@@ -21,28 +21,26 @@ import (
 
 const (
 	opList = "list"
-	// maxListing bounds a page of keys in bytes. Some servers ignore max-keys.
+	// maxListing is the maximum size of a listing page in bytes. Some servers ignore max-keys.
 	maxListing = 64 << 20
-	// maxEmptyPages is how many pages in a row may have no key. S3 sends such pages where many
-	// objects were deleted.
+	// maxEmptyPages is the maximum number of consecutive empty pages. S3 returns empty pages for key ranges in which
+	// many objects were deleted.
 	maxEmptyPages = 10_000
-	// listTimeout is how long a page may take by default. A server on hard disks needs minutes for a
-	// large folder.
+	// listTimeout is the default timeout for a listing page. A server backed by hard disks can take minutes for a large
+	// folder.
 	listTimeout = 5 * time.Minute
-	// firstListTimeout applies instead until an attempt has timed out, so that a lost response does not
-	// hold up a listing for that long.
+	// firstListTimeout is used instead of listTimeout until an attempt times out, so that a lost response does not
+	// stall the listing for minutes.
 	firstListTimeout = time.Minute
 )
 
-// errBadListing is a cause of storage.ErrInvalid: the responses of a server do not add up to a complete
-// listing.
+// errBadListing is the cause of storage.ErrInvalid when the server's responses do not form a complete listing.
 var errBadListing = errors.New("invalid listing from server")
 
-// keyQuery is a query with the methods that make the requests of S3.
+// keyQuery extends objstore.KeyQuery with methods for building S3 requests.
 type keyQuery objstore.KeyQuery
 
-// keys yields the keys of a bucket in the order of the server, perhaps also some before q.After.
-// An error ends the sequence.
+// keys yields a bucket's keys in the server's order, possibly including some before q.After. It stops after an error.
 func (s *Backend) keys(ctx context.Context, q keyQuery) iter.Seq2[objstore.Key, error] {
 	return func(yield func(objstore.Key, error) bool) {
 		if err := s.pageThrough(ctx, q, yield); err != nil {
@@ -88,7 +86,7 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(objsto
 			last = key.Name
 			empty = -1
 			if q.Ahead && !begun {
-				continue // see values
+				continue // skip the first page; see keyQuery.values
 			}
 			if !yield(key, nil) {
 				return nil
@@ -107,7 +105,7 @@ func (s *Backend) pageThrough(ctx context.Context, q keyQuery, yield func(objsto
 	return q.bad(fmt.Errorf("%d consecutive pages are empty", maxEmptyPages))
 }
 
-// keyPage requests a page of a listing. Its keys are not decoded yet.
+// keyPage fetches one page of a listing, without decoding its keys.
 func (s *Backend) keyPage(ctx context.Context, q keyQuery, query url.Values) (keyPage, error) {
 	var body, server string
 	send := func(ctx context.Context, t *exchange) (err error) {
@@ -138,8 +136,8 @@ func (s *Backend) keyPage(ctx context.Context, q keyQuery, query url.Values) (ke
 	return page, nil
 }
 
-// firstKey returns the first key with a prefix, as the server writes it. It returns "" if there is
-// none, or if the server refuses the prefix.
+// firstKey returns the first key with the prefix q.Prefix, as encoded by the server. It returns "" if there is none or
+// if the server rejects the prefix.
 func (s *Backend) firstKey(ctx context.Context, q keyQuery) (string, error) {
 	query := q.values()
 	query.Set("max-keys", "1")
@@ -155,9 +153,9 @@ func (s *Backend) firstKey(ctx context.Context, q keyQuery) (string, error) {
 
 func (q keyQuery) name() string { return q.Bucket + "/" + q.Prefix }
 
-// startByFolder returns the value of After for a server that lists folder by folder. After "a" or "a.b"
-// such a server would omit the folder "a/", so the listing starts before any name that q.After begins with
-// and that may be such a folder.
+// startByFolder returns the After value to use with a server that lists folder by folder. Starting after "a" or "a.b",
+// such a server would skip the folder "a/", so the result sorts before every prefix of q.After that could be such a
+// folder.
 func (q keyQuery) startByFolder() string {
 	path := strings.TrimPrefix(q.After, q.Prefix)
 	if i := strings.IndexFunc(path, func(r rune) bool { return r < '/' }); i >= 0 {
@@ -169,7 +167,7 @@ func (q keyQuery) startByFolder() string {
 	if path == "" {
 		return ""
 	}
-	if strings.HasPrefix(q.After, q.Prefix+path+"/") { // it would omit the folder of q.After
+	if strings.HasPrefix(q.After, q.Prefix+path+"/") { // the server would skip the folder containing q.After
 		return keyQuery{Prefix: q.Prefix, After: q.Prefix + path}.startByFolder()
 	}
 	return q.Prefix + path
@@ -184,8 +182,8 @@ func (q keyQuery) bad(err error) error {
 	}
 }
 
-// values returns the query for the first page. A range that is read ahead uses that page only for its token: a server
-// may apply start-after as a filter, which would hide the keys that it lists out of order.
+// values returns the query for the first page. A read-ahead range uses that page only to get a continuation token,
+// because a server may apply start-after as a filter, which would hide keys that it lists out of order.
 func (q keyQuery) values() url.Values {
 	query := url.Values{"list-type": {"2"}, "encoding-type": {"url"}, "max-keys": {strconv.Itoa(maxPage)}}
 	for name, value := range map[string]string{"prefix": q.Prefix, "delimiter": q.Delimiter, "start-after": q.After} {
@@ -199,19 +197,19 @@ func (q keyQuery) values() url.Values {
 	return query
 }
 
-// keyPage is one response to ListObjects, of either version.
+// keyPage is one ListObjects or ListObjectsV2 response.
 type keyPage struct {
-	// prefixes has the common prefixes until decode merges them into keys.
+	// prefixes holds the common prefixes until decode merges them into keys.
 	keys, prefixes []objstore.Key
-	// declared is set if the page says that its keys are escaped.
+	// declared is set if the response declares that its keys are URL-encoded.
 	declared, truncated bool
 	token, marker       string
 	// byFolder is set for a server that lists folder by folder, so that "a/b" comes before "a.b".
 	byFolder bool
 }
 
-// advance updates a query to request the next page. A server without tokens supports only the first
-// version of ListObjects.
+// advance updates query to request the next page. If the server sent no continuation token, it falls back to
+// ListObjects V1.
 func (p keyPage) advance(query url.Values, last string) {
 	query.Del("start-after")
 	query.Set("max-keys", strconv.Itoa(maxPage))

@@ -7,19 +7,18 @@ import (
 	"strings"
 )
 
-// maxProbes bounds the requests with which one listing finds out how its server escapes keys.
+// maxProbes is the maximum number of requests per listing used to detect how the server escapes keys.
 const maxProbes = 12
 
-// escaping is a way in which servers write the keys of a listing that was requested with
-// encoding-type=url.
+// escaping is a scheme that a server may use to encode keys in a listing requested with encoding-type=url.
 type escaping int
 
 const (
-	// asQuery is the way of AWS: "+" is a space.
+	// asQuery is query escaping, as used by AWS: "+" means a space.
 	asQuery escaping = iota
-	// asPath has percent escapes, and "+" is itself.
+	// asPath is path escaping: "+" is literal.
 	asPath
-	// unescaped has no escapes.
+	// unescaped means keys are not encoded.
 	unescaped
 )
 
@@ -34,22 +33,22 @@ func (e escaping) decode(text string) (string, error) {
 	}
 }
 
-// keyDecoder decodes the keys of one listing. The EncodingType of a response cannot be trusted: some
-// servers declare it and do not escape "+" or "%", and others escape without declaring it. If a key has
-// several readings, the decoder asks the server which one it has.
+// keyDecoder decodes the keys of one listing. A response's EncodingType cannot be trusted: some servers declare it but
+// do not escape "+" or "%", and others escape without declaring it. If a key is ambiguous, the decoder queries the
+// server to find out which decoding exists.
 type keyDecoder struct {
 	prefix string
-	// firstKey returns the first key that begins with a name, as the server writes it, or "".
+	// firstKey returns the first key that starts with name, as encoded by the server, or "".
 	firstKey func(name string) (string, error)
 	probes   int
-	// refuted has the escapings that have misread a key.
+	// refuted marks the escapings that were ruled out because they decoded a key incorrectly.
 	refuted [unescaped + 1]bool
 }
 
 var errBadKey = errors.New("key is malformed or outside the requested prefix")
 
-// decode returns the key that a text stands for. declared is set if its page has the EncodingType url.
-// The error is errBadKey or one of firstKey.
+// decode decodes a listed key. declared indicates whether its page had EncodingType "url". Any error is errBadKey or
+// comes from firstKey.
 func (d *keyDecoder) decode(text string, declared bool) (string, error) {
 	if !strings.ContainsAny(text, "%+") {
 		return d.read(unescaped, text)
@@ -59,7 +58,7 @@ func (d *keyDecoder) decode(text string, declared bool) (string, error) {
 	if len(names) == 1 && err == nil {
 		return likely, nil
 	}
-	// The listing for "a%" also has the key "a%25", so ask for the longer name first.
+	// A listing for the prefix "a%" also includes the key "a%25", so try the longer name first.
 	if len(names) > 1 && strings.HasPrefix(names[len(names)-1], names[0]) {
 		slices.Reverse(names)
 	}
@@ -77,7 +76,7 @@ func (d *keyDecoder) decode(text string, declared bool) (string, error) {
 			return name, nil
 		}
 	}
-	return likely, err // the object may have been deleted meanwhile
+	return likely, err // the object may have been deleted since it was listed
 }
 
 // candidates returns the escapings that the server may use, the most likely first.
@@ -89,12 +88,12 @@ func (d *keyDecoder) candidates(declared bool) []escaping {
 	return slices.DeleteFunc(all, func(e escaping) bool { return d.refuted[e] })
 }
 
-// likely returns the key that a text most likely stands for, without a request.
+// likely returns the most likely decoding of text, without sending a request.
 func (d *keyDecoder) likely(text string, declared bool) (string, error) {
 	return d.read(d.candidates(declared)[0], text)
 }
 
-// readings returns the different keys that a text may stand for, the most likely first.
+// readings returns the distinct possible decodings of text, most likely first.
 func (d *keyDecoder) readings(text string, declared bool) (names []string) {
 	for _, e := range d.candidates(declared) {
 		if name, err := d.read(e, text); err == nil && !slices.Contains(names, name) {
@@ -112,8 +111,8 @@ func (d *keyDecoder) read(e escaping, text string) (string, error) {
 	return name, nil
 }
 
-// learn refutes the escapings that do not read a text as the name that the server has confirmed. The
-// escaping that has produced the name remains.
+// learn rules out every escaping that does not decode text to name, which the server has confirmed. At least the
+// escaping that produced name remains.
 func (d *keyDecoder) learn(text, name string) {
 	for e := range d.refuted {
 		if got, _ := d.read(escaping(e), text); got != name {

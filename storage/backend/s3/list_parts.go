@@ -35,7 +35,7 @@ func (s *Backend) ListParts(ctx context.Context, up backend.Upload) (_ []backend
 	return assignOffsets(convertParts(parts), s.layouts.get(up.ID)), nil
 }
 
-// storedParts reads all pages of the list of an upload's parts.
+// storedParts lists all of an upload's parts, following pagination.
 func (s *Backend) storedParts(ctx context.Context, op string, up backend.Upload) ([]minio.ObjectPart, error) {
 	bucket, key, err := s.split(op, up.Name)
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *Backend) storedParts(ctx context.Context, op string, up backend.Upload)
 	}
 }
 
-// uploadGone turns a plain 404 about an upload into ErrNoUpload.
+// uploadGone converts a generic 404 for an upload to ErrNoUpload.
 func uploadGone(err error) error {
 	if e, ok := errors.AsType[*storage.Error](err); ok && e.Kind == storage.ErrNotFound {
 		e.Kind = backend.ErrNoUpload
@@ -127,7 +127,7 @@ func equalSize(parts []backend.Part) int64 {
 // unequal is used in place of a part size if the parts have different sizes.
 const unequal int64 = -1
 
-// maxLayouts is how many uploads' layouts are kept.
+// maxLayouts is the maximum number of uploads whose layouts are kept.
 const maxLayouts = 4096
 
 // layouts stores the part sizes of the uploads that this process writes to. Without it
@@ -168,7 +168,7 @@ func (l *layouts) get(id string) int64 {
 	return l.size[id]
 }
 
-// forget removes an upload that has ended.
+// forget removes a completed or aborted upload.
 func (l *layouts) forget(id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -17,10 +17,10 @@ import (
 	"godwit/transfer/content"
 )
 
-// userPrefix begins the names of the headers that hold user metadata.
+// userPrefix is the header name prefix for user metadata.
 const userPrefix = "x-amz-meta-"
 
-// Names of user metadata.
+// User metadata keys.
 const (
 	// tokenKey holds BeginOptions.Token.
 	tokenKey = "godwit-token"
@@ -28,7 +28,7 @@ const (
 	modTimeKey = objstore.ModTimeKey
 )
 
-// maxUserMetadata is the limit of AWS for the names and values of user metadata, in bytes.
+// maxUserMetadata is AWS's limit on the total size of user metadata keys and values, in bytes.
 const maxUserMetadata = 2 << 10
 
 // parseMetadata returns the metadata and the token in the response to a HEAD or GET.
@@ -65,7 +65,7 @@ func withoutChunking(encoding string) string {
 	return strings.TrimSpace(strings.Join(codings, ","))
 }
 
-// metadataHeaders returns the headers that store metadata and a token, which may be "", with an object.
+// metadataHeaders returns the headers that store m and token with an object. token may be empty.
 func metadataHeaders(m content.Metadata, token string) map[string]string {
 	headers := map[string]string{}
 	for name, field := range objstore.StandardHeaders(&m) {
@@ -85,7 +85,8 @@ func metadataHeaders(m content.Metadata, token string) map[string]string {
 	return headers
 }
 
-// encodeName percent-encodes what the name of a header cannot have. Google allows any character in metadata.
+// encodeName percent-encodes the bytes that are not valid in a header name. Google Cloud Storage allows any character
+// in metadata keys.
 func encodeName(name string) string {
 	var out []byte
 	for _, c := range []byte(name) {
@@ -98,7 +99,7 @@ func encodeName(name string) string {
 	return string(out)
 }
 
-// encodeValue encodes a value that no header can have (RFC 2047).
+// encodeValue applies RFC 2047 encoding to a value that is not valid in a header.
 func encodeValue(value string) string {
 	if httpguts.ValidHeaderFieldValue(value) {
 		return value
@@ -106,13 +107,13 @@ func encodeValue(value string) string {
 	return mime.BEncoding.Encode("UTF-8", value)
 }
 
-// withMetadata calls send, which sends one request that creates an object, with the headers for metadata
-// and a token. If the server finds them too large, what godwit has added to the user metadata gives way:
-// first the modification time, and then the token.
+// withMetadata calls send, which sends one request to create an object, with headers for m and token. If the server
+// rejects the metadata as too large, it retries without the entries that godwit added, dropping first the modification
+// time and then the token.
 func withMetadata(name string, m content.Metadata, token string, send func(minio.PutObjectOptions) (string, error)) (string, error) {
 	m.ContentType = objstore.ContentTypeFor(name, m.ContentType)
 	put := func(token string) (string, error) {
-		return send(minio.PutObjectOptions{UserMetadata: metadataHeaders(m, token)}) // minio-go sends them as they are
+		return send(minio.PutObjectOptions{UserMetadata: metadataHeaders(m, token)}) // minio-go sends these headers unchanged
 	}
 	result, err := put(token)
 	if isTooLarge(err) && !m.ModTime.IsZero() {
@@ -130,8 +131,8 @@ func isTooLarge(err error) bool {
 	return ok && answer.Code == codeMetadataTooLarge
 }
 
-// crowdsOut reports whether user metadata may leave no room for a token. Some servers count the prefix
-// of each name.
+// crowdsOut reports whether adding token to the user metadata may exceed the size limit. Some servers count the header
+// prefix of each key.
 func crowdsOut(user map[string]string, token string) bool {
 	size := len(userPrefix + tokenKey + token)
 	for key, value := range user {
@@ -140,8 +141,8 @@ func crowdsOut(user map[string]string, token string) bool {
 	return size > maxUserMetadata
 }
 
-// isOwn reports whether an object is the result of a write with opts. An object without room for the token
-// is recognized by its user metadata, together with the server's confirmation or the checksum.
+// isOwn reports whether an object was created by a write with opts. If the token did not fit into the metadata, the
+// object must have the same user metadata, and either the server confirmed the write or the checksum matches.
 func isOwn(info backend.Info, opts backend.CompleteOptions, confirmed bool) bool {
 	if info.Token != "" || !crowdsOut(opts.Metadata.User, opts.Token) {
 		return info.Token == opts.Token
@@ -154,7 +155,7 @@ func isOwn(info backend.Info, opts backend.CompleteOptions, confirmed bool) bool
 	return confirmed || (info.HasCRC64 && !opts.NoCRC64 && info.CRC64 == opts.CRC64)
 }
 
-// hasOpaqueETag reports whether an object is encrypted in a way that makes its ETag no MD5.
+// hasOpaqueETag reports whether an object is encrypted with SSE-KMS or SSE-C, in which case its ETag is not an MD5.
 func hasOpaqueETag(header http.Header) bool {
 	withKMS := strings.HasPrefix(header.Get("X-Amz-Server-Side-Encryption"), "aws:kms")
 	return withKMS || header.Get("X-Amz-Server-Side-Encryption-Customer-Algorithm") != ""

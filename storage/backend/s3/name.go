@@ -15,9 +15,9 @@ const MaxKey = 1024
 // maxPrefix limits a prefix so that a record key of 900 bytes still fits within [MaxKey].
 const maxPrefix = 120
 
-// ValidateBucket checks a bucket name: 3 to 63 letters, digits, dots, hyphens and underscores, a letter
-// or digit at both ends, no two dots in a row, not an IPv4 address. Google Cloud Storage allows
-// underscores, and old buckets at AWS have capitals too.
+// ValidateBucket checks that a bucket name consists of 3 to 63 letters, digits, dots, hyphens and underscores, starts
+// and ends with a letter or digit, has no consecutive dots and is not an IPv4 address. Google Cloud Storage allows
+// underscores, and old AWS buckets may contain uppercase letters.
 func ValidateBucket(bucket string) error {
 	if len(bucket) < 3 || len(bucket) > 63 {
 		return objstore.Invalid("validate", "bucket", "must be 3 to 63 characters long")

@@ -27,8 +27,8 @@ func (s *Backend) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	return backend.StoredResponse(req, info, body)
 }
 
-// openRange returns ErrInvalid if offset is negative or beyond the end. A negative length reads to
-// the end.
+// openRange opens a byte range of an object. A negative length reads to the end. It returns ErrInvalid if offset is
+// negative or past the end.
 func (s *Backend) openRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, backend.Info, error) {
 	const op = "open"
 	bucket, key, err := s.split(op, name)
@@ -83,7 +83,7 @@ func (s *Backend) get(ctx context.Context, name, bucket, key string, offset, len
 		return nil, backend.Info{}, err
 	}
 	if info.Size, err = stream.Position(info, contentRange, offset, length, s.stat); err != nil {
-		_ = stream.Close() // the response is of no use
+		_ = stream.Close() // discard the response
 		return nil, backend.Info{}, err
 	}
 	return stream, info, nil

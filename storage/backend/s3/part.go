@@ -35,7 +35,7 @@ func (s *Backend) OpenPart(ctx context.Context, up backend.Upload, number int, o
 	return objstore.NewSink(ctx, s.pool, up.Name, backend.Part{Number: number, Offset: offset, Size: size}, store)
 }
 
-// ContinuePart implements [backend.PartWriter]: parts are stored whole.
+// ContinuePart implements [backend.PartWriter]. It is unsupported, because a part must be written in one request.
 func (s *Backend) ContinuePart(_ context.Context, up backend.Upload, _ backend.Part, _ int64) (backend.PartSink, error) {
 	return nil, backend.StoreError(&storage.Error{Op: "continue part", Name: up.Name, Kind: storage.ErrUnsupported})
 }
@@ -50,7 +50,7 @@ func (s *Backend) storePart(ctx context.Context, up backend.Upload, part backend
 		})
 	})
 	if storage.KindOf(err) == storage.ErrUnknown {
-		// A server that refuses a part may close the connection before its response can be read.
+		// A server that rejects a part may close the connection before its response can be read.
 		if _, listErr := s.ListParts(ctx, up); errors.Is(listErr, backend.ErrNoUpload) {
 			err = listErr
 		}
@@ -58,7 +58,7 @@ func (s *Backend) storePart(ctx context.Context, up backend.Upload, part backend
 	return etag, err
 }
 
-// putPart sends a part once. After it has returned, the transport no longer reads body.
+// putPart sends a part once. The transport does not read body after putPart returns.
 func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, body []byte, crc uint64, md5Sum string) (string, error) {
 	const op = "put part"
 	bucket, key, err := s.split(op, up.Name)
@@ -85,8 +85,9 @@ func (s *Backend) putPart(ctx context.Context, up backend.Upload, number int, bo
 	return stored.ETag, nil
 }
 
-// withPartLimit explains the error for a part that the server may have refused because of its number.
-// The code has other causes too, so only the limit that some servers are known to have is assumed.
+// withPartLimit adds a hint to the error if the server may have rejected a part because of its number. InvalidArgument
+// has other causes too, so the part limit is lowered only if the number exceeds fewParts, the known limit of some
+// servers.
 func (s *Backend) withPartLimit(err error, number int) error {
 	e, _ := errors.AsType[*storage.Error](err)
 	answer, ok := errors.AsType[*ResponseError](err)

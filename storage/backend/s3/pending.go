@@ -36,9 +36,9 @@ func (s *Backend) Clock(ctx context.Context, place string) (time.Time, error) {
 	return time.Now().Add(skew), err
 }
 
-// ListPending implements [backend.PendingLister]. The Changed time of an upload is the time when it
-// began; LastModified also considers its parts. Some servers (minio) list uploads only for a whole
-// key, and return nothing for a shorter prefix.
+// ListPending implements [backend.PendingLister]. An upload's Changed time is its start time; LastModified also
+// considers its parts. Some servers, such as MinIO, list uploads only for an exact key and return nothing for a shorter
+// prefix.
 func (s *Backend) ListPending(ctx context.Context, place string, visit func(backend.Pending) error) error {
 	const op = "list uploads"
 	bucket, prefix, err := splitPlace(op, place)
@@ -111,7 +111,7 @@ func (s *Backend) ListPublished(ctx context.Context, place string, visit func(ba
 		}
 	}
 	if err := ctx.Err(); err != nil {
-		// The iterator ends quietly when the context does.
+		// The iterator stops without an error when the context is done.
 		return &storage.Error{Op: op, Name: place, Kind: storage.ErrUnavailable, Err: err}
 	}
 	return nil

@@ -53,16 +53,17 @@ func (s *Backend) Put(ctx context.Context, at backend.Location, content []byte, 
 	return info, err
 }
 
-// A test of the server's condition saves a lookup for each later object, which pays off only for many objects. It
-// is repeated now and then, because it may have failed for another reason.
+// Put tests whether the server enforces If-None-Match, which saves a lookup for each later object. The test only pays
+// off for many objects, so it first runs after firstPutTest writes. It is repeated every putTestInterval writes, in
+// case it failed for an unrelated reason.
 const (
 	firstPutTest    = 16
 	putTestInterval = 1000
 )
 
-// testPutCondition finds out whether the server obeys If-None-Match in PutObject, by sending an object again that has
-// just been created. The request has a wrong MD5, so that a server that ignores the condition stores no second
-// version. The result is the new ETag if the server ignores the MD5 too, and otherwise "".
+// testPutCondition tests whether the server enforces If-None-Match in PutObject by resending an object that was just
+// created. The request has a wrong MD5, so a server that ignores the precondition does not store a second version. It
+// returns the new ETag if the server ignores the MD5 too, and "" otherwise.
 func (s *Backend) testPutCondition(ctx context.Context, bucket, key string, content []byte, opts backend.CompleteOptions) string {
 	wrongMD5 := base64.StdEncoding.EncodeToString(make([]byte, md5.Size))
 	etag, err := withMetadata(key, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (string, error) {
@@ -86,7 +87,7 @@ func (s *Backend) put(ctx context.Context, bucket, key string, content []byte, o
 			})
 		}
 		if errors.Is(err, errOtherVersion) && !unknown {
-			return err // whatever its token is, this call has not written that version
+			return err // this call did not write that version, even if the token matches
 		}
 		if err == nil {
 			info = backend.Info{
@@ -110,7 +111,7 @@ func (s *Backend) put(ctx context.Context, bucket, key string, content []byte, o
 	return info, err
 }
 
-// putObject sends an object in one request, with a checksum that the server knows.
+// putObject sends an object in one request, using a checksum that the server supports.
 func (s *Backend) putObject(ctx context.Context, bucket, key string, content []byte, opts backend.CompleteOptions) (etag string, err error) {
 	send := func(checked bool) (string, error) {
 		return withMetadata(key, opts.Metadata, opts.Token, func(put minio.PutObjectOptions) (etag string, err error) {
@@ -131,7 +132,7 @@ func (s *Backend) putObject(ctx context.Context, bucket, key string, content []b
 	return etag, err
 }
 
-// sendObject sends an object once. After it has returned, the transport no longer reads content.
+// sendObject sends an object once. The transport does not read content after sendObject returns.
 func (s *Backend) sendObject(ctx context.Context, bucket, key string, content []byte, put minio.PutObjectOptions, opts backend.CompleteOptions, checked bool, md5Sum string) (etag string, err error) {
 	name := bucket + "/" + key
 	put.DisableContentSha256 = true

@@ -21,7 +21,7 @@ import (
 	"godwit/storage/state/probe"
 )
 
-// Timeouts of one request for a record, including the response.
+// Timeouts for one record request, including reading the response.
 const (
 	readTimeout  = 8 * time.Second
 	writeTimeout = 8 * time.Second
@@ -30,15 +30,15 @@ const (
 // maxPage is the maximum number of keys or parts that S3 lists in one response.
 const maxPage = 1000
 
-// Records is a [storage.RecordStore] in one bucket. It repeats only requests that the server has rejected
-// because of their form or because they were damaged in transit.
+// Records is a [storage.RecordStore] in one bucket. It retries only requests that the server rejected because of their
+// format or because they were damaged in transit.
 type Records struct {
 	core   *minio.Core
 	bucket string
 	prefix string
 	// etagForm holds the [etagForm] for If-Match.
 	etagForm atomic.Int32
-	// detecting is the lock of detectETagForm.
+	// detecting is a mutex that serializes detectETagForm.
 	detecting chan struct{}
 }
 
@@ -89,7 +89,7 @@ func (s *Records) CompareAndSwap(ctx context.Context, key string, body []byte, o
 	return version, err
 }
 
-// put writes a record under a condition.
+// put conditionally writes a record.
 func (s *Records) put(ctx context.Context, op, key string, body []byte, n requestKind, condition http.Header) (version storage.Version, err error) {
 	if err := checkRecord(op, key, body); err != nil {
 		return "", err
@@ -102,10 +102,10 @@ func (s *Records) put(ctx context.Context, op, key string, body []byte, n reques
 	return version, err
 }
 
-// putOnce sends one conditional PUT. It has Content-MD5 too, because not all servers verify the signed hash.
+// putOnce sends one conditional PUT. It also sends Content-MD5, because not all servers verify the signed payload hash.
 func (s *Records) putOnce(ctx context.Context, op, key string, body []byte, n requestKind, condition http.Header) (storage.Version, error) {
 	var opts minio.PutObjectOptions
-	opts.DisableContentSha256 = true // the hash below is signed instead of a stream
+	opts.DisableContentSha256 = true // sign the hash below instead of using streaming signatures
 	opts.ContentType = "application/octet-stream"
 	sum := sha256.Sum256(body)
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
@@ -120,7 +120,7 @@ func (s *Records) putOnce(ctx context.Context, op, key string, body []byte, n re
 	case err != nil:
 		return "", s.fail(t, op, key, n, err)
 	case !isVersion(storage.Version(info.ETag)):
-		// The record was written, but there is no version for the next write to name.
+		// The record was written, but the response has no version to use for the next write.
 		return "", &storage.Error{Op: op, Name: key, Kind: storage.ErrUnknown}
 	}
 	return storage.Version(info.ETag), nil
@@ -188,8 +188,8 @@ func (s *Records) ListVersions(ctx context.Context, prefix, startAfter string, l
 		}
 	}
 	if err := ctx.Err(); err != nil && len(keys) < limit {
-		// The iterator ends silently when the context does, and a short list would be mistaken for
-		// the end.
+		// The iterator stops without an error when the context is done, and a short list would be mistaken for the end
+		// of the listing.
 		return nil, &storage.Error{Op: op, Name: prefix, Kind: storage.ErrUnavailable, Err: err}
 	}
 	return keys, nil
@@ -221,8 +221,8 @@ func (s *Records) remove(ctx context.Context, key string, condition http.Header)
 	return s.fail(t, "delete", key, kindSwap, err)
 }
 
-// ClockSkew returns the store's clock minus this machine's, to about half a
-// second. Signatures stop being accepted at 15 minutes.
+// ClockSkew returns the store's clock minus this machine's, accurate to about half a second. Signatures are rejected
+// once the skew reaches 15 minutes.
 func (s *Records) ClockSkew(ctx context.Context) (time.Duration, error) {
 	return clockSkew(ctx, s.core, s.bucket)
 }
@@ -235,7 +235,7 @@ func (s *Records) fail(t *exchange, op, key string, n requestKind, err error) er
 		return out
 	}
 	if asked, ok := errors.AsType[*backend.PauseError](e.Err); ok {
-		// A pause of the state store would be mistaken for one of a transfer's server.
+		// Drop the pause, because a state store backoff would be mistaken for one requested by a transfer's server.
 		e.Err = asked.Err
 	}
 	switch minio.ToErrorResponse(err).Code {
@@ -260,7 +260,7 @@ func checkRecord(op, key string, body []byte) error {
 	return nil
 }
 
-// isVersion reports whether v can be an ETag; "*" would match anything.
+// isVersion reports whether v is usable as an ETag. It rejects "*", which would match anything.
 func isVersion(v storage.Version) bool {
 	invalid := func(r rune) bool { return r <= ' ' || r > '~' || r == '"' }
 	return v != "" && v != "*" && len(v) <= 256 && !strings.ContainsFunc(string(v), invalid)

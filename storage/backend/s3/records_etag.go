@@ -10,11 +10,11 @@ import (
 	"godwit/storage/state/probe"
 )
 
-// etagForm is the way in which an ETag is written in If-Match.
+// etagForm specifies whether ETags are quoted in If-Match headers.
 type etagForm int32
 
 const (
-	// etagUntested is like etagQuoted, until a swap succeeds or the form is detected.
+	// etagUntested is the initial state. It acts like etagQuoted until a swap succeeds or the form is detected.
 	etagUntested etagForm = iota
 	// etagQuoted is the standard form.
 	etagQuoted
@@ -29,8 +29,8 @@ func (f etagForm) ifMatch(version storage.Version) http.Header {
 	return http.Header{"If-Match": {`"` + string(version) + `"`}}
 }
 
-// withIfMatch calls send with the condition that key has the version old. If the server rejects that condition
-// although it holds, and is then shown to obey unquoted ETags, send is called again with one.
+// withIfMatch calls send with an If-Match header for version old. If the precondition fails although key is at that
+// version, and a test shows that the server requires unquoted ETags, send is called again with the ETag unquoted.
 func (s *Records) withIfMatch(ctx context.Context, key string, old storage.Version, send func(http.Header) error) error {
 	form := etagForm(s.etagForm.Load())
 	err := send(form.ifMatch(old))
@@ -42,7 +42,8 @@ func (s *Records) withIfMatch(ctx context.Context, key string, old storage.Versi
 	}
 	form, detectErr := s.detectETagForm(ctx)
 	if detectErr != nil {
-		// The cause is about another key. Wrapping it would make its kind look like the outcome of this request.
+		// Do not wrap detectErr: it concerns a different key, and its kind would be mistaken for the outcome of this
+		// request.
 		return &storage.Error{Op: "test If-Match for", Name: key, Kind: storage.ErrUnavailable, Err: errors.New(detectErr.Error())}
 	}
 	if form == etagUnquoted {
@@ -51,7 +52,7 @@ func (s *Records) withIfMatch(ctx context.Context, key string, old storage.Versi
 	return err
 }
 
-// detectETagForm returns the form for this server. Only the first successful call tests the server.
+// detectETagForm returns the ETag form that the server requires. The first successful result is cached.
 func (s *Records) detectETagForm(ctx context.Context) (etagForm, error) {
 	select {
 	case s.detecting <- struct{}{}:
@@ -69,9 +70,9 @@ func (s *Records) detectETagForm(ctx context.Context) (etagForm, error) {
 	return form, err
 }
 
-// testETagForm returns etagUnquoted only if the server rejects the current ETag with quotes, accepts it without,
-// and rejects a stale one without. A server might ignore an unquoted ETag as malformed, so the test uses a
-// temporary record.
+// testETagForm returns etagUnquoted only if the server rejects the current ETag when quoted, accepts it unquoted, and
+// rejects a stale unquoted ETag. The test uses a temporary record, because a server might ignore an unquoted ETag as
+// malformed.
 func (s *Records) testETagForm(ctx context.Context) (etagForm, error) {
 	key := probe.Prefix + "/etag-" + rand.Text()
 	defer func() { _ = s.remove(context.WithoutCancel(ctx), key, nil) }() // a leftover is harmless

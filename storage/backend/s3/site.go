@@ -25,7 +25,7 @@ func (c Config) Site() string {
 	return c.Endpoint + "?" + query.Encode()
 }
 
-// at returns a copy of c for the server of a site.
+// at returns a copy of c configured for the server that site identifies.
 func (c Config) at(site string) (Config, error) {
 	endpoint, query, _ := strings.Cut(site, "?")
 	c.Endpoint = endpoint
@@ -40,7 +40,7 @@ func (c Config) at(site string) (Config, error) {
 // Site implements [backend.PartWriter].
 func (s *Backend) Site() string { return s.cfg.Site() }
 
-// At returns the backend for a site. At itself never fails; only requests do.
+// At returns the backend for a site. It never fails; if site is invalid, the backend's requests fail instead.
 func (s *Backend) At(site string) *Backend {
 	if site == s.Site() {
 		return s
@@ -60,7 +60,7 @@ func (s *Backend) At(site string) *Backend {
 	return known.(*Backend)
 }
 
-// Unusable returns a store whose requests all fail because of err, an error in the settings.
+// Unusable returns a store whose requests all fail with the configuration error err.
 func Unusable(pool *backend.BufferPool, err error) *Backend {
 	return failing(Config{Pool: pool}, fmt.Errorf("invalid AWS_ENDPOINT_URL or other AWS setting: %w", err))
 }
@@ -76,7 +76,7 @@ func failing(cfg Config, err error) *Backend {
 	cfg.unusable = &storage.Error{Op: "open", Name: "s3 store", Kind: storage.ErrInvalid, Err: err}
 	objects, openErr := New(cfg)
 	if openErr != nil {
-		panic(openErr) // the settings are the defaults, or those of an open store
+		panic(openErr) // unreachable: the settings are defaults or come from an open store
 	}
 	return objects
 }

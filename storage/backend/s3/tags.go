@@ -20,8 +20,8 @@ import (
 	"godwit/storage/backend/s3/aws"
 )
 
-// tagging is the body of GetObjectTagging and PutObjectTagging. It is not left to minio-go, which accepts fewer
-// characters than S3 does.
+// tagging is the XML body of GetObjectTagging and PutObjectTagging. minio-go's own type is not used, because it allows
+// fewer characters than S3 does.
 type tagging struct {
 	XMLName xml.Name `xml:"Tagging"`
 	Tags    []tag    `xml:"TagSet>Tag"`
@@ -29,7 +29,7 @@ type tagging struct {
 
 type tag struct{ Key, Value string }
 
-// errUnreadableTags is the cause for an empty response, which Ceph 16 sends for tags that it cannot decode.
+// errUnreadableTags is the cause reported for an empty response, which Ceph 16 sends for tags that it cannot decode.
 var errUnreadableTags = errors.New("failed to read object tags")
 
 var errTagsMissing = errors.New("server did not store the tags")
@@ -39,7 +39,8 @@ func hasTags(header http.Header) bool {
 	return count != "" && count != "0"
 }
 
-// tags returns the tags of an object. A server without tags may respond with the object instead.
+// tags returns an object's tags. A server without tag support may respond with the object itself, which is reported as
+// ErrUnsupported.
 func (s *Backend) tags(ctx context.Context, name string) (tags map[string]string, err error) {
 	bucket, key, _ := strings.Cut(name, "/")
 	var set tagging
@@ -71,8 +72,8 @@ func (s *Backend) tags(ctx context.Context, name string) (tags map[string]string
 	return tags, err
 }
 
-// putTags replaces the tags of an object. A server without tags might store the request's body as the object, so the
-// caller must have read the tags first.
+// putTags replaces an object's tags. The caller must read the tags first, because a server without tag support might
+// overwrite the object with the request body.
 func (s *Backend) putTags(ctx context.Context, name string, tags map[string]string) error {
 	bucket, key, _ := strings.Cut(name, "/")
 	var set tagging
@@ -99,8 +100,8 @@ func (s *Backend) putTags(ctx context.Context, name string, tags map[string]stri
 // metadata. Ceph 16 loses both.
 func (s *Backend) mayDropTags() bool { return !aws.IsAWS(s.cfg.Endpoint) }
 
-// restoreTags writes the tags of an object that was just written, unless it has them. PutObjectTagging has no
-// condition, so isOurs must first confirm that no other writer replaced the object.
+// restoreTags sets the tags of a newly written object if they are missing. PutObjectTagging has no precondition, so
+// isOurs must first confirm that no other writer replaced the object.
 func (s *Backend) restoreTags(ctx context.Context, name string, want map[string]string, isOurs func(backend.Info) bool) error {
 	if len(want) == 0 || !s.mayDropTags() {
 		return nil
@@ -122,7 +123,7 @@ func (s *Backend) restoreTags(ctx context.Context, name string, want map[string]
 	return s.checkTags(ctx, name, want)
 }
 
-// checkTags fails with errTagsMissing if an object lacks one of the tags. The server may have added others.
+// checkTags returns errTagsMissing if the object does not have all tags in want. Extra tags are allowed.
 func (s *Backend) checkTags(ctx context.Context, name string, want map[string]string) error {
 	have, err := s.tags(ctx, name)
 	if err != nil {
@@ -136,8 +137,8 @@ func (s *Backend) checkTags(ctx context.Context, name string, want map[string]st
 	return nil
 }
 
-// tagsToRestore returns the tags that must be restored after an object is copied onto itself. It fails if they could
-// not be restored, which it finds out by writing them.
+// tagsToRestore returns the tags to restore after an object is copied onto itself. It writes them once as a test, and
+// fails if they cannot be written.
 func (s *Backend) tagsToRestore(ctx context.Context, name string, tagged bool) (map[string]string, error) {
 	if !s.mayDropTags() {
 		return nil, nil
@@ -152,8 +153,8 @@ func (s *Backend) tagsToRestore(ctx context.Context, name string, tagged bool) (
 	return tags, s.putTags(ctx, name, tags)
 }
 
-// restoreRequestedTags is restoreTags for the tags in the header with which an object was written. It ignores errors,
-// because the object is published and the credentials may be write-only. A move checks the tags itself.
+// restoreRequestedTags calls restoreTags with the tags in opts.Header. It ignores errors, because the object is already
+// published and the credentials may be write-only. A move verifies the tags separately.
 func (s *Backend) restoreRequestedTags(ctx context.Context, name, etag string, opts backend.CompleteOptions) {
 	values, _ := url.ParseQuery(opts.Header.Get(headerTags)) // the server rejects a malformed header
 	tags := map[string]string{}

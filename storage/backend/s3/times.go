@@ -20,11 +20,11 @@ const maxCopy = 5 << 30
 
 const headerStorageClass = "X-Amz-Storage-Class"
 
-// errNoCopy is the cause for an object that cannot be copied in one request.
+// errNoCopy is the cause reported for an object that cannot be copied in one request.
 var errNoCopy = errors.New("object is archived or too large to copy")
 
-// SetModTime implements [backend.TimeSetter] with a copy of the object onto itself. It returns
-// ErrCorrupt if the server has lost the content in doing so, and source.attributes_lost if it may have lost the tags.
+// SetModTime implements [backend.TimeSetter] by copying the object onto itself. It returns ErrCorrupt if the server
+// lost the content during the copy, and source.attributes_lost if it may have lost the tags.
 func (s *Backend) SetModTime(ctx context.Context, at backend.Location, change backend.TimeChange) (etag string, err error) {
 	defer backend.Convert(&err)
 	ctx, s, err = s.permit(ctx, backend.Change, at.URL())
@@ -38,10 +38,11 @@ func (s *Backend) SetModTime(ctx context.Context, at backend.Location, change ba
 	return etag, err
 }
 
-// copyWithTime returns the new ETag, or ErrMismatch if the object has another version.
+// copyWithTime copies an object onto itself with a new modification time. It returns the new ETag, or ErrMismatch if
+// the object is not at the given version.
 //
-// The object keeps its token, headers, tags, storage class and encryption. A copy cannot inherit
-// the ACL and Object Lock, so they are taken from header, which has the user's headers for uploads.
+// The object keeps its token, headers, tags, storage class and encryption. A copy cannot inherit the ACL and Object
+// Lock settings, so they are taken from header, the user's upload headers.
 func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, modified time.Time, header http.Header) (etag string, err error) {
 	const op = "copy"
 	name := place.NameInStore(version.URL)
@@ -51,7 +52,7 @@ func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, 
 		return "", err
 	case info.ETag != version.ETag:
 		return "", &storage.Error{Op: op, Name: name, Kind: storage.ErrMismatch, Err: errOtherVersion}
-	case info.Metadata.ModTime.Equal(modified), header.Get(userPrefix+modTimeKey) != "": // the user's time has precedence
+	case info.Metadata.ModTime.Equal(modified), header.Get(userPrefix+modTimeKey) != "": // a time set by the user takes precedence
 		return info.ETag, nil
 	case info.Size > maxCopy, isArchived(stored):
 		return "", &storage.Error{Op: op, Name: name, Kind: storage.ErrUnsupported, Err: errNoCopy}
@@ -73,7 +74,7 @@ func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, 
 		isOurs := func(current backend.Info) bool {
 			return current.ETag == etag || (current.Token == info.Token && current.Metadata.ModTime.Unix() == modified.Unix())
 		}
-		// Only this call knows the tags now, so it restores them even if it is canceled.
+		// Restore the tags even if ctx is canceled, because this call may hold the only copy of them.
 		if err := s.restoreTags(context.WithoutCancel(ctx), name, tags, isOurs); err != nil {
 			return "", errcode.Errorf(errcode.AttributesLost, "failed to restore object tags after setting the modification time (%s); check the object's tags",
 				errcode.WithoutAdvice(backend.AsError(err).Message))
@@ -89,7 +90,7 @@ func (s *Backend) copyWithTime(ctx context.Context, version backend.CopySource, 
 	return etag, err
 }
 
-// head describes an object without its checksum, and also returns the header of the response.
+// head returns an object's Info, without its checksum, and the response header.
 func (s *Backend) head(ctx context.Context, name string) (info backend.Info, header http.Header, err error) {
 	bucket, key, err := s.split("stat", name)
 	if err != nil {

@@ -21,8 +21,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// newTransport returns a transport for one store. The proxy variables apply only to AWS, because other stores are
-// often in the local network.
+// newTransport returns a transport for one store. Proxy environment variables apply only to AWS, because other stores
+// are often on the local network.
 func newTransport(cfg Config) *http.Transport {
 	if cfg.dial != nil {
 		return objstore.NewTransport(cfg.dial, nil, cfg.RootCAs)
@@ -41,7 +41,7 @@ func newTransport(cfg Config) *http.Transport {
 	return t
 }
 
-// usesProxy reports whether some settings have a proxy for the endpoint.
+// usesProxy reports whether the network settings n select a proxy for c's endpoint.
 func (c Config) usesProxy(n place.Network) bool {
 	u, err := url.Parse(c.Endpoint)
 	if err != nil {
@@ -51,7 +51,8 @@ func (c Config) usesProxy(n place.Network) bool {
 	return proxy != nil
 }
 
-// withProxyAdvice adds advice to the errors of dial, for a server that other programs would reach through a proxy.
+// withProxyAdvice wraps dial to add a hint about --proxy to its errors. It is used for servers that other programs
+// would reach through a proxy.
 func withProxyAdvice(dial objstore.Dialer) objstore.Dialer {
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		conn, err := dial(ctx, address)
@@ -67,9 +68,9 @@ func withProxyAdvice(dial objstore.Dialer) objstore.Dialer {
 // request.
 type exchange struct {
 	ctx context.Context
-	// bucket is the one that the request is about.
+	// bucket is the request's bucket.
 	bucket string
-	// body, when not nil, is the request body.
+	// body, if not nil, is the request body.
 	body *objstore.Payload
 	// header is added to the headers that minio-go sets.
 	header http.Header
@@ -78,7 +79,7 @@ type exchange struct {
 	// at maxListing.
 	query string
 
-	// unsigned is the reason why the request had no signature, "" if it had one.
+	// unsigned explains why the request was not signed. It is empty for a signed request.
 	unsigned string
 	// awaitRenewal is Config.AwaitRenewal.
 	awaitRenewal bool
@@ -86,7 +87,7 @@ type exchange struct {
 	answer *bytes.Buffer
 	// received is the header of the last response, before minio-go decodes some of its values.
 	received http.Header
-	// sent is set once the header of the request has been written.
+	// sent is set once the request headers are written.
 	sent atomic.Bool
 
 	mu  sync.Mutex // guards the fields below
@@ -99,7 +100,7 @@ type exchange struct {
 
 type exchangeKey struct{}
 
-// newExchange returns an exchange for a bucket, or for an object in it, and its context.
+// newExchange creates an exchange for a bucket or "bucket/key" name and returns it with a context that carries it.
 func newExchange(ctx context.Context, name string) (context.Context, *exchange) {
 	bucket, _, _ := strings.Cut(name, "/")
 	t := &exchange{bucket: bucket}
@@ -187,22 +188,22 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	changed := len(t.header) > 0 || t.query != "" || rt.requesterPays
 	resp, err := rt.next.Send(req, t.bucket, changed)
 	if err == nil && isDecompressed(req, resp) {
-		// Not every request accepts gzip, because a proxy might then compress an object that is stored
-		// without an encoding. Signatures do not cover the header.
-		_ = resp.Body.Close() // it is not what is stored
+		// Retry accepting gzip to get the stored bytes. Requests do not accept gzip by default, because a proxy might
+		// then compress an object that is stored uncompressed. Signatures do not cover this header.
+		_ = resp.Body.Close() // discard the decompressed body
 		req = req.Clone(req.Context())
 		req.Header.Set("Accept-Encoding", "gzip")
 		resp, err = rt.next.Send(req, t.bucket, changed)
 	}
 	if err == nil && resp.StatusCode == http.StatusPreconditionFailed && resp.Header.Get("Server") == "MinIO" {
-		// MinIO now closes the connection without saying so, and a write that reused it would have an
-		// unknown outcome. Closing the body unread drops the connection; the status says enough.
+		// After a 412, MinIO closes the connection without announcing it, and a write that reused the connection would
+		// have an unknown outcome. Closing the unread body drops the connection; only the status is needed.
 		_ = resp.Body.Close()
 		resp.Body = http.NoBody
 	}
 	if err == nil {
 		t.received = resp.Header.Clone()
-		resp.Header.Del("Expires") // minio-go refuses values that are not dates, such as the common 0
+		resp.Header.Del("Expires") // minio-go rejects values that are not dates, such as the common 0
 	}
 	if err == nil && t.query != "" {
 		resp.Body = http.MaxBytesReader(nil, resp.Body, maxListing)
@@ -217,8 +218,8 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	return resp, err
 }
 
-// isDecompressed reports whether Google Cloud Storage has decompressed an object for a response,
-// which then has no length and ignores ranges.
+// isDecompressed reports whether Google Cloud Storage decompressed the object in resp. Such a response has no length
+// and ignores ranges.
 func isDecompressed(req *http.Request, resp *http.Response) bool {
 	reads := req.Method == http.MethodGet || req.Method == http.MethodHead
 	stored := resp.Header.Get("X-Goog-Stored-Content-Encoding")

@@ -8,13 +8,12 @@ import (
 	"godwit/storage/backend/s3/aws"
 )
 
-// ParseURL reads the URL form of a state store:
+// ParseURL parses a state store URL:
 //
 //	s3://bucket/prefix?endpoint=http://127.0.0.1:7070&region=us-east-1&addressing=path
 //
-// The prefix is optional, so are the query keys; other keys, a repeated key,
-// credentials, a port and a fragment are refused with ErrInvalid. The error
-// never repeats the URL.
+// The prefix and the query parameters are optional. Unknown or repeated parameters, credentials, a port and a fragment
+// are rejected with ErrInvalid. The error never includes the URL.
 func ParseURL(raw string) (Config, error) {
 	u, err := url.Parse(raw)
 	switch {
@@ -39,7 +38,7 @@ func ParseURL(raw string) (Config, error) {
 	return cfg, cfg.query(u.RawQuery)
 }
 
-// query sets the fields that are in the query of a store URL.
+// query sets c's fields from the query string of a store URL.
 func (c *Config) query(raw string) error {
 	q, err := url.ParseQuery(raw)
 	if err != nil {

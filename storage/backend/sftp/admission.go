@@ -11,37 +11,39 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// admissionTimeout is how long a user waits for the other users of an account if none of them leaves.
-// They may have large files.
+// admissionTimeout is how long a caller waits for an account's other users when none of them finishes. They may be
+// transferring large files.
 const admissionTimeout = 5 * time.Second
 
-// suspicionPause is how long refusals are final after a caller has waited in vain, unless the server is known to
-// limit open files. Otherwise each forbidden file beside a large one would hold up the account.
+// suspicionPause is how long permission errors are accepted as final after a caller timed out waiting for exclusive
+// access, unless the server is known to limit open files. Otherwise, while a large file is being transferred, every
+// forbidden file would block the account.
 const suspicionPause = time.Minute
 
 // logoutDelay is how long a server may still count a connection that was closed.
 const logoutDelay = time.Second
 
-// admission counts the users of an account. A server may limit the open files of a session, a connection
-// or a login name, and refuse further files as forbidden. Such a refusal is final only for the sole user.
-// The lock of the pool guards the fields.
+// admission counts the concurrent operations (users) on an account. A server may limit the open files per session,
+// connection or login name, and reject further files with "permission denied". That error is therefore final only if
+// the operation had exclusive access to the account. The fields are guarded by the pool's lock.
 type admission struct {
-	// admitted counts the users, and queued the callers that wait to be the sole user.
+	// admitted is the number of active users. queued is the number of callers waiting for exclusive access.
 	admitted, queued int
-	// reserved means that there is a sole user, who has not opened a file yet.
+	// reserved is true while a user has exclusive access and has not opened its file yet.
 	reserved bool
-	// departed is when a user last left, and disconnected when a connection was last closed.
+	// departed is when a user last finished. disconnected is when a connection was last closed.
 	departed, disconnected time.Time
-	// gaveUp is when a caller last waited in vain to be the sole user.
+	// gaveUp is when a caller last timed out waiting for exclusive access.
 	gaveUp time.Time
 }
 
-// sourceKey marks the context in which an upload reads its source. That is not counted as another user,
-// because the two would wait for each other.
+// sourceKey marks the context in which an upload reads its source. The read is not counted as a separate user, because
+// it would deadlock with the upload.
 type sourceKey struct{}
 
-// admit waits until the account has room for a user, or has no users if sole is set. After admissionTimeout,
-// it admits an ordinary user anyway. The caller holds the lock, which is released meanwhile.
+// admit waits until the account has capacity for another user or, if sole is set, until it has no users. After
+// admissionTimeout, it admits a non-exclusive user anyway. The caller must hold the lock, which is released while
+// waiting.
 func (c *Client) admit(ctx context.Context, g *group, to account, sole bool) bool {
 	hasRoom := func() bool { return g.queued == 0 && !g.reserved && g.admitted < c.limitsOf(to).files }
 	if sole {
@@ -76,7 +78,8 @@ func (g *group) depart(sole bool) {
 	g.notify()
 }
 
-// suspectedLimit is a refusal to open a file or a folder that may be due to the other users of the account.
+// suspectedLimit records a failure to open a file or folder that may have been caused by the account's other open
+// files.
 type suspectedLimit struct {
 	// refusal is the error to report if there is no such limit.
 	refusal error
@@ -87,8 +90,8 @@ type suspectedLimit struct {
 // the lock.
 func (c *Client) limitsFiles(to account) bool { return c.limitsOf(to).files < math.MaxInt }
 
-// unresolved returns the error to report if the other users do not leave. On most servers a refusal means
-// what it says. The caller holds the lock.
+// unresolved returns the error to report if exclusive access could not be obtained. Unless the server is known to limit
+// open files, the permission error is taken at face value. The caller must hold the lock.
 func (c *Client) unresolved(to account, suspected *suspectedLimit) error {
 	if !c.limitsFiles(to) {
 		return suspected.refusal
@@ -97,7 +100,7 @@ func (c *Client) unresolved(to account, suspected *suspectedLimit) error {
 	return errcode.Errorf(errcode.StatusRetry, "%s%s", text, serverText(suspected.refusal))
 }
 
-// awaitCloses waits until the server has closed the files of the users that have left.
+// awaitCloses waits until the server has closed the files of users that already finished.
 func (s *sessionLease) awaitCloses(ctx context.Context) {
 	closes := map[*session]*call{}
 	s.client.mu.Lock()
@@ -110,12 +113,12 @@ func (s *sessionLease) awaitCloses(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()
 	for other, c := range closes {
-		_ = other.await(ctx, c, 0) // the files of a failed session are closed too
+		_ = other.await(ctx, c, 0) // a failed session's files are closed too
 	}
 }
 
-// endOtherConnections leaves the sole user of ProFTPD with the only connection, because MaxTransfersPerUser counts
-// idle connections as transfers.
+// endOtherConnections closes all other idle connections to a ProFTPD server for a user with exclusive access, because
+// MaxTransfersPerUser counts idle connections as transfers.
 func (s *sessionLease) endOtherConnections(ctx context.Context) {
 	if !s.conn.isProFTPD() {
 		return
@@ -128,8 +131,9 @@ func (s *sessionLease) endOtherConnections(ctx context.Context) {
 	_ = retry.Sleep(ctx, max(left, 0)) // the caller checks ctx
 }
 
-// ownHandle is like handle, for the file or the folder that the lease is for. It notes a suspicious refusal
-// in the lease. If the sole user succeeds, the account gets half the users among which it was refused.
+// ownHandle is like handle, for the file or folder that the lease was acquired for. If a permission error may be due to
+// an open file limit, it records that in the lease. If a retry with exclusive access succeeds, it limits the account to
+// half the number of users that were active when the open failed.
 func (r caller) ownHandle(opening *call) (string, error) {
 	handle, err := r.handle(opening)
 	c := r.client
@@ -137,7 +141,7 @@ func (r caller) ownHandle(opening *call) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	g := c.groups[to]
-	// In another session, a file may be open although its user has left.
+	// A finished user's file may still be open in another session.
 	beside := opening.users > 1 || g.admitted > 1 || len(g.sessions) > 1
 	maySuspect := r.resolves == nil && r.among > 0 && (c.limitsFiles(to) || time.Since(g.gaveUp) > suspicionPause)
 	switch {
@@ -155,7 +159,7 @@ func (r caller) ownHandle(opening *call) (string, error) {
 	return handle, err
 }
 
-// repeated returns the use for which requests are repeated after a refusal.
+// repeated returns the use with which to retry after the server rejected a request.
 func (u use) repeated() use {
 	if u == useAlone {
 		return useAlone

@@ -35,7 +35,7 @@ var (
 	macKind    = algorithmKind{"MAC", "MACs", union(ssh.SupportedAlgorithms().MACs, []string{ssh.InsecureHMACSHA196}), nil}
 )
 
-// union returns the elements of all lists in order, each once.
+// union concatenates lists, dropping duplicates.
 func union(lists ...[]string) (all []string) {
 	for _, name := range slices.Concat(lists...) {
 		if !slices.Contains(all, name) {
@@ -89,7 +89,8 @@ func (k algorithmKind) offer(setting string) []string {
 	return union(named)
 }
 
-// explainAlgorithms describes a failed negotiation, and returns any other error as it is.
+// explainAlgorithms converts an algorithm negotiation failure to a user-facing error. It returns other errors
+// unchanged.
 func explainAlgorithms(err error) error {
 	failed, ok := errors.AsType[*ssh.AlgorithmNegotiationError](err)
 	if !ok {

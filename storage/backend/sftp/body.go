@@ -11,23 +11,23 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// body is the content of a response. It implements fileserver.FileStream.
+// body is a response body. It implements fileserver.FileStream.
 type body struct {
 	reader *reader
 	handle *handle
 	info   fileserver.File
-	// ctx is the context of the request. abort ends that of the reader.
+	// ctx is the request's context. abort cancels the reader's context.
 	ctx   context.Context
 	abort context.CancelFunc
-	// socket is the connection, for Abort, which must not use fields that Read changes.
+	// socket is a copy of the connection for Abort, which must not access fields that Read modifies.
 	socket net.Conn
 	// retain makes Close keep the file open for further ranges.
 	retain bool
-	// anySize means that the caller does not rely on the reported size.
+	// anySize is true if the caller does not rely on the reported size.
 	anySize bool
-	// released means that Stat has given up the lease.
+	// released is true if Stat released the lease.
 	released bool
-	// err is the error that Read has returned.
+	// err is the sticky error returned by Read.
 	err error
 }
 
@@ -50,14 +50,14 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, b.err
 }
 
-// mayMeanEnd reports whether an error is what some servers send in place of the end of the file. A failure at the
-// size 0 is not, because that size may stand for an unknown one.
+// mayMeanEnd reports whether err is a failure that some servers send instead of EOF. A generic failure does not qualify
+// if the reported size is 0, because 0 may mean that the size is unknown.
 func (b *body) mayMeanEnd(err error) bool {
 	atEnd := b.reader.at == b.info.Size
 	return atEnd && isFailure(err) && (b.info.Size > 0 || errors.Is(err, errNoData))
 }
 
-// confirmEnd returns io.EOF if the server has no byte after the reported size when it is asked again.
+// confirmEnd retries the read at the reported size, and returns io.EOF if the server still has no data there.
 func (b *body) confirmEnd(refusal error) error {
 	r := b.reader
 	_, err := r.data(r.request(r.at, 1))
@@ -70,7 +70,7 @@ func (b *body) confirmEnd(refusal error) error {
 	return err
 }
 
-// explain learns from a failed read, and returns the error to report.
+// explain adjusts the host's fallback level after a failed read, and returns the error to report.
 func (b *body) explain(err error) error {
 	r := b.reader
 	cause := err
@@ -85,7 +85,7 @@ func (b *body) explain(err error) error {
 	return err
 }
 
-// isAborted reports whether the watchdog of the body has ended the reader.
+// isAborted reports whether the body's watchdog canceled the reader.
 func (b *body) isAborted() bool { return b.reader.ctx.Err() != nil && b.ctx.Err() == nil }
 
 // confirmEarlyEnd handles a file that ended before its reported size, by requesting the byte at
@@ -104,7 +104,7 @@ func (b *body) confirmEarlyEnd() error {
 	return err
 }
 
-// endedEarly returns the error for a false end of the file at an offset.
+// endedEarly returns the error for a premature EOF at offset end.
 func (b *body) endedEarly(end int64) error {
 	return errcode.Errorf(errcode.Reset, "server reported end of file %d bytes early", b.info.Size-end)
 }
@@ -130,7 +130,7 @@ func (b *body) Close() error {
 	r.rest = nil
 	healthy := r.ctx.Err() == nil && (b.err == nil || isEnd(b.err))
 	if r.sharesSessions() && !r.alone && b.isAborted() {
-		r.limitUsers(1) // the watchdog of the body does not wait for the files of other users
+		r.limitUsers(1) // the body's watchdog doesn't allow for waiting behind other files
 	}
 	outstanding := r.outstanding()
 	switch {

@@ -2,19 +2,19 @@ package sftp
 
 import "time"
 
-// A burst is the beginning of many small files. A login takes about ten round trips, and its connection starts
-// slowly, so most bursts would end sooner without one. During a burst, further sessions therefore use the connections
-// that exist. Afterwards they make way for new connections, which add bandwidth.
+// A burst is the initial phase of transferring many small files. A login takes about ten round trips and a new
+// connection starts slowly, so most bursts finish sooner without one. During a burst, new sessions therefore use the
+// existing connections. Afterwards they are replaced by new connections, which add bandwidth.
 const (
-	// burstLogins is the length of a burst, in multiples of the time that a login takes.
+	// burstLogins is the duration of a burst, as a multiple of the time a login takes.
 	burstLogins = 5
-	// burstSessions is how many sessions a connection may have during a burst; OpenSSH allows ten by default.
-	// Small files take burstShared of them, and leave the others to large files.
+	// burstSessions is the maximum number of sessions per connection during a burst; OpenSSH allows ten by default.
+	// Small files may use burstShared of them, leaving the rest for large files.
 	burstSessions = 8
 	burstShared   = 4
 )
 
-// noteSmallFile begins the burst of a group when a small file first finds the least used session crowded.
+// noteSmallFile starts the group's burst the first time a small file finds that even the least used session is busy.
 func (g *group) noteSmallFile(least *session, u use) {
 	if g.burstEnd.IsZero() && least.openSSH && int(least.users.Load()) >= least.spread(u) {
 		g.burstEnd = time.Now().Add(burstLogins * least.conn.loginTime)
@@ -23,7 +23,7 @@ func (g *group) noteSmallFile(least *session, u use) {
 
 func (g *group) inBurst() bool { return time.Now().Before(g.burstEnd) }
 
-// mostShared returns the number of shared sessions from which a user opens no other, to avoid a login.
+// mostShared returns the number of shared sessions at which a caller stops opening more, to avoid another login.
 func (g *group) mostShared(u use, most limits) int {
 	switch {
 	case u == useList:
@@ -34,7 +34,7 @@ func (g *group) mostShared(u use, most limits) int {
 	return most.sessions
 }
 
-// sessionsPerConnection returns how many sessions a connection may have with a new one.
+// sessionsPerConnection returns the current limit on sessions per connection.
 func (g *group) sessionsPerConnection() int {
 	if g.inBurst() {
 		return burstSessions

@@ -13,12 +13,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// errCrowded is the cause of a refusal that may be due to the other users of a session. The number of
-// users has been lowered, so another attempt shows whether the server means it.
+// errCrowded is the cause of a failure that may be due to too many concurrent operations in a session. The limit has
+// already been lowered, so a retry will show whether the failure is genuine.
 var errCrowded = errors.New("too many concurrent operations in SFTP session")
 
-// caller sends the requests of one user of a session. The requests that have not been sent when its
-// context ends are dropped.
+// caller sends requests on behalf of one user of a session. Requests that are still queued when its context is done are
+// dropped.
 type caller struct {
 	*sessionLease
 	ctx context.Context
@@ -26,7 +26,7 @@ type caller struct {
 	timeout time.Duration
 }
 
-// withTimeout returns a caller with another timeout.
+// withTimeout returns a copy of r with a different timeout.
 func (r caller) withTimeout(timeout time.Duration) caller {
 	r.timeout = timeout
 	return r
@@ -35,21 +35,21 @@ func (r caller) withTimeout(timeout time.Duration) caller {
 // start sends a request without waiting for its response.
 func (r caller) start(request packet) *call { return r.startPooled(request, nil) }
 
-// startPooled is like start, for a request in a buffer of the session.
+// startPooled is like start, for a request that is stored in one of the session's pooled buffers.
 func (r caller) startPooled(request packet, pooled *[]byte) *call {
 	c := &call{ctx: r.ctx, request: request, pooled: pooled, users: int(r.users.Load())}
 	r.enqueue(c)
 	return c
 }
 
-// startClose closes a handle, even if the context has ended.
+// startClose sends a CLOSE request for handle, even if the context is done.
 func (r caller) startClose(handle string) *call {
 	r.ctx = context.WithoutCancel(r.ctx)
 	return r.start(newPacket(packetClose, handle))
 }
 
-// wait returns the content of a response of the wanted type. The error is io.EOF at the end of a file
-// or a folder, and a *statusError for a refusal.
+// wait waits for a response of type want and returns its content. The error is io.EOF at the end of a file or folder,
+// and a *statusError if the server rejected the request.
 func (r caller) wait(c *call, want byte) (cryptobyte.String, error) {
 	err := r.await(r.ctx, c, r.timeout)
 	switch {
@@ -67,7 +67,7 @@ func (r caller) wait(c *call, want byte) (cryptobyte.String, error) {
 	return c.content, nil
 }
 
-// statusOf returns the error for a response that is a status.
+// statusOf converts a STATUS response to an error.
 func statusOf(c *call, want byte) error {
 	in := c.content
 	var code uint32
@@ -84,14 +84,14 @@ func statusOf(c *call, want byte) error {
 	return status
 }
 
-// fallBack lets fewer users share the sessions of the account if sharing may be the cause of an error.
-// It returns the error to report.
+// fallBack lowers the number of users per session for the account if session sharing may have caused err. It returns
+// the error to report.
 func (r caller) fallBack(c *call, err error) error {
 	users := max(c.users, int(r.users.Load()))
 	opens := c.kind == packetOpen || c.kind == packetOpendir
 	transfers := c.kind == packetRead || c.kind == packetWrite || c.kind == packetReaddir
-	// A lookup needs no handle, so other users are not why its path is missing. Repeating it alone in a session
-	// would hold up those users for each new folder of an upload.
+	// STAT needs no handle, so a "not found" error can't be caused by other users. Retrying it in an exclusive session
+	// would block them for every new folder in an upload.
 	absent := r.recognized && c.kind == packetStat && errors.Is(err, fs.ErrNotExist)
 	if users > 1 && isRefusal(err) && !absent {
 		r.refusedAmong.Store(int32(users))
@@ -99,7 +99,7 @@ func (r caller) fallBack(c *call, err error) error {
 	switch {
 	case users == 1:
 	case errors.Is(err, errStalled):
-		r.limitUsers(1) // one file may block all that follow it
+		r.limitUsers(1) // one file may be blocking all later ones
 	case transfers && errors.Is(err, fs.ErrPermission):
 		return r.stopSharing()
 	case opens && isFailure(err):
@@ -114,13 +114,13 @@ func tooManyUsers() error {
 	return &errcode.Error{Code: errcode.StatusRetry, Message: "server rejected concurrent requests", Err: errCrowded}
 }
 
-// status waits for a response that is only a status.
+// status waits for a STATUS response.
 func (r caller) status(c *call) error {
 	_, err := r.wait(c, packetStatus)
 	return err
 }
 
-// do sends a request whose response is only a status, and waits for that.
+// do sends a request and waits for its STATUS response.
 func (r caller) do(request packet) error { return r.status(r.start(request)) }
 
 // handle waits for the response to a request that opens a file or a folder.
@@ -149,12 +149,13 @@ func (r caller) attributes(c *call) (attributes, error) {
 	return found, nil
 }
 
-// stat describes a path or a handle with a request of the given type.
+// stat sends a STAT, LSTAT or FSTAT request for a path or handle, and returns the attributes.
 func (r caller) stat(kind byte, name string) (attributes, error) {
 	return r.attributes(r.start(newPacket(kind, name)))
 }
 
-// remove removes a file. Some servers give no reason if it is missing.
+// remove removes a file. Some servers return a generic failure for a missing file, so it then checks whether the file
+// exists.
 func (r caller) remove(name string) error {
 	refusal := r.do(newPacket(packetRemove, name))
 	if !isRefusal(refusal) || errors.Is(refusal, fs.ErrNotExist) {
@@ -166,7 +167,7 @@ func (r caller) remove(name string) error {
 	return refusal
 }
 
-// startWrite starts to write the next bytes of a reader at an offset.
+// startWrite reads size bytes from content and sends a WRITE request for them, without waiting for the response.
 func (r caller) startWrite(handle string, offset int64, content io.Reader, size int) (*call, error) {
 	const numbers = 16 // two lengths and the offset
 	buffer, pooled := r.buffer(headerSize + numbers + len(handle) + size)

@@ -11,26 +11,26 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A server that is not known to keep its files may be a mailbox, which delivers each file once. Mailboxes remove
-// a file when it is closed, and some refuse or remove a file that is described while it is open. So a file is
-// described before it is opened and after it is closed. Only if the server describes it
-// in no other way is the open file described: nothing else would reveal a change.
+// A server that is not known to keep its files may be a delete-on-read server, which delivers each file only once. Such
+// servers remove a file when it is closed, and some reject or remove a file that is statted while open. Files are
+// therefore statted by path before they are opened and after they are closed. The open file is statted only as a last
+// resort, when there is no other way to detect a change.
 
-// openCarefully describes the file and then opens it. It does not open the file for a request that needs no
-// content, unless only that can confirm its version. It returns declined without opening the file if the request
-// does not accept the description.
+// openCarefully stats the file and then opens it. For a metadata-only request, it opens the file only if that is the
+// only way to confirm its version. If the request rejects the file's attributes, it returns that error in declined
+// without opening the file.
 func (h *handle) openCarefully(r caller, req backend.Request) (declined *errcode.Error, err error) {
 	h.described, err = r.describePath(h.path)
 	h.needsFstat = err == nil && h.described == fileserver.UnknownFile && (!req.DescribesOnly() || req.Size >= 0)
 	isFirst := req.Size < 0 && req.Validator.Empty() && !req.DescribesOnly()
-	if errors.Is(err, fs.ErrNotExist) && isFirst { // some servers send files that they do not describe
+	if errors.Is(err, fs.ErrNotExist) && isFirst { // some servers send files that they won't stat
 		h.described = fileserver.UnknownFile
 	} else if err != nil {
 		return nil, err
 	}
-	r.kept = false // after a lost connection the caller must know that the file may have been opened
+	r.kept = false // don't retry a lost connection silently: the file may have been opened
 
-	if h.needsFstat { // the version is checked when the file is open
+	if h.needsFstat { // the version is checked once the file is open
 		req.Size = content.UnknownSize
 		req.Validator = content.Validator{}
 	}
@@ -51,8 +51,8 @@ func (b *body) closeFile() error {
 	return err
 }
 
-// describeClosed closes the file and describes it. The result is UnknownFile if the server has removed or
-// emptied a file that it has delivered.
+// describeClosed closes the file and then stats it. It returns UnknownFile if the server removed or emptied the file
+// after delivering it.
 func (b *body) describeClosed() (fileserver.File, error) {
 	h := b.handle
 	var now fileserver.File
@@ -64,7 +64,7 @@ func (b *body) describeClosed() (fileserver.File, error) {
 	if err == nil {
 		err = describe(b.reader.withTimeout(openTimeout))
 	}
-	if errors.Is(err, errLost) { // some servers end the session after a file
+	if errors.Is(err, errLost) { // some servers close the session after each file
 		h.lease.release(true)
 		b.released = true
 		err = h.lease.client.inSession(b.reader.ctx, h.lease.conn.account, describe)
@@ -76,8 +76,8 @@ func (b *body) describeClosed() (fileserver.File, error) {
 	return now, err
 }
 
-// confirmWithNewHandle returns io.EOF if a file that has ended before its reported size ends there again after it
-// is opened anew. Some servers report the end of the file for a handle that they have given up.
+// confirmWithNewHandle reopens a file that ended before its reported size, and returns io.EOF if it ends at the same
+// offset again. Some servers report EOF for a handle that they have discarded.
 func (b *body) confirmWithNewHandle() error {
 	if err := b.closeFile(); err != nil {
 		return err
@@ -89,7 +89,7 @@ func (b *body) confirmWithNewHandle() error {
 	if err == nil {
 		h.file = file
 		h.isOpen = true
-		last := max(end-1, 0) // a server that sends nothing at all confirms nothing
+		last := max(end-1, 0) // reread the last byte to prove that the new handle works
 		b.reader = newReader(r, file, last, end, true)
 		_, err = io.CopyN(io.Discard, b.reader, end+1-last)
 	}

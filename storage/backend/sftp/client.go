@@ -35,11 +35,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// openTimeout is how long connecting to a server may take, and how long the server may then make no
-// progress with opening a file.
+// openTimeout is the timeout for connecting to a server, and for lack of progress while opening a file.
 const openTimeout = time.Minute
 
-// Config describes a Client.
+// Config configures a Client.
 type Config struct {
 	// Endpoint holds the egress policy, the proxies and the timeouts.
 	Endpoint network.Config
@@ -52,13 +51,12 @@ type Config struct {
 	User  string
 	Keys  []string
 	Agent string
-	// Personal means that requests come from the user of this process, so that their SSH configuration
-	// may name files.
+	// Personal indicates that requests come from the user running this process, so their SSH configuration may refer to
+	// files.
 	Personal bool
 }
 
-// Client opens files on SFTP servers. It is safe for concurrent use and keeps
-// connections.
+// Client opens files on SFTP servers. It pools connections and is safe for concurrent use.
 type Client struct {
 	fileserver.Backend
 
@@ -130,8 +128,7 @@ func (c *Client) openRange(ctx context.Context, req backend.Request) (*backend.R
 // home folder, where a session begins.
 func pathOf(u *url.URL) string { return strings.TrimPrefix(u.Path, "/~/") }
 
-// head describes a file without opening it, because some servers (mailboxes) let a file be opened
-// only once.
+// head stats a file without opening it, because delete-on-read servers allow a file to be opened only once.
 func (c *Client) head(ctx context.Context, req backend.Request, file download) (*backend.Response, error) {
 	var info fileserver.File
 	var notAFile error
@@ -163,7 +160,7 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 	info := b.info
 	r, e := info.Answer(req)
 	if e != nil {
-		_ = b.Close() // it never fails
+		_ = b.Close() // never fails
 		return nil, e
 	}
 	r.Exact = true
@@ -178,11 +175,11 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 		b.reader = newReader(ahead.caller, b.handle.file, r.Offset, end, toEnd)
 	}
 	if b.reader.keepsFiles && !b.reader.alone && info.Small() && !req.DescribesOnly() {
-		// The watchdog of the body would take the wait behind the files of other users for a stall.
+		// Read the file now, because the body's watchdog would mistake waiting behind other users' files for a stall.
 		b.reader.timeout = c.transport.Config().StallTimeout
 		b.err = b.reader.load()
 		if b.err != nil {
-			_ = b.Close() // it never fails
+			_ = b.Close() // never fails
 			return nil, stalled()
 		}
 	}
@@ -194,8 +191,8 @@ func (c *Client) get(ctx context.Context, req backend.Request, file download, ho
 	return r, nil
 }
 
-// openBody opens and describes a file, or takes a handle that was retained for it. If the size of the
-// file can be guessed, the reader of the body has requested all of it.
+// openBody opens and stats a file, or reuses a retained handle for it. If the file's size can be guessed, the body's
+// reader has already requested the whole file.
 func (c *Client) openBody(ctx context.Context, req backend.Request, file download) (*body, error) {
 	for h := c.takeRetained(file); h != nil; h = c.takeRetained(file) {
 		pass, err := hostgate.Enter(ctx, hostgate.Request{Continues: h.lease.pass})
@@ -237,10 +234,10 @@ func (c *Client) openBody(ctx context.Context, req backend.Request, file downloa
 	return h.newBody(ctx, size)
 }
 
-// stalled returns the error for a server that makes no progress with the content of a file.
+// stalled returns the error for a server that stops making progress on a transfer.
 func stalled() error { return errcode.Errorf(errcode.Stall, "server stopped responding") }
 
-// refused returns the error for a file that the server refuses to read.
+// refused converts the server's rejection of a read into an *errcode.Error. Other errors are returned unchanged.
 func refused(err error, path string) error {
 	switch {
 	case !isRefusal(err):

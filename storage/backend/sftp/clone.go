@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// modeBits are the permissions with the bits setuid, setgid and sticky.
+	// modeBits masks the permission, setuid, setgid and sticky bits.
 	modeBits = 0o7777
-	// modeOwnerAccess lets the owner of a folder change its entries.
+	// modeOwnerAccess gives a folder's owner full access.
 	modeOwnerAccess = 0o700
 )
 
@@ -33,9 +33,10 @@ func (c *Client) CloneFolder(ctx context.Context, model, at backend.Location) er
 	})
 }
 
-// cloneFolder creates a folder like a model. The error is a refusal if the name exists.
+// cloneFolder creates a folder with the same owner and mode as model. If the name already exists, it leaves it
+// unchanged.
 func (r caller) cloneFolder(model, name string) error {
-	if _, err := r.lookup(name, nil); !isRefusal(err) { // some servers create an existing folder without an error
+	if _, err := r.lookup(name, nil); !isRefusal(err) { // on some servers, MKDIR succeeds for an existing folder
 		return err
 	}
 	original, err := r.lookup(model, nil)
@@ -53,7 +54,7 @@ func (r caller) cloneFolder(model, name string) error {
 	return r.do(newPacket(packetSetstat, name).uint32(attrPermissions).uint32(original.mode&modeBits | modeOwnerAccess))
 }
 
-// setOwner gives a path the owner and the group of a model, or else only the group, if the server allows that.
+// setOwner copies model's owner and group to name. If the server rejects that, it tries to set only the group.
 func (r caller) setOwner(name string, model attributes) error {
 	chown := func(owner uint32) error {
 		return r.do(newPacket(packetSetstat, name).uint32(attrOwner).uint32(owner).uint32(model.group))

@@ -21,9 +21,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// account is what requests must have in common to share connections.
+// account holds the settings that requests must have in common to share connections.
 type account struct {
-	// host, port and user are those of the request. The SSH configuration in network may complete them.
+	// host, port and user come from the request. The SSH configuration in network may fill in missing values.
 	host, port     string
 	user, password string
 	network        place.Network
@@ -38,7 +38,7 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 	return to
 }
 
-// serverName is the host and the port of a request.
+// serverName identifies a server by the host and port in the request.
 type serverName struct{ host, port string }
 
 func (a account) server() serverName { return serverName{a.host, a.port} }
@@ -55,7 +55,8 @@ type connection struct {
 	socket net.Conn
 }
 
-// Close closes all connections, from the outermost on, so that none waits for a response.
+// Close closes the connection and its jump host connections, outermost first, so that none blocks waiting for a
+// response.
 func (c *connection) Close() error {
 	if c == nil {
 		return nil
@@ -64,11 +65,11 @@ func (c *connection) Close() error {
 	return c.Client.Close()
 }
 
-// hop is one server on the way to an account.
+// hop is one server on the route to an account: a jump host or the destination.
 type hop struct {
 	openssh.Host
 	account account
-	// jump marks a jump host, which never gets the password.
+	// jump marks a jump host, which is never sent the password.
 	jump bool
 }
 
@@ -95,7 +96,7 @@ func (c *Client) connect(ctx context.Context, to account) (conn *connection, err
 	return conn, nil
 }
 
-// route returns the jump hosts of an account and its server.
+// route returns the account's jump hosts, followed by its server.
 func (c *Client) route(to account) (hops []hop, err error) {
 	config, err := openssh.ParseConfig(to.network.SSHConfig)
 	var route openssh.Route
@@ -119,7 +120,7 @@ func (c *Client) route(to account) (hops []hop, err error) {
 	return hops, nil
 }
 
-// describe gives an error its code, and names the jump host that it concerns.
+// describe converts err to an *errcode.Error and, if h is a jump host, adds its address to the message.
 func (h *hop) describe(ctx context.Context, err error) error {
 	if panics.From(err) != nil {
 		return err
@@ -134,7 +135,7 @@ func (h *hop) describe(ctx context.Context, err error) error {
 
 // connectHop connects to one server, through a jump host unless via is nil.
 func (c *Client) connectHop(ctx context.Context, h hop, via *connection) (*connection, error) {
-	ctx, cancel := context.WithCancel(ctx) // ends the use of the agent
+	ctx, cancel := context.WithCancel(ctx) // closes the agent connection
 	defer cancel()
 	config, err := h.algorithms()
 	if err != nil {
@@ -165,8 +166,8 @@ func (c *Client) connectHop(ctx context.Context, h hop, via *connection) (*conne
 	}
 }
 
-// noteBusy tells the gate if a login has failed as it does on a server with too many connections. It returns the
-// error to report.
+// noteBusy notifies the host limiter if a login failure suggests that the server has too many connections. It returns
+// the error to report.
 func noteBusy(ctx context.Context, l *login, err error) error {
 	switch code := network.Describe(ctx, err, l.address).Code; {
 	case code == errcode.StatusRetry:
@@ -181,7 +182,7 @@ func noteBusy(ctx context.Context, l *login, err error) error {
 	return err
 }
 
-// reportRefusal tells the gate of the host that a connection or a channel was refused.
+// reportRefusal notifies the host limiter that the server rejected a connection or channel.
 func reportRefusal(ctx context.Context) { hostgate.Latest(ctx).Report(hostlimit.TooManyConnections) }
 
 func (c *Client) handshake(ctx context.Context, h hop, via *connection, config *ssh.ClientConfig) (*connection, error) {

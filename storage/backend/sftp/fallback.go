@@ -7,20 +7,21 @@ import (
 	"time"
 )
 
-// fallbackLevel is how little a host is asked to do at a time. A failure raises it for limitMemory. Each level
-// includes the previous one.
+// fallbackLevel selects how much to reduce concurrency for a host. A failure raises the level for a period of
+// limitMemory. Each level includes the restrictions of the previous one.
 type fallbackLevel int
 
 const (
 	noFallback fallbackLevel = iota
 	// oneChannel gives each session its own connection.
 	oneChannel
-	// fewRequests and oneRequest apply only to servers that are not ordered.
+	// fewRequests and oneRequest apply only to servers that are not known to process requests in order.
 	fewRequests
 	oneRequest
 )
 
-// pace returns the block size in bytes and the number of requests in flight for a server that is not ordered.
+// pace returns the block size in bytes and the maximum number of in-flight requests for a server that is not known to
+// process requests in order.
 func (level fallbackLevel) pace() (block, requests int) {
 	switch level {
 	case fewRequests:
@@ -28,10 +29,10 @@ func (level fallbackLevel) pace() (block, requests int) {
 	case oneRequest:
 		return cautiousBlock, 1
 	}
-	return smallBlock, 64 // the defaults of OpenSSH's client, with which servers are tested
+	return smallBlock, 64 // OpenSSH client defaults, which servers are tested against
 }
 
-// hostFallback is the fallback level of a host, and when it expires.
+// hostFallback holds a host's fallback level and its expiry time.
 type hostFallback struct {
 	level fallbackLevel
 	until time.Time
@@ -45,7 +46,7 @@ func (c *Client) fallbackOf(to account) fallbackLevel {
 	return noFallback
 }
 
-// raiseFallback sets the least fallback level for the host of an account.
+// raiseFallback raises the fallback level of the account's host to at least level.
 func (c *Client) raiseFallback(to account, level fallbackLevel) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -56,24 +57,25 @@ func (c *Client) raiseFallback(to account, level fallbackLevel) {
 	}
 }
 
-// isOutdated reports whether a new session would have another pace. The caller holds the lock.
+// isOutdated reports whether a new session would use a different block size or request limit than s. The caller must
+// hold the lock.
 func (c *Client) isOutdated(s *session) bool {
 	return !s.ordered && max(s.fallback, oneChannel) != max(c.fallbackOf(s.conn.account), oneChannel)
 }
 
-// noteFailure raises the fallback level if the number or the size of the requests may be why reading or writing,
-// which began at the offset from, has failed at the offset at.
+// noteFailure raises the fallback level if a failed read or write may have been caused by too many or too large
+// requests. from is the offset where the operation started, and at is where it failed.
 func (s *sessionLease) noteFailure(err error, from, at int64) {
 	next := min(max(s.fallback+1, fewRequests), oneRequest)
 	switch {
 	case s.ordered:
-	case at-from > int64(s.maxSent*s.block): // the server has coped with this pace
+	case at-from > int64(s.maxSent*s.block): // the server already handled a full window
 	case errors.Is(err, errLost), errors.Is(err, errStalled):
 		s.client.raiseFallback(s.conn.account, next)
 	case !isRefusal(err), errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
 	case at > from:
 		s.client.raiseFallback(s.conn.account, next)
-	case from == 0: // a first request can only be too large; at other offsets the server may be unable to seek
+	case from == 0: // at offset 0 the request size is the only suspect; elsewhere the server may be unable to seek
 		s.client.raiseFallback(s.conn.account, fewRequests)
 	}
 }

@@ -18,7 +18,8 @@ func (c *Client) createFolders(ctx context.Context, at backend.Location) error {
 	return c.createWith(ctx, at, caller.makeFolder)
 }
 
-// createWith creates a folder by a function that gets its path. A refusal is no error, because the folder may exist.
+// createWith calls create with the folder's path. It ignores rejections by the server, because the folder may already
+// exist.
 func (c *Client) createWith(ctx context.Context, at backend.Location, create func(r caller, name string) error) error {
 	u, err := url.Parse(at.URL())
 	if err != nil {
@@ -31,16 +32,16 @@ func (c *Client) createWith(ctx context.Context, at backend.Location, create fun
 	return nil
 }
 
-// mayLackFolder reports whether a file or a folder may have been refused because its parent is missing. The
-// protocol prescribes no status for that.
+// mayLackFolder reports whether err may be due to a missing parent folder. The protocol does not specify a status for
+// that.
 func (s *session) mayLackFolder(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || (isRefusal(err) && !s.openSSH)
 }
 
-// makeFolder creates a folder and its parents, even on a server that refuses STAT.
+// makeFolder creates a folder and its parents, even on servers that reject STAT.
 func (r caller) makeFolder(name string) error { return r.makeFolderWith(name, 0) }
 
-// makeFolderWith is like makeFolder, but asks for a mode for the last folder, unless the mode is 0.
+// makeFolderWith is like makeFolder, but requests the given mode for the innermost folder, unless mode is 0.
 func (r caller) makeFolderWith(name string, mode fs.FileMode) error {
 	mkdir := func() error {
 		if mode == 0 {

@@ -14,11 +14,11 @@ import (
 const (
 	// drainTimeout is how long closing a file waits for outstanding responses.
 	drainTimeout = time.Second
-	// closeTimeout is how long the server may make no progress with closing a file in a shared session.
+	// closeTimeout is the stall timeout for closing a file in a shared session.
 	closeTimeout = 5 * time.Second
 )
 
-// handle is a file that is open for reading, with the lease that it holds.
+// handle is a file that is open for reading, together with its session lease.
 type handle struct {
 	lease *sessionLease
 	// file is the server's handle.
@@ -26,9 +26,9 @@ type handle struct {
 	path string
 	// isOpen is false before the file is opened, and after it was closed while the lease is kept.
 	isOpen bool
-	// described is what a possible mailbox has reported before the file was opened.
+	// described holds the attributes that a possible delete-on-read server reported before the file was opened.
 	described fileserver.File
-	// needsFstat means that such a server has not described the file by its path.
+	// needsFstat is true if a possible delete-on-read server would not stat the file by path.
 	needsFstat bool
 }
 
@@ -46,7 +46,7 @@ type download struct {
 	done    <-chan struct{}
 }
 
-// newBody describes the file, and closes it if that fails. If size is not content.UnknownSize, the
+// newBody stats the file and returns its body, closing the file on error. If size is not content.UnknownSize, the
 // content is requested at the same time.
 func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
 	reading, abort := context.WithCancel(ctx)
@@ -68,13 +68,13 @@ func (h *handle) newBody(ctx context.Context, size int64) (*body, error) {
 	}
 	b.info, b.err = h.describe(r, fstat)
 	if b.err != nil {
-		_ = b.Close() // it never fails
+		_ = b.Close() // never fails
 		return nil, b.err
 	}
 	return b, nil
 }
 
-// describe waits for an FSTAT of the file. Servers may refuse FSTAT, STAT or both.
+// describe waits for the FSTAT response, falling back to STAT. Servers may reject either or both.
 func (h *handle) describe(r caller, fstat *call) (fileserver.File, error) {
 	found, err := r.attributes(fstat)
 	if isRefusal(err) {
@@ -83,7 +83,7 @@ func (h *handle) describe(r caller, fstat *call) (fileserver.File, error) {
 	return describeIfAllowed(found, err)
 }
 
-// describeIfAllowed converts the result of a request for attributes, which the server may refuse.
+// describeIfAllowed converts the result of a stat request. It returns UnknownFile if the server rejected the request.
 func describeIfAllowed(found attributes, err error) (fileserver.File, error) {
 	switch {
 	case isRefusal(err):
@@ -117,7 +117,7 @@ func (h *handle) close(ctx context.Context, outstanding []*call) {
 	h.lease.release(optional(err) != nil)
 }
 
-// closeShared closes a file in a shared session after all its requests have been answered.
+// closeShared closes a file in a shared session. All its requests must have completed.
 func (h *handle) closeShared(ctx context.Context) {
 	err := caller{sessionLease: h.lease, ctx: ctx, timeout: closeTimeout}.dismiss(h.file)
 	h.lease.release(err != nil)
@@ -135,8 +135,8 @@ func (r caller) closeAfter(handle string, outstanding []*call) error {
 	return r.status(r.startClose(handle))
 }
 
-// dismiss closes a handle that was only read, so that the response does not matter. It is awaited only
-// if a later request could overtake it, and exceed the server's limit for handles.
+// dismiss closes a read-only handle, ignoring the result. It waits for the response only if a later request could
+// overtake the CLOSE and exceed the server's handle limit.
 func (r caller) dismiss(handle string) error {
 	closing := r.startClose(handle)
 	if r.ordered {
@@ -146,8 +146,8 @@ func (r caller) dismiss(handle string) error {
 	return optional(r.status(closing))
 }
 
-// retain keeps a file open for further ranges until ctx ends. Some servers remove a file as soon as
-// any of its handles is closed.
+// retain keeps a file open for further ranges until ctx is done. Some servers remove a file as soon as any of its
+// handles is closed.
 func (c *Client) retain(ctx context.Context, h *handle) {
 	defer h.lease.pass.Park()
 	key := download{h.lease.conn.account, h.path, ctx.Done()}
@@ -169,7 +169,7 @@ func (c *Client) retain(ctx context.Context, h *handle) {
 	}))
 }
 
-// takeRetained returns a handle that retain has kept, or nil.
+// takeRetained returns a handle kept by retain, or nil.
 func (c *Client) takeRetained(key download) *handle {
 	c.mu.Lock()
 	defer c.mu.Unlock()

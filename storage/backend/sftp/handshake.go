@@ -13,10 +13,10 @@ import (
 
 const protocolVersion = 3
 
-// handshake agrees on the version of the protocol, and returns the extensions of the server.
+// handshake negotiates the protocol version and returns the server's extensions.
 func handshake(requests *bufio.Writer, responses *bufio.Reader) (map[string]bool, error) {
 	_, _ = requests.Write([]byte{0, 0, 0, 5, packetInit, 0, 0, 0, protocolVersion})
-	_ = requests.Flush() // if the channel has ended, its output may say why
+	_ = requests.Flush() // if the channel is closed, its output may explain why
 	if err := rejectGreeting(responses); err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func handshake(requests *bufio.Writer, responses *bufio.Reader) (map[string]bool
 	return extensions, nil
 }
 
-// rejectGreeting returns an error if the server begins with text. The first byte of a packet is always 0.
+// rejectGreeting returns an error if the server sends text instead of a packet. The first byte of a packet is always 0.
 func rejectGreeting(responses *bufio.Reader) error {
 	first, err := responses.Peek(1)
 	if err != nil {
@@ -52,14 +52,14 @@ func rejectGreeting(responses *bufio.Reader) error {
 	if first[0] == 0 {
 		return nil
 	}
-	received, _ := responses.Peek(responses.Buffered()) // it cannot fail
+	received, _ := responses.Peek(responses.Buffered()) // cannot fail
 	greeting, _, _ := bytes.Cut(received, []byte{0})
 	return errcode.Errorf(errcode.Protocol, "remote shell printed %.100q instead of starting SFTP; "+
 		"remove that output from startup files such as ~/.bashrc, or ask the server's operator", bytes.TrimSpace(greeting))
 }
 
-// askLimits requests the limits of a server that announces some. An ordered server responds before it opens the
-// first file, so that costs no round trip.
+// askLimits requests the server's limits, if it supports that extension. A server that processes requests in order
+// responds before it opens the first file, so this adds no round trip.
 func (s *session) askLimits(ctx context.Context) error {
 	if !s.extensions[extensionLimits] {
 		return nil
@@ -88,7 +88,7 @@ func parseLimits(in cryptobyte.String) int {
 	}
 	block := uint64(largeBlock)
 	for _, limit := range []uint64{packetSize - min(headroom, packetSize/2), readSize, writeSize} {
-		if limit > 0 { // 0 states no limit
+		if limit > 0 { // 0 means no limit
 			block = min(block, limit)
 		}
 	}

@@ -18,15 +18,15 @@ type hostFile struct {
 	text []byte
 }
 
-// isAuthority reports whether the line with a number is a @cert-authority line, which the library does not
-// expose.
+// isAuthority reports whether the given line is a @cert-authority line. The knownhosts package does not expose this.
 func (f hostFile) isAuthority(line int) bool {
 	lines := strings.Split(string(f.text), "\n")
 	return line <= len(lines) && strings.HasPrefix(strings.TrimSpace(lines[line-1]), "@cert-authority")
 }
 
-// parseHostFiles parses the files that exist, and returns them by the paths that the callback reports. The library
-// reads only files, so it gets a temporary copy of one that has a byte order mark or is in UTF-16.
+// parseHostFiles parses the known_hosts files that exist. It returns them keyed by the paths that the callback reports.
+// The knownhosts package reads only from files, so a file that has a byte order mark or is in UTF-16 is converted to a
+// temporary copy.
 func parseHostFiles(names []string) (ssh.HostKeyCallback, map[string]hostFile, error) {
 	sources := map[string]hostFile{}
 	var paths, renames []string
@@ -57,7 +57,7 @@ func parseHostFiles(names []string) (ssh.HostKeyCallback, map[string]hostFile, e
 	return check, sources, nil
 }
 
-// writeTemporary returns the path of a new file, which the caller removes.
+// writeTemporary writes text to a temporary file and returns its path. The caller must remove the file.
 func writeTemporary(text []byte) (string, error) {
 	file, err := os.CreateTemp("", "godwit-known-hosts-")
 	if err != nil {

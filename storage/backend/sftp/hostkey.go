@@ -23,7 +23,7 @@ type verifier struct {
 	hop    hop
 	// known is nil if only the fingerprints are checked.
 	known *knownHosts
-	// algorithms are those to offer in the next handshake.
+	// algorithms lists the host key algorithms to offer in the next handshake.
 	algorithms []string
 	// refused holds the keys that match no fingerprint, and reason is the error for the first of
 	// them.
@@ -31,7 +31,7 @@ type verifier struct {
 	reason  error
 }
 
-// errNotPinned ends a handshake in which the server has shown a key without a pinned fingerprint.
+// errNotPinned aborts a handshake in which the server presented a key that matches no pinned fingerprint.
 var errNotPinned = errors.New("host key is not pinned")
 
 func (c *Client) newVerifier(h hop, algorithms []string) (v *verifier, err error) {
@@ -84,7 +84,7 @@ func keyTypeOf(algorithm string) string {
 	return algorithm
 }
 
-// plainKey returns the key in a certificate, and any other key as it is.
+// plainKey returns the public key inside a certificate. Other keys are returned unchanged.
 func plainKey(key ssh.PublicKey) ssh.PublicKey {
 	if certificate, ok := key.(*ssh.Certificate); ok {
 		return certificate.Key

@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// keyring has the keys for a login, in the order in which they are offered. Servers allow few
-// attempts, six by default, so the keys that the user has named come first.
+// keyring holds the keys for a login, in the order they are offered. Servers allow only a few attempts, six by default,
+// so keys specified by the user come first.
 type keyring struct {
 	signers []ssh.Signer
 	// notes explain why keys cannot be used.
@@ -28,7 +28,7 @@ type namedKey struct {
 	name string
 }
 
-// findKeys returns the keys for a server. The agent's keys can sign until ctx ends.
+// findKeys returns the keys for a server. The agent's keys are usable until ctx is done.
 func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
 	r := &keyring{}
 	var named, defaults []namedKey
@@ -146,7 +146,7 @@ func (r *keyring) addCertificates(certificates []*ssh.Certificate, signer ssh.Si
 	}
 }
 
-// add adds signers that the keyring does not have yet.
+// add adds signers to the keyring, skipping duplicates.
 func (r *keyring) add(signers ...ssh.Signer) {
 	for _, s := range signers {
 		if !slices.ContainsFunc(r.signers, func(had ssh.Signer) bool { return bytes.Equal(had.PublicKey().Marshal(), s.PublicKey().Marshal()) }) {

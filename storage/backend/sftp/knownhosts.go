@@ -22,7 +22,7 @@ type knownHosts struct {
 	// keys holds the keys of the first address, and types holds the key types of all addresses.
 	keys  []knownhosts.KnownKey
 	types []string
-	// hasAuthority means that a @cert-authority line applies.
+	// hasAuthority is true if a @cert-authority line applies.
 	hasAuthority bool
 }
 
@@ -61,7 +61,7 @@ func readKnownHosts(files []string, h hop) (*knownHosts, error) {
 	return k, nil
 }
 
-// verify accepts a valid certificate of a known CA, and a known key with or without a certificate.
+// verify accepts a valid certificate from a known CA, or a known key with or without a certificate.
 func (k *knownHosts) verify(key ssh.PublicKey) error {
 	plain := plainKey(key)
 	_, certified := key.(*ssh.Certificate)

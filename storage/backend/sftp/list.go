@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// maxEmptyResponses is how many responses in a row may have no entry.
+	// maxEmptyResponses limits how many consecutive responses may contain no entries.
 	maxEmptyResponses = 100
-	// blanksAtEnd is how many responses in a row without any name end a listing. Some servers never report another
-	// end, but one such response may also be a page of hidden files.
+	// blanksAtEnd is how many consecutive responses without any names are treated as the end of a listing. Some servers
+	// never signal the end in any other way, but a single empty response may just be a page of hidden files.
 	blanksAtEnd = 8
-	// listedAtATime is how many folders of a listing are read at a time.
+	// listedAtATime is how many folders a listing reads concurrently.
 	listedAtATime = 32
-	// maxReaddirs is how many requests for the entries of one folder an ordered server gets at a time.
+	// maxReaddirs limits the pipelined READDIR requests per folder, for servers that process requests in order.
 	maxReaddirs = 8
 )
 
@@ -64,11 +64,11 @@ func (c *Client) listOne(ctx context.Context, to account, dir string, add func(b
 		}
 		return add(entry.info())
 	})
-	broken = optional(err) != nil || r.dismiss(handle) != nil // the outcome of the listing is known
+	broken = optional(err) != nil || r.dismiss(handle) != nil // a failed close doesn't affect the listing's result
 	return err
 }
 
-// refusedListing returns the error for a folder that the server refuses to read.
+// refusedListing converts the server's rejection of a listing into an *errcode.Error.
 func refusedListing(err error) error {
 	status, _ := errors.AsType[*statusError](err)
 	switch {
@@ -97,12 +97,12 @@ func (r caller) readDir(dir string, add func(dirEntry) error) error {
 	return cmp.Or(r.dismiss(handle), err)
 }
 
-// explainFolder replaces a failure without a reason with the status for a missing folder, if a lookup shows that.
+// explainFolder replaces a generic failure with a "not found" status if a lookup shows that the folder is missing.
 func (r caller) explainFolder(dir string, refusal error) error {
 	if r.ordered || !isFailure(refusal) {
 		return refusal
 	}
-	if name := path.Base(dir); name == "/" || name == "." || name == ".." { // no listing has these
+	if name := path.Base(dir); name == "/" || name == "." || name == ".." { // these never appear in listings
 		return refusal
 	}
 	if _, err := r.lookup(fileserver.Clean(dir), nil); optional(err) != nil || errors.Is(err, fs.ErrNotExist) {
@@ -111,8 +111,8 @@ func (r caller) explainFolder(dir string, refusal error) error {
 	return refusal
 }
 
-// readEntries calls add for each entry of an open folder. For most folders the second response reports
-// the end, so an ordered server gets two requests at once, and more if the folder is longer.
+// readEntries calls add for each entry of an open folder. Most folders end with the second response, so on servers that
+// process requests in order, it pipelines two requests at first, and more for larger folders.
 func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error {
 	var pending []*call
 	request := func() { pending = append(pending, r.start(newPacket(packetReaddir, handle))) }
@@ -137,7 +137,7 @@ func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error 
 		case ended:
 			return nil
 		case isFirst && err != nil:
-			return r.explainFolder(dir, err) // some servers open any path
+			return r.explainFolder(dir, err) // on some servers, OPENDIR succeeds for any path
 		case err != nil:
 			return err
 		}
@@ -159,9 +159,9 @@ func (r caller) readEntries(dir, handle string, add func(dirEntry) error) error 
 	return errcode.Errorf(errcode.ListFailed, "server sent an endless folder listing")
 }
 
-// confirmEmpty returns an error if a folder has shown no entries, not even "." and "..", because the user may
-// read it but not enter it. OpenSSH leaves out each entry that it cannot describe. A server that describes
-// nothing at all proves nothing by its refusal.
+// confirmEmpty checks a folder that listed no entries, not even "." and "..". It returns an error if the user may read
+// the folder but not enter it, since OpenSSH then omits every entry that it cannot stat. The check is skipped if the
+// server rejects STAT for the folder itself, because a rejection inside the folder then proves nothing.
 func (r caller) confirmEmpty(dir string) error {
 	outside := r.start(newPacket(packetStat, dir))
 	if !r.ordered { // the server may accept only one request at a time
@@ -179,8 +179,7 @@ func (r caller) confirmEmpty(dir string) error {
 	return optional(inside)
 }
 
-// complete requests the type of an entry if the listing lacks it, so that a folder is not mistaken
-// for a file.
+// complete stats an entry whose type is missing from the listing, so that a folder is not mistaken for a file.
 func (r caller) complete(dir string, entry *dirEntry) error {
 	if entry.kind() != 0 {
 		return nil

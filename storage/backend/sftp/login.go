@@ -17,38 +17,39 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The methods of SSH for a login. The first two send a password.
+// SSH authentication methods. The first two send a password.
 const (
 	methodPassword    = "password"
 	methodInteractive = "keyboard-interactive"
 	methodKey         = "publickey"
 )
 
-// thePassword is the entry of login.tried for the password.
+// thePassword represents the password in login.tried.
 const thePassword = "the password"
 
-// refusedUnasked is the library's error for a keyboard-interactive login that is refused without a question.
+// refusedUnasked is the ssh package's error text for a keyboard-interactive login that is rejected without a prompt.
 const refusedUnasked = "unexpected message type 51"
 
-// login offers a password and keys to one server, and records what the server has asked for.
+// login offers a password and keys to one server, and records what the server requested.
 type login struct {
 	address        string
 	user, password string
 	keys           *keyring
-	// preferred orders the methods that send the password. allowed is what the server last offered.
+	// preferred lists the password methods in order of preference. allowed lists the methods that the server last
+	// offered.
 	preferred, allowed []string
 	// tried describes the credentials that were used.
 	tried []string
-	// sentBy is the method that last sent the password, and refused means that the method has failed.
+	// sentBy is the method that last sent the password. refused is true if that method failed.
 	sentBy  string
 	refused bool
-	// accepted means that the server has accepted the password as one of several steps.
+	// accepted is true if the server accepted the password as one step of a multi-step login.
 	accepted bool
-	// unanswered is the question that has followed the password, if any.
+	// unanswered is the prompt that followed the password, if any.
 	unanswered string
 }
 
-// errAskedAgain ends a keyboard-interactive login whose server is not content with the password.
+// errAskedAgain aborts a keyboard-interactive login if the server prompts again after the password.
 var errAskedAgain = errors.New("server asked for the password again")
 
 func (c *Client) newLogin(ctx context.Context, h hop) (l *login, err error) {
@@ -65,7 +66,8 @@ func (c *Client) newLogin(ctx context.Context, h hop) (l *login, err error) {
 	return l, err
 }
 
-// rememberLogin keeps further connections from sending a password that was refused in a successful login.
+// rememberLogin records that a login succeeded even though the password was rejected, so that later connections don't
+// send the password.
 func (c *Client) rememberLogin(to account, l *login) {
 	if !l.refused || l.accepted {
 		return
@@ -78,8 +80,8 @@ func (c *Client) rememberLogin(to account, l *login) {
 	c.limits[to] = known
 }
 
-// passwordMethod is an [ssh.ClientAuthCallback] that offers the password before the keys. No other method gets
-// a refused password, because each refusal counts towards locking the account.
+// passwordMethod is an [ssh.ClientAuthCallback] that offers the password before the keys. A rejected password is not
+// retried with another method, because each failure counts toward an account lockout.
 func (l *login) passwordMethod(state *ssh.ClientAuthContext) (ssh.AuthMethod, error) {
 	l.allowed = state.AllowedMethods
 	l.refused = slices.Contains(state.TriedMethods, l.sentBy)
@@ -97,7 +99,7 @@ func (l *login) passwordMethod(state *ssh.ClientAuthContext) (ssh.AuthMethod, er
 	return ssh.Password(l.passwordFor(methodPassword)), nil
 }
 
-// passwordFor returns the password, and records that a method sends it.
+// passwordFor returns the password and records that it was sent with the given method.
 func (l *login) passwordFor(method string) string {
 	l.try(thePassword)
 	l.sentBy = method
@@ -141,11 +143,12 @@ var disconnects = sync.OnceValues(func() (disconnect, temporary *regexp.Regexp) 
 		regexp.MustCompile(`(?i)reason 12:|connections|sessions|clients|users|maximum number|time.?out|timed out|try again|later|busy|shut`)
 })
 
-// lockout returns a pattern for disconnects that blame the login, even if they also ask to try again later.
+// lockout returns a pattern that matches disconnects caused by failed logins, even if the message also says to try
+// again later.
 var lockout = lazyregexp.New(`(?i)\blocked\b|failed (log[io]n|attempt)|(log[io]n|authentication|password) (attempts|failures)|` +
 	`(wrong|invalid|incorrect) password`)
 
-// outcomes describes what the server has accepted and refused.
+// outcomes describes which credentials the server accepted and rejected.
 func (l *login) outcomes() (details []string) {
 	refused := slices.Clone(l.tried)
 	if l.accepted {
@@ -158,7 +161,7 @@ func (l *login) outcomes() (details []string) {
 	return details
 }
 
-// explain describes a refused login, and returns any other error as it is.
+// explain converts a login failure to a user-facing error. It returns other errors unchanged.
 func (l *login) explain(err error) error {
 	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e

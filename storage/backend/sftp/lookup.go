@@ -8,8 +8,8 @@ import (
 	"godwit/storage/backend/fileserver"
 )
 
-// describePath describes a file without opening it. The result is UnknownFile if the server allows no request
-// for that. The error is a refusal only if the file is missing.
+// describePath stats a file without opening it. It returns UnknownFile if the server rejects every way of doing that.
+// It returns a status error only if the file is missing.
 func (r caller) describePath(name string) (fileserver.File, error) {
 	found, err := r.stat(packetStat, name)
 	if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
@@ -24,10 +24,9 @@ func (r caller) describePath(name string) (fileserver.File, error) {
 	return describeIfAllowed(found, err)
 }
 
-// lookup queries a path with lstat, stat or a listing of its folder, whichever the server allows.
-// It follows a symbolic link unless the link is broken. The error is a refusal if the path is
-// missing, or if the server allows none of these requests. lstat is the first request, or nil if
-// that has not been started.
+// lookup queries a path with LSTAT, STAT or a listing of its folder, whichever the server allows. It follows symlinks
+// unless they are broken. It returns a status error if the path is missing or the server allows none of these requests.
+// lstat is an LSTAT request that was already sent, or nil.
 func (r caller) lookup(name string, lstat *call) (attributes, error) {
 	if lstat == nil {
 		lstat = r.start(newPacket(packetLstat, name))
@@ -47,7 +46,7 @@ func (r caller) lookup(name string, lstat *call) (attributes, error) {
 	return found, err
 }
 
-// listed looks for a path in the listing of its folder.
+// listed looks up a path by listing its parent folder.
 func (r caller) listed(name string) (attributes, error) {
 	var found *attributes
 	err := r.readDir(fileserver.Dir(name), func(entry dirEntry) error {

@@ -14,13 +14,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// These bits are beside the permissions in a mode of the protocol.
+// Special bits in an SFTP file mode.
 const (
 	modeSticky = 0o1000
 	modeSetgid = 0o2000
 )
 
-// copiedMode returns the permissions, and for a folder all of [backend.FolderBits].
+// copiedMode returns the permission bits and, for a folder, the rest of [backend.FolderBits].
 func (a attributes) copiedMode() fs.FileMode {
 	if a.kind() == modeDir && a.mode&modeSticky != 0 {
 		return a.perm() | fs.ModeSticky
@@ -28,8 +28,8 @@ func (a attributes) copiedMode() fs.FileMode {
 	return a.perm()
 }
 
-// reportedMode is like copiedMode, but reports the mode 000 of a file or folder as the owner's access, because 0 means
-// unknown. That keeps a copy private, and usable if the server has merely left the bits empty.
+// reportedMode is like copiedMode, but reports mode 000 as owner-only access, because 0 means unknown. This keeps the
+// copy private, but still usable if the server simply left the bits empty.
 func (a attributes) reportedMode() fs.FileMode {
 	switch {
 	case !a.hasMode || a.perm() != 0:
@@ -71,7 +71,7 @@ func (c *Client) CreateFolder(ctx context.Context, at backend.Location, mode fs.
 			if err := r.makeFolderWith(name, mode); err != nil {
 				return err
 			}
-			// Many servers ignore the mode of a new folder.
+			// Many servers ignore the mode passed to MKDIR.
 			found, err := r.stat(packetStat, name)
 			if err != nil || found.perm()&^mode == 0 {
 				return err
@@ -81,7 +81,7 @@ func (c *Client) CreateFolder(ctx context.Context, at backend.Location, mode fs.
 	})
 }
 
-// setMode changes a mode, and looks at the result, because some servers confirm a change that they do not make.
+// setMode sets the mode and then verifies it, because some servers report success without making the change.
 func (r caller) setMode(name string, found attributes, mode fs.FileMode) error {
 	if found.copiedMode() == mode {
 		return nil
@@ -90,7 +90,7 @@ func (r caller) setMode(name string, found attributes, mode fs.FileMode) error {
 	if mode&fs.ModeSticky != 0 {
 		bits |= modeSticky
 	}
-	if found.kind() == modeDir { // the files of a shared folder get their group by this bit
+	if found.kind() == modeDir { // keep setgid, from which new files in a shared folder get their group
 		bits |= found.mode & modeSetgid
 	}
 	if err := upload.MayChange(r.ctx); err != nil {

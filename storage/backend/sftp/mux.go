@@ -17,58 +17,58 @@ import (
 )
 
 const (
-	// maxPacket bounds a response in bytes.
+	// maxPacket is the maximum size of a response in bytes.
 	maxPacket = 4 << 20
-	// headroom is the space in a buffer for what precedes a block in a packet.
+	// headroom is the buffer space reserved for the packet fields that precede a data block.
 	headroom = 512
 )
 
 var (
 	// errLost does not wrap io.EOF, so that no reader mistakes it for the end of a file.
 	errLost = fmt.Errorf("server closed the connection: %w", io.ErrUnexpectedEOF)
-	// errStalled means that the server has not responded in time.
+	// errStalled indicates that the server did not respond in time.
 	errStalled = fmt.Errorf("server stopped responding: %w", os.ErrDeadlineExceeded)
 )
 
-// mux carries the requests of many goroutines over one channel. Requests reach the server in the order
-// in which they were started. Starting one never blocks, and a response is received whether or not
-// anybody waits for it, so that no goroutine holds up another. Callers bound the memory, by the number
-// of requests that they start.
+// mux multiplexes requests from many goroutines over one SSH channel. Requests reach the server in the order they were
+// started. Starting a request never blocks, and responses are received whether or not anyone is waiting for them, so no
+// goroutine blocks another. Callers bound memory use by limiting the number of requests they start.
 type mux struct {
-	// block is the most bytes that are moved in one message. buffers has buffers for such messages.
+	// block is the maximum number of data bytes in one message. buffers is a pool of buffers for messages of that size.
 	block   int
 	buffers sync.Pool
-	// maxSent is how many requests the server gets before it has responded.
+	// maxSent is the maximum number of in-flight requests.
 	maxSent int
 
-	mu sync.Mutex // guards what follows
+	mu sync.Mutex // guards the fields below
 	// sendable is signaled when another request may be sent, or err is set.
 	sendable sync.Cond
-	// pending holds the requests without a response, in order. The first sent of them have been sent.
+	// pending holds the requests that are waiting for a response, in order. pending[:sent] have been sent.
 	pending []*call
 	sent    int
 	lastID  uint32
-	// responses counts the responses.
+	// responses is the number of responses received.
 	responses uint64
-	// err is why the channel has ended.
+	// err is the reason the channel closed.
 	err error
 }
 
 // call is a request and its response.
 type call struct {
-	// ctx is the context of the request, which is not sent if that has ended.
+	// ctx is the request's context. The request is not sent if ctx is done.
 	ctx  context.Context
 	id   uint32
 	kind byte
 	// users is how many users the session had when the request was started.
 	users int
-	// request is nil once it has been sent. pooled is its buffer, if that belongs to the mux.
+	// request is nil once it has been sent. pooled is its buffer, if that came from the mux's pool.
 	request packet
 	pooled  *[]byte
-	// progress is when a request between this one and the previous pending one got its response.
+	// progress is the last time a response arrived for a request queued between the previous pending request and this
+	// one.
 	progress time.Time
 
-	// done is closed when the remaining fields are set. buffer holds content if it belongs to the mux.
+	// done is closed once the remaining fields are set. buffer backs content if it came from the mux's pool.
 	done     chan struct{}
 	err      error
 	response byte
@@ -85,7 +85,7 @@ func (c *call) isDone() bool {
 	}
 }
 
-// readHeader reads the beginning of a packet. size is the number of bytes that follow.
+// readHeader reads a packet header. size is the number of bytes that follow.
 func readHeader(r io.Reader) (kind byte, id uint32, size int, err error) {
 	const counted = 5 // the type and the id
 	var header [headerSize]byte
@@ -99,7 +99,7 @@ func readHeader(r io.Reader) (kind byte, id uint32, size int, err error) {
 	return header[4], binary.BigEndian.Uint32(header[5:]), int(length - counted), nil
 }
 
-// newMux returns a mux for a channel after its handshake. Its goroutines end with the channel.
+// newMux returns a mux for a channel that has completed its handshake. Its goroutines exit when the channel closes.
 func newMux(requests *bufio.Writer, responses io.Reader, block, maxSent int) *mux {
 	m := &mux{block: block, maxSent: maxSent}
 	m.sendable.L = &m.mu
@@ -113,7 +113,7 @@ func newMux(requests *bufio.Writer, responses io.Reader, block, maxSent int) *mu
 	return m
 }
 
-// buffer returns a buffer of a size. pooled is to be given to recycle, and is nil for a buffer that is
+// buffer returns a buffer of the given size. The caller passes pooled to recycle when done. pooled is nil if size is
 // much smaller or larger than a block.
 func (m *mux) buffer(size int) (buffer []byte, pooled *[]byte) {
 	if size < m.block/2 || size > m.block+headroom {
@@ -129,7 +129,7 @@ func (m *mux) recycle(pooled *[]byte) {
 	}
 }
 
-// enqueue starts a call that has a context and a request.
+// enqueue queues c for sending. c.ctx and c.request must be set.
 func (m *mux) enqueue(c *call) {
 	c.kind = c.request.kind()
 	c.done = make(chan struct{})
@@ -148,8 +148,8 @@ func (m *mux) enqueue(c *call) {
 	m.sendable.Signal()
 }
 
-// send writes the requests until the channel ends. Requests that are ready together share a message,
-// as far as the buffer of w holds them.
+// send writes requests until the channel closes. Requests that are ready at the same time are batched into one SSH
+// message, as far as they fit in w's buffer.
 func (m *mux) send(w *bufio.Writer) error {
 	for {
 		request, pooled := m.next(w.Buffered() == 0)
@@ -169,8 +169,8 @@ func (m *mux) send(w *bufio.Writer) error {
 	}
 }
 
-// next returns the next request to send. It returns nil if the channel has ended, or if there is none
-// and wait is not set.
+// next returns the next request to send. It returns nil if the channel is closed, or if no request is ready and wait is
+// false.
 func (m *mux) next(wait bool) (request packet, pooled *[]byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -196,7 +196,7 @@ func (m *mux) next(wait bool) (request packet, pooled *[]byte) {
 	return nil, nil
 }
 
-// finish ends the pending call with an index. The caller holds the lock.
+// finish completes and removes the pending call at index i. The caller must hold the lock.
 func (m *mux) finish(i int, progress time.Time) {
 	close(m.pending[i].done)
 	m.pending = slices.Delete(m.pending, i, i+1)
@@ -205,7 +205,7 @@ func (m *mux) finish(i int, progress time.Time) {
 	}
 }
 
-// receive reads the responses until the channel ends.
+// receive reads responses until the channel closes.
 func (m *mux) receive(r io.Reader) error {
 	for {
 		kind, id, size, err := readHeader(r)
@@ -242,7 +242,7 @@ func (m *mux) deliver(id uint32, kind byte, content cryptobyte.String, pooled *[
 	return nil
 }
 
-// fail ends all pending and future calls with an error.
+// fail makes all pending and future calls fail with err.
 func (m *mux) fail(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -266,8 +266,8 @@ func (m *mux) state() (responses uint64, alive bool) {
 	return m.responses, m.err == nil
 }
 
-// await waits for the end of a call. It returns errStalled if the timeout passes without a response to
-// the call or to an earlier one, behind which it has to wait. A timeout of 0 has no limit.
+// await waits for a call to complete. It returns errStalled if the timeout passes with no response to this call or to
+// any call queued ahead of it. A timeout of 0 means no limit.
 func (m *mux) await(ctx context.Context, c *call, timeout time.Duration) error {
 	if c.isDone() {
 		return c.err
@@ -295,7 +295,7 @@ func (m *mux) await(ctx context.Context, c *call, timeout time.Duration) error {
 	}
 }
 
-// lastProgress returns when a call or an earlier one last got a response.
+// lastProgress returns the last time a response arrived for c or for a call ahead of it.
 func (m *mux) lastProgress(c *call) (last time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

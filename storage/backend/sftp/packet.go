@@ -48,7 +48,7 @@ const (
 	statusNoSuchFile = 2
 	statusDenied     = 3
 	statusFailure    = 4
-	// Servers also send these statuses of later versions.
+	// Statuses from later protocol versions, which servers also send.
 	statusNoSuchPath     = 10
 	statusWriteProtected = 12
 
@@ -74,7 +74,7 @@ const (
 	extensionRename = "posix-rename@openssh.com"
 )
 
-// headerSize is the size of the length, the type and the id with which a packet begins.
+// headerSize is the size of a packet's length, type and ID fields.
 const headerSize = 9
 
 var errMalformed error = malformedError{}
@@ -83,7 +83,7 @@ type malformedError struct{}
 
 func (malformedError) Error() string { return "invalid SFTP response" }
 
-// As supports [errors.As]. Each caller gets its own *errcode.Error, which it may change.
+// As supports [errors.As]. Each caller gets its own *errcode.Error, which it may modify.
 func (e malformedError) As(target any) bool {
 	coded, ok := target.(**errcode.Error)
 	if ok {
@@ -92,7 +92,7 @@ func (e malformedError) As(target any) bool {
 	return ok
 }
 
-// packet is a request. Its length and its id are filled in when it is sent.
+// packet is an encoded request. Its length and ID are filled in when it is queued.
 type packet []byte
 
 // newPacket returns a request whose first argument is a path, a handle or the name of an extension.
@@ -101,7 +101,7 @@ func newPacket(kind byte, first string) packet {
 	return packetIn(make([]byte, 0, headerSize+len(first)+room), kind, first)
 }
 
-// packetIn is like newPacket, and uses a buffer.
+// packetIn is like newPacket, but builds the packet in buffer.
 func packetIn(buffer []byte, kind byte, first string) packet {
 	return packet(append(buffer[:0], 0, 0, 0, 0, kind, 0, 0, 0, 0)).text(first)
 }
@@ -138,7 +138,7 @@ func readString(in *cryptobyte.String, s *string) bool {
 	return ok
 }
 
-// statusError is a status with which the server refuses a request. It matches [fs.ErrNotExist] and
+// statusError is an error status returned by the server. Depending on the code, it matches [fs.ErrNotExist] or
 // [fs.ErrPermission].
 type statusError struct {
 	code uint32
@@ -158,7 +158,8 @@ func (e *statusError) Is(target error) bool {
 	return false
 }
 
-// serverText returns the text of a refusal for the end of a message, unless it only names the status.
+// serverText formats the text of a status error as a message suffix. It returns "" if the text only restates the status
+// code.
 func serverText(err error) string {
 	status, ok := errors.AsType[*statusError](err)
 	if !ok {
@@ -171,7 +172,7 @@ func serverText(err error) string {
 	return fmt.Sprintf(" (%.200q)", status.text)
 }
 
-// isRefusal reports whether the server has responded to a request with an error status.
+// isRefusal reports whether err is an error status from the server.
 func isRefusal(err error) bool {
 	if _, own := errors.AsType[*errcode.Error](err); own {
 		return false
@@ -180,14 +181,14 @@ func isRefusal(err error) bool {
 	return status
 }
 
-// isFailure reports whether the server has refused a request without giving a reason.
+// isFailure reports whether err is the generic failure status, which gives no reason.
 func isFailure(err error) bool {
 	status, ok := errors.AsType[*statusError](err)
 	return ok && status.code == statusFailure
 }
 
-// optional filters the error of a request that the server is allowed to refuse. It returns nil for
-// a refusal, and any other error unchanged.
+// optional filters the error from a request that the server is allowed to reject. It returns nil for an error status,
+// and any other error unchanged.
 func optional(err error) error {
 	if isRefusal(err) {
 		return nil
@@ -195,7 +196,7 @@ func optional(err error) error {
 	return err
 }
 
-// attributes describe a file. What the server omits is 0.
+// attributes holds a file's SFTP attributes. Fields that the server omits are zero.
 type attributes struct {
 	size           int64
 	hasSize        bool
@@ -209,13 +210,13 @@ func (a attributes) kind() uint32       { return a.mode & modeType }
 func (a attributes) perm() fs.FileMode  { return fs.FileMode(a.mode).Perm() }
 func (a attributes) modTime() time.Time { return time.Unix(int64(a.modified), 0) }
 
-// dirEntry is an entry of a folder.
+// dirEntry is a folder entry.
 type dirEntry struct {
 	name string
 	attributes
 }
 
-// info returns the entry as a listing has it.
+// info converts the entry to a backend.Info.
 func (e dirEntry) info() backend.Info {
 	info := backend.Info{Path: e.name, Size: content.UnknownSize, Mode: e.reportedMode()}
 	if e.modified > 0 {

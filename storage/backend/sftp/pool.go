@@ -22,110 +22,115 @@ import (
 )
 
 const (
-	// maxShared is the number of sessions of an account beyond which none is opened for sharing.
+	// maxShared is the number of sessions per account at which no more shared sessions are opened.
 	maxShared = 8
-	// maxIdle is how many sessions without users are kept for an account.
+	// maxIdle is the maximum number of idle sessions per account.
 	maxIdle = 16
-	// maxUsers is how many users share a session of an ordered server. Other servers get maxUsersUnordered,
-	// because they may be in front of an object store, with a buffer for each open file.
+	// maxUsers is how many concurrent operations (users) may share a session on a server that processes requests in
+	// order. Other servers get maxUsersUnordered, because they may be backed by an object store and keep a buffer for
+	// each open file.
 	maxUsers          = 128
 	maxUsersUnordered = 16
-	// Another session is opened when each has this many users. A server may execute the requests of a
-	// session one at a time, which matters if they are slow, as flushes are.
+	// Another session is opened when every session has this many users. A server may execute a session's requests one
+	// at a time, which matters for slow requests such as fsync.
 	spreadFast = 32
 	spreadSlow = 4
-	// limitMemory is how long a limit applies after a server has shown it.
+	// limitMemory is how long a limit observed on a server stays in effect.
 	limitMemory = 10 * time.Minute
 )
 
-// use is what a session is needed for.
+// use is the purpose for which a session is acquired.
 type use int
 
 const (
-	// useAlone is for a file that may be large. It needs the whole window, and would delay other users.
+	// useAlone is for a file that may be large. It gets an exclusive session, because it needs the whole window and
+	// would delay other transfers.
 	useAlone use = iota
-	// The other users share sessions. useRead is for a small file or a single request, useWrite for the
-	// upload of a small file, and useList for a folder.
+	// The following uses share sessions. useRead is for reading a small file or for a single request, useWrite is for
+	// uploading a small file, and useList is for listing a folder.
 	useRead
 	useWrite
 	useList
-	// useRepeat is for requests that were refused in a shared session. It has one of those sessions to itself.
+	// useRepeat is for retrying requests that were rejected in a shared session. It gets exclusive use of one of the
+	// shared sessions.
 	useRepeat
 )
 
-// pool is what the results of [Client.Bind] share.
+// pool holds the state shared by all backends returned by [Client.Bind].
 type pool struct {
-	mu sync.Mutex // guards what follows
+	mu sync.Mutex // guards the fields below
 	// groups holds all sessions, and conns all connections. turns holds one semaphore for each address,
 	// which limits how many connections are being opened at a time.
 	groups       map[account]*group
 	conns        map[account][]*sharedConn
 	loginPermits map[serverName]chan struct{}
 	limits       map[account]limits
-	// fallbacks holds the hosts that have lately failed under the usual load.
+	// fallbacks holds the hosts that recently failed under normal load.
 	fallbacks map[serverName]hostFallback
 	// inOrder holds the accounts for which an upload with several streams has failed. Later uploads
 	// to them use one stream.
 	inOrder map[account]bool
-	// pinnedTypes are the types of the host keys that have matched a fingerprint.
+	// pinnedTypes holds, for each server, the type of the host key that matched a fingerprint.
 	pinnedTypes map[string]string
 	// retained holds the files that are kept open because further ranges may be requested.
 	retained map[download][]*handle
 }
 
-// limits are the most users of a session and the most sessions for sharing that a server copes with,
-// and the most users of the whole account.
+// limits holds the limits observed on a server: users per session, shared sessions per account, and open files per
+// account.
 type limits struct {
 	users, sessions int
 	files           int
 	until           time.Time
-	// keyOnly means that the server has refused the password and accepted a key.
+	// keyOnly is true if the server rejected the password but accepted a key.
 	keyOnly bool
 }
 
-// group holds the sessions of an account. It exists while it has sessions or callers.
+// group holds an account's sessions. It exists as long as it has sessions or callers.
 type group struct {
 	admission
 
 	sessions []*session
-	// callers counts the calls of acquire. opening counts those that open a session, and openingShared
-	// those among them that will share it.
+	// callers is the number of acquire calls in progress. opening counts those that are opening a session, and
+	// openingShared those that are opening a shared one.
 	callers, opening, openingShared int
 	// burstEnd is zero until the burst begins; see burst.go.
 	burstEnd time.Time
-	// changed, if not nil, is closed when a caller that waits should look again.
+	// changed, if not nil, is closed to wake waiting callers when the group's state changes.
 	changed chan struct{}
-	// failure is why the only session for sharing could not be opened. The callers that were waiting
-	// for it fail too.
+	// failure is the error from failing to open the only shared session. Callers that were waiting for that session
+	// fail with it too.
 	failure *errcode.Error
 }
 
-// sessionLease is the right of one user to send requests in a session.
+// sessionLease entitles one operation (a user) to send requests in a session.
 type sessionLease struct {
 	*session
 	client *Client
 	pass   *hostgate.Pass
-	// alone means that the lease makes the session exclusive.
+	// alone is true if the lease has exclusive use of the session.
 	alone bool
-	// kept means that the session has not responded since it was idle, and may have ended meanwhile.
+	// kept is true if the session has not responded since it was last idle, so it may have been closed.
 	kept bool
-	// repeats means that the lease is for useRepeat.
+	// repeats is true if the lease is for useRepeat.
 	repeats bool
-	// refusedAmong is how many users the session had at the last refusal that was met beside others, or 0.
+	// refusedAmong is the number of users the session had when a request was last rejected while it was shared, or 0.
 	refusedAmong atomic.Int32
-	// among is how many users the account had with this one, or 0 if this one is not counted.
+	// among is the number of users on the account when this one was admitted, including itself, or 0 if this user is
+	// not counted.
 	among int
-	// suspected is a refusal that the user has met. resolves is the one for which it is the sole user.
+	// suspected is set if this user hit a possible open file limit. resolves is the suspected limit that this lease is
+	// testing with exclusive access to the account.
 	suspected, resolves *suspectedLimit
 }
 
-// takesUsers reports whether the session may get another user.
+// takesUsers reports whether the session can accept another user.
 func (s *session) takesUsers() bool {
 	_, alive := s.state()
 	return alive && !s.exclusive && !s.retired
 }
 
-// load returns how many leases of the session count as taken.
+// load returns the session's effective number of users. A session reserved for a retry counts as full.
 func (s *session) load() int {
 	if s.repeating {
 		return maxUsers + 1
@@ -133,7 +138,7 @@ func (s *session) load() int {
 	return int(s.users.Load())
 }
 
-// spread returns the number of users from which another session is better for a use.
+// spread returns the number of users at which opening another session is preferred for u.
 func (s *session) spread(u use) int {
 	if u == useRead && s.ordered {
 		return spreadFast
@@ -141,7 +146,7 @@ func (s *session) spread(u use) int {
 	return spreadSlow
 }
 
-// leastUsed returns the session with the fewest users among those that take users, or nil.
+// leastUsed returns the least loaded session that accepts users, or nil.
 func (g *group) leastUsed() (least *session) {
 	for _, s := range g.sessions {
 		if s.takesUsers() && (least == nil || s.load() < least.load()) {
@@ -160,7 +165,8 @@ func (g *group) count(counts func(*session) bool) (n int) {
 	return n
 }
 
-// choose returns the session for a new user. If that is nil, the user opens a session or waits.
+// choose selects a session for a new user. If s is nil, the caller should open a session if open is true, and wait
+// otherwise.
 func (g *group) choose(u use, most limits) (s *session, open bool) {
 	s = g.leastUsed()
 	if s == nil {
@@ -195,7 +201,7 @@ func (g *group) choose(u use, most limits) (s *session, open bool) {
 	return s, false
 }
 
-// notify wakes the callers that wait.
+// notify wakes all waiting callers.
 func (g *group) notify() {
 	if g.changed != nil {
 		close(g.changed)
@@ -203,9 +209,9 @@ func (g *group) notify() {
 	}
 }
 
-// acquire returns a lease, which the caller must release. Opening a session may take up to timeout.
-// Waiting for a lease has no limit of its own, because the users that have one wait only for the server.
-// With a suspected limit, it returns a lease for the sole user of the account.
+// acquire returns a lease, which the caller must release. Opening a session may take up to timeout. Waiting for a lease
+// has no timeout of its own, because lease holders only ever wait for the server. If suspected is not nil, the lease
+// has exclusive access to the account.
 func (c *Client) acquire(ctx context.Context, to account, u use, timeout time.Duration, suspected *suspectedLimit) (*sessionLease, error) {
 	pass, err := hostgate.Enter(ctx, hostgate.Request{Multiplexed: u != useAlone})
 	if err != nil {
@@ -214,7 +220,7 @@ func (c *Client) acquire(ctx context.Context, to account, u use, timeout time.Du
 	ctx = context.WithValue(ctx, passKey{}, pass)
 	c.sweep(to)
 	s, err := c.enter(ctx, to, u, timeout, suspected)
-	for err == nil && !pass.Use(s.conn.counted) { // the gate has just closed the idle connection
+	for err == nil && !pass.Use(s.conn.counted) { // the host limiter just closed the idle connection
 		s.release(true)
 		s, err = c.enter(ctx, to, u, timeout, suspected)
 	}
@@ -244,13 +250,13 @@ func (c *Client) acquire(ctx context.Context, to account, u use, timeout time.Du
 
 type passKey struct{}
 
-// passOf returns the pass of the user for whom a session is opened, or nil.
+// passOf returns the host limiter permit of the caller that is opening a session, or nil.
 func passOf(ctx context.Context) *hostgate.Pass {
 	pass, _ := ctx.Value(passKey{}).(*hostgate.Pass)
 	return pass
 }
 
-// enter admits a user to an account, and finds a lease.
+// enter admits a user to an account and returns a lease.
 func (c *Client) enter(ctx context.Context, to account, u use, timeout time.Duration, suspected *suspectedLimit) (s *sessionLease, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -280,7 +286,7 @@ func (c *Client) enter(ctx context.Context, to account, u use, timeout time.Dura
 	return c.findLease(ctx, g, to, u, timeout)
 }
 
-// findLease waits for a lease or opens a session. The caller holds the lock, which is released meanwhile.
+// findLease waits for a lease or opens a session. The caller must hold the lock, which is released while waiting.
 func (c *Client) findLease(ctx context.Context, g *group, to account, u use, timeout time.Duration) (*sessionLease, error) {
 	for earlier := g.failure; ctx.Err() == nil; {
 		s, open := g.choose(u, c.limitsOf(to))
@@ -298,18 +304,18 @@ func (c *Client) findLease(ctx context.Context, g *group, to account, u use, tim
 			return opened, err
 		}
 		if g.leastUsed() == nil {
-			// A refused login is not passed on, because only some callers may retry it.
+			// Don't share a login failure with other waiters, because only some callers are allowed to retry a login.
 			if e := network.Describe(ctx, err, to.host); e.Code != errcode.Login {
 				g.failure = new(*e)
 			}
 			return nil, err
 		}
-		c.lower(to, math.MaxInt, len(g.sessions)) // the server may allow no more connections
+		c.lower(to, math.MaxInt, len(g.sessions)) // the server may be at its connection limit
 	}
 	return nil, ctx.Err()
 }
 
-// grow opens a session. The caller holds the lock, which is released meanwhile.
+// grow opens a session. The caller must hold the lock, which is released while opening.
 func (c *Client) grow(ctx context.Context, g *group, to account, u use, timeout time.Duration) (*sessionLease, error) {
 	shared := 1
 	if u == useAlone {
@@ -329,8 +335,7 @@ func (c *Client) grow(ctx context.Context, g *group, to account, u use, timeout 
 	return c.openSession(ctx, to, u)
 }
 
-// awaitChange waits until a group changes or ctx ends. The caller holds the lock, which is released
-// meanwhile.
+// awaitChange waits until g changes or ctx is done. The caller must hold the lock, which is released while waiting.
 func (c *Client) awaitChange(ctx context.Context, g *group) {
 	if g.changed == nil {
 		g.changed = make(chan struct{})
@@ -344,8 +349,8 @@ func (c *Client) awaitChange(ctx context.Context, g *group) {
 	}
 }
 
-// awaitOthers waits until the earlier users of a session have left. On a slow link they may
-// need more than the timeout, and then finish beside the new user.
+// awaitOthers waits for the session's earlier users to finish. On a slow network link they may outlast the timeout, in
+// which case they run concurrently with the new user.
 func (s *sessionLease) awaitOthers(ctx context.Context, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -365,14 +370,14 @@ func (c *Client) join(s *session, u use) *sessionLease {
 		s.idle.Stop()
 		s.idleAt = responses
 	}
-	s.conn.counted.Hold() // the lease of a retained file outlasts its request
+	s.conn.counted.Hold() // a retained file's lease outlives its request
 	s.exclusive = u == useAlone
 	s.repeating = u == useRepeat
 	return &sessionLease{session: s, client: c, alone: s.exclusive, repeats: s.repeating, kept: reused && s.idleAt == responses}
 }
 
-// release gives up a lease. broken means that the user may have left a request without a response or a
-// file open. The session then gets no further users, and ends when the others have finished.
+// release releases the lease. broken indicates that a request may still be outstanding or a file may still be open. The
+// session then accepts no new users, and is closed once its other users finish.
 func (s *sessionLease) release(broken bool) {
 	defer s.pass.Leave()
 	defer s.conn.counted.Release()
@@ -397,12 +402,12 @@ func (s *sessionLease) release(broken bool) {
 	c.sweep(to)
 }
 
-// sweep ends the sessions of an account that have no users and can get none.
+// sweep closes the account's idle sessions that cannot be reused.
 func (c *Client) sweep(to account) {
 	c.endIdle(to, func(s *session) bool { return !s.takesUsers() || c.isOutdated(s) })
 }
 
-// endIdle ends the sessions without users that ends selects.
+// endIdle closes the idle sessions for which ends returns true.
 func (c *Client) endIdle(to account, ends func(*session) bool) {
 	var ended []*session
 	c.mu.Lock()
@@ -425,14 +430,14 @@ func (c *Client) endIdle(to account, ends func(*session) bool) {
 	}
 }
 
-// forgetEmpty removes the group of an account if nothing needs it. The caller holds the lock.
+// forgetEmpty deletes the account's group if it has no sessions or callers. The caller must hold the lock.
 func (c *Client) forgetEmpty(to account) {
 	if g := c.groups[to]; len(g.sessions) == 0 && g.callers == 0 {
 		delete(c.groups, to)
 	}
 }
 
-// Close ends the sessions that are idle. Bodies that are open stay open.
+// Close closes idle sessions. Open bodies are not affected.
 func (c *Client) Close() {
 	c.mu.Lock()
 	accounts := slices.Collect(maps.Keys(c.groups))
@@ -442,8 +447,8 @@ func (c *Client) Close() {
 	}
 }
 
-// HasSharedSession reports whether a session is open for a location, on a server that is known to keep its files.
-// Many small downloads can then start at once, without a login.
+// HasSharedSession reports whether a shareable session is open for the location, on a server that is known not to
+// delete files on read. If so, many small downloads can start at once without a login.
 func (c *Client) HasSharedSession(at backend.Location) bool {
 	u, err := url.Parse(at.URL())
 	if err != nil {
@@ -464,7 +469,7 @@ func (c *Client) limitsOf(to account) limits {
 	return limits{users: maxUsers, sessions: maxShared, files: math.MaxInt}
 }
 
-// lower lowers the limits of an account. The caller holds the lock.
+// lower reduces the account's limits to at most the given values. The caller must hold the lock.
 func (c *Client) lower(to account, users, sessions int) {
 	now := time.Now()
 	maps.DeleteFunc(c.limits, func(_ account, l limits) bool { return !now.Before(l.until) })
@@ -475,31 +480,31 @@ func (c *Client) lower(to account, users, sessions int) {
 	c.limits[to] = known
 }
 
-// limitUsers lets at most so many users share a session of the account.
+// limitUsers lowers the account's limit on users per session.
 func (s *sessionLease) limitUsers(users int) {
 	s.client.mu.Lock()
 	defer s.client.mu.Unlock()
 	s.client.lower(s.conn.account, users, math.MaxInt)
 }
 
-// blameSharing halves the users of a session after requests have succeeded that were refused among so
-// many users. It does nothing if that number is 0.
+// blameSharing is called when requests that were rejected in a session with refusedAmong users succeed on retry. It
+// limits sessions to half that many users. It does nothing if refusedAmong is 0.
 func (s *sessionLease) blameSharing(refusedAmong int) {
 	if refusedAmong > 0 {
 		s.limitUsers(refusedAmong / 2)
 	}
 }
 
-// stopSharing gives each user a session, for a refusal that can be repeated only by another attempt. It
-// returns the error to report.
+// stopSharing limits the account to one user per session, after a rejection that can only be retried in a new attempt.
+// It returns the error to report.
 func (s *sessionLease) stopSharing() error {
 	s.limitUsers(1)
 	return tooManyUsers()
 }
 
-// withLease runs requests in a session, and returns the lease if they succeed. They are repeated if an idle
-// session turns out to have ended, or if a session had too many users. A refusal that was met
-// beside other users is repeated alone; if they were its cause, fewer users share a session.
+// withLease runs requests in a session and returns the lease if they succeed. It retries if an idle session turns out
+// to be closed, or if the session had too many users. Requests rejected in a shared session are retried in an exclusive
+// one; if they then succeed, the limit on users per session is lowered.
 func (c *Client) withLease(ctx context.Context, to account, u use, requests func(caller) error) (*sessionLease, error) {
 	refusedAmong := 0
 	var suspected *suspectedLimit
@@ -527,7 +532,7 @@ func (c *Client) withLease(ctx context.Context, to account, u use, requests func
 		}
 		if users := int(s.refusedAmong.Load()); users > 0 && isRefusal(err) {
 			if s.repeats {
-				return nil, s.stopSharing() // the others have not left in time
+				return nil, s.stopSharing() // the other users did not finish in time
 			}
 			refusedAmong = users
 			u = useRepeat

@@ -24,7 +24,7 @@ func (c *uploadConn) Read(name string, from, to int64) (io.ReadCloser, error) {
 type readBack struct {
 	conn *uploadConn
 	file *reader
-	// broken means that Read has reported an error of the session.
+	// broken is true if Read returned a session error.
 	broken bool
 }
 

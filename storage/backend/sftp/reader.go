@@ -10,10 +10,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxPieces is how many requests a reader may hold before it stops completing short responses ahead.
+// maxPieces is the number of pending requests at which a reader stops eagerly requesting the remainder of short
+// responses.
 const maxPieces = 256
 
-// errNoData is a response to READ without any bytes.
+// errNoData is returned for a READ response that contains no data.
 var errNoData = &statusError{code: statusFailure, text: "no data"}
 
 // reader reads an open file, starting at an offset, and keeps several requests in flight.
@@ -28,7 +29,7 @@ type reader struct {
 	toEnd             bool
 	// pending holds the requests whose bytes have not been delivered, in the order of their offsets.
 	pending []*read
-	// after, if not nil, is an FSTAT that the server executes after all reads so far.
+	// after, if not nil, is an FSTAT request queued behind all reads so far.
 	after *call
 	// rest is the undelivered part of the current block, and pooled is its buffer. err is returned
 	// after rest.
@@ -37,7 +38,7 @@ type reader struct {
 	err    error
 }
 
-// read is the request for a block.
+// read is a READ request for one block.
 type read struct {
 	*call
 	from, size int64
@@ -77,7 +78,7 @@ func (r *reader) advance() error {
 	if first.failure != nil {
 		return first.failure
 	}
-	// A server may always send less than is requested. The missing parts are requested together.
+	// A server may always return less than was requested. Request the missing parts of all completed reads at once.
 	for i := 1; r.mayReceive(i); i++ {
 		if r.pending[i].isDone() {
 			r.receive(i)
@@ -110,9 +111,9 @@ func (r *reader) fill() {
 	}
 }
 
-// nextSize returns the size of the next request. A mailbox may empty a file after its download, which hides that
-// a writer has truncated it. So such a server is asked for the last reported byte and the one after it in one
-// request, which reveals a size that is too small.
+// nextSize returns the size of the next request. A delete-on-read server may empty a file after it is downloaded, which
+// would hide that a writer truncated it. For such servers, the last reported byte and the one after it are therefore
+// read in a single request, which reveals a reported size that is too small.
 func (r *reader) nextSize() int64 {
 	block := int64(r.blockSize())
 	switch left := r.horizon - r.next; {
@@ -132,10 +133,10 @@ func (r *reader) request(from, size int64) *read {
 	return &read{call: r.start(newPacket(packetRead, r.file).offset(from).uint32(uint32(size))), from: from, size: size}
 }
 
-// mayReceive reports whether the request with an index may be awaited before its bytes are needed.
+// mayReceive reports whether the request at index i may be received before its data is needed.
 func (r *reader) mayReceive(i int) bool { return i < len(r.pending) && len(r.pending) < maxPieces }
 
-// receive waits for the pending request with an index, and requests the bytes that its response lacks.
+// receive waits for the pending request at index i. If the response is short, it requests the remainder.
 func (r *reader) receive(i int) *read {
 	block := r.pending[i]
 	if block.received {
@@ -144,7 +145,7 @@ func (r *reader) receive(i int) *read {
 	block.received = true
 	block.data, block.failure = r.data(block)
 	crosses := block.from < r.horizon && r.horizon < block.from+block.size
-	if crosses && (isRefusal(block.failure) || isEnd(block.failure)) { // some servers refuse to read across the end
+	if crosses && (isRefusal(block.failure) || isEnd(block.failure)) { // some servers reject reads that extend past EOF
 		r.pending[i] = r.request(block.from, r.horizon-block.from)
 		r.next = r.horizon
 		return r.receive(i)
@@ -155,7 +156,7 @@ func (r *reader) receive(i int) *read {
 	return block
 }
 
-// data waits for the bytes of a request. Without an error there is at least one.
+// data waits for a read's response and returns its data, which is never empty on success.
 func (r *reader) data(block *read) ([]byte, error) {
 	in, err := r.wait(block.call, packetData)
 	if err != nil {
@@ -172,8 +173,8 @@ func (r *reader) data(block *read) ([]byte, error) {
 	return data[:min(int64(size), block.size)], nil
 }
 
-// load waits for all of a small file, and for the FSTAT after it. It returns only errStalled, because Read
-// returns the other errors in their place.
+// load waits for the whole of a small file and the FSTAT that follows it. It returns only errStalled; Read returns
+// other errors when it reaches them.
 func (r *reader) load() error {
 	r.fill()
 	var err error
@@ -189,7 +190,7 @@ func (r *reader) load() error {
 	return nil
 }
 
-// describeAfter returns an FSTAT that follows the reads that have been delivered.
+// describeAfter returns an FSTAT request that was sent after all delivered reads.
 func (r *reader) describeAfter() *call {
 	if r.after == nil {
 		r.after = r.start(newPacket(packetFstat, r.file))
@@ -207,7 +208,7 @@ func (r *reader) outstanding() (calls []*call) {
 	return calls
 }
 
-// isEnd reports whether err is the server's status for the end of a file.
+// isEnd reports whether err is the server's EOF status.
 func isEnd(err error) bool {
 	return err == io.EOF //nolint:errorlint // the errors of a broken connection may wrap io.EOF
 }

@@ -8,22 +8,21 @@ import (
 
 // serverKind is what the client may assume about a server. The zero value assumes nothing.
 type serverKind struct {
-	// recognized means that the software is known, and serves several open files in a session.
+	// recognized is true if the server software is known and supports several open files per session.
 	recognized bool
-	// keepsFiles means that reading a file does not remove it. For all other servers, see careful.go.
+	// keepsFiles is true if reading a file is known not to remove it. For all other servers, see careful.go.
 	keepsFiles bool
-	// ordered means that the server executes one request after the other. A request may then be sent before
-	// those that it must follow have their responses. The protocol promises that too, for the requests on one
-	// file, but servers break the promise.
+	// ordered is true if the server executes requests sequentially, so that dependent requests can be pipelined. The
+	// protocol guarantees this for requests on the same file, but not all servers comply.
 	ordered bool
-	// openSSH means that the server is OpenSSH's SFTP server, 8.6 or later, behind its own sshd.
+	// openSSH is true if the server is OpenSSH's SFTP server, 8.6 or later, running under OpenSSH's sshd.
 	openSSH bool
 }
 
 // sharesSessions reports whether a session may have several users.
 func (k serverKind) sharesSessions() bool { return k.recognized || k.keepsFiles }
 
-// identify returns the kind of the server, as far as the user has not stated it.
+// identify returns the server's kind, applying the user's SFTP mode setting if there is one.
 func (s *session) identify() serverKind {
 	mode := s.conn.account.network.SFTPMode
 	if mode == place.SFTPMailbox {
@@ -34,8 +33,8 @@ func (s *session) identify() serverKind {
 	return kind
 }
 
-// recognize identifies the software. The name of a library, such as "Go" or "APACHE-SSHD", proves nothing, because
-// mailboxes are built with these libraries too.
+// recognize identifies the server software. A library name such as "Go" or "APACHE-SSHD" is not sufficient, because
+// delete-on-read servers are built with these libraries too.
 func (s *session) recognize() serverKind {
 	conn := s.conn
 	// Other servers offer some extensions of OpenSSH, and sshd and Dropbear can run any program for SFTP.
@@ -48,13 +47,13 @@ func (s *session) recognize() serverKind {
 	case conn.runs("rclone/"):
 		return serverKind{recognized: true, keepsFiles: true}
 	case conn.runs("SFTPGo"), conn.runs("AWS_SFTP_"), conn.runs("AzureSSH_"):
-		// These gateways keep files by default, but an operator can have each file removed after its download.
+		// These gateways keep files by default, but can be configured to delete each file after it is downloaded.
 		return serverKind{recognized: true}
 	}
 	return serverKind{}
 }
 
-// runs reports whether the name of the server's SSH software has a prefix.
+// runs reports whether the server's SSH software version starts with the given prefix.
 func (conn *sharedConn) runs(software string) bool {
 	return strings.HasPrefix(string(conn.client.ServerVersion()), "SSH-2.0-"+software)
 }

@@ -62,7 +62,7 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	return changeError(ctx, err, u.Host, "failed to remove folder"+causeText(err))
 }
 
-// causeText returns the reason for a refusal, for the end of a message.
+// causeText formats the reason for a rejection as a message suffix.
 func causeText(err error) string {
 	if errors.Is(err, fs.ErrPermission) {
 		return ": permission denied" + serverText(err)

@@ -24,7 +24,7 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 	newName := fileserver.Clean(pathOf(target))
 	var taken bool
 	err = c.inSession(ctx, c.accountFor(from.Request(), u), func(r caller) error {
-		// Look first, because many servers replace a file although they are told not to.
+		// Check the target first, because many servers overwrite files even when told not to.
 		_, err := r.lookup(newName, nil)
 		taken = err == nil
 		if !isRefusal(err) {
@@ -33,8 +33,8 @@ func (c *Client) renameFile(ctx context.Context, from, to backend.Location) erro
 		if err := upload.MayChange(ctx); err != nil {
 			return err
 		}
-		// OpenSSH executes the plain request as link and unlink. That never replaces the target, but it
-		// removes a file that takes the old name in between.
+		// OpenSSH implements a plain RENAME as link and unlink. That never replaces the target, but it would delete a
+		// file created under the old name between the two steps.
 		if backend.IsAside(to) && r.extensions[extensionRename] {
 			err = r.do(newPacket(packetExtended, extensionRename).text(oldName).text(newName))
 			if !isRefusal(err) {
@@ -102,7 +102,8 @@ func (c *Client) lstat(ctx context.Context, at backend.Location) (backend.Info, 
 	return dirEntry{attributes: found}.info(), nil
 }
 
-// changeError converts the result of a change, which may be nil. A refusal gets the given message.
+// changeError converts the error from a mutating request, which may be nil. If the server rejected the request, the
+// result has the given message.
 func changeError(ctx context.Context, err error, host, message string) error {
 	switch {
 	case isRefusal(err):

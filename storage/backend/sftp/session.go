@@ -21,30 +21,31 @@ const (
 	// maxSessions is how many sessions share a connection. Each session has its own window and is
 	// cheaper to open than a connection. More sessions would only share the TCP window.
 	maxSessions = 2
-	// maxLogins is how many connections to a server are opened at a time. Many servers drop
-	// connections when more than ten have not logged in yet.
+	// maxLogins limits concurrent connection attempts per server. Many servers drop connections when more than ten are
+	// still unauthenticated.
 	maxLogins = 3
 	// window is how many bytes may be in flight in a channel. smallBlock is the message size that
 	// every server should support. largeBlock is a more efficient size that OpenSSH supports.
 	window     = 2 << 20
 	smallBlock = 32 << 10
 	largeBlock = 128 << 10
-	// cautiousBlock is for servers whose packets may have only 16 or 32 KiB, including the header.
+	// cautiousBlock is the block size for servers that limit packets to 16 or 32 KiB, including the header.
 	cautiousBlock = 15 << 10
 )
 
-// errNoChannel means that a session needs another connection.
+// errNoChannel indicates that the session must be opened on another connection.
 var errNoChannel = errors.New("server allows no more channels on this connection")
 
 // sharedConn is a connection to a server that sessions share.
 type sharedConn struct {
 	account account
-	// client is valid once ready is closed, and nil if the login has failed.
+	// client is valid once ready is closed. It is nil if the login failed.
 	client *connection
 	ready  chan struct{}
-	// counted is valid then too. It lets the gate of the host close the connection while no session has a user.
+	// counted is valid once ready is closed. It lets the host limiter close the connection while all its sessions are
+	// idle.
 	counted *hostgate.Conn
-	// loginTime is how long it took until then.
+	// loginTime is how long it took to connect and log in.
 	loginTime time.Duration
 	// writing is held while a request is written, unless the server is sshd; see [wholeWriter].
 	writing chan struct{}
@@ -52,21 +53,21 @@ type sharedConn struct {
 	// opened.
 	sessions int
 	full     bool
-	// channels counts the channels that were ever requested.
+	// channels is the total number of channels requested on this connection.
 	channels atomic.Int32
 }
 
-// writerFor returns the writer for the requests of one of the connection's channels.
+// writerFor returns the request writer for one of the connection's channels.
 func (conn *sharedConn) writerFor(channel io.Writer, sshd bool) *bufio.Writer {
 	if sshd {
 		return bufio.NewWriterSize(channel, smallBlock)
 	}
-	return bufio.NewWriterSize(wholeWriter{channel, conn.writing}, 1) // no request fits, so each is one Write
+	return bufio.NewWriterSize(wholeWriter{channel, conn.writing}, 1) // a 1-byte buffer makes each request a single Write
 }
 
-// wholeWriter keeps the channels of a connection from writing at the same time. A request may need
-// several SSH messages. ProFTPD, whose banner can be changed, collects them in one buffer for all
-// channels, and would take the request of one channel for the content of another.
+// wholeWriter serializes writes across a connection's channels. A request may span several SSH messages, and ProFTPD
+// reassembles them in one buffer for all channels, so it would mix up interleaved requests. ProFTPD cannot be detected
+// reliably, because its banner is configurable.
 type wholeWriter struct {
 	channel io.Writer
 	writing chan struct{}
@@ -79,33 +80,33 @@ func (w wholeWriter) Write(p []byte) (int, error) {
 	return w.channel.Write(p)
 }
 
-// session is an SFTP channel of a connection.
+// session is an SFTP channel on a connection.
 type session struct {
 	*mux
 	serverKind
 	conn       *sharedConn
 	channel    *ssh.Session
 	extensions map[string]bool
-	// limits is the request for the limits of the server, or nil.
+	// limits is the request for the server's limits, or nil.
 	limits *call
-	// fallback is that of the host when the session was opened.
+	// fallback is the host's fallback level at the time the session was opened.
 	fallback fallbackLevel
 	// dismissed is the last CLOSE whose response was not awaited, or nil.
 	dismissed atomic.Pointer[call]
 
-	// The remaining fields are changed under the lock of the pool.
+	// The remaining fields are modified only while holding the pool's lock.
 
-	// users counts the leases.
+	// users is the number of active leases.
 	users atomic.Int32
-	// exclusive means that the session takes no further users until one of its leases is given up, and
-	// retired that it never does.
+	// exclusive is true if the session accepts no new users until its exclusive lease is released. retired is true if
+	// it will never accept new users.
 	exclusive, retired bool
-	// extra means that the connection has more than maxSessions with this one, which ends after its burst.
+	// extra is true if this session exceeds the connection's maxSessions. It is closed after the burst.
 	extra bool
-	// repeating means that the session counts as full, because it has a user with useRepeat.
+	// repeating is true while the session has a useRepeat lease, and so counts as full.
 	repeating bool
-	// idle ends the session unless it is reused in time. idleAt is the number of responses when it was
-	// last reused.
+	// idle is the timer that closes the session unless it is reused in time. idleAt is the response count at the time
+	// it was last reused.
 	idle   *time.Timer
 	idleAt uint64
 }
@@ -113,14 +114,14 @@ type session struct {
 // syncs reports whether the server supports syncing a file to disk.
 func (s *session) syncs() bool { return s.extensions[extensionSync] }
 
-// depth returns how many requests for one file to keep pending: those that fill the window, and a few that wait
-// for space in it.
+// depth returns how many requests to keep pending per file: enough to fill the window, plus a few queued behind them.
 func (s *session) depth() int { return min(s.blocksIn(window), s.maxSent) + 2 }
 
-// blocksIn returns how many requests move so many bytes, or fewer if the server allows only tiny blocks.
+// blocksIn returns the number of requests needed to transfer size bytes. The result is capped for servers that allow
+// only tiny blocks.
 func (s *session) blocksIn(size int) int { return size / max(s.blockSize(), cautiousBlock) }
 
-// openSession returns a lease in a new session, or in one that has become idle meanwhile.
+// openSession returns a lease in a new session, or in an existing one that became idle in the meantime.
 func (c *Client) openSession(ctx context.Context, to account, u use) (*sessionLease, error) {
 	permits := c.permits(to.server())
 	hasPermit := false
@@ -167,9 +168,9 @@ func (c *Client) permits(address serverName) chan struct{} {
 	return c.loginPermits[address]
 }
 
-// findCapacity returns a lease in an idle session, or else a connection whose count includes another
-// session. The login of that connection may be under way. If none has room and mayAdd is set, findCapacity
-// adds one, for which the caller logs in.
+// findCapacity returns a lease in an idle session or, failing that, reserves a session on a connection and returns that
+// connection, which may still be logging in. If no connection has capacity and mayAdd is set, it adds a new one, and
+// the caller must log in.
 func (c *Client) findCapacity(to account, u use, mayAdd bool) (s *sessionLease, conn *sharedConn, isNew bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -208,7 +209,7 @@ func (c *Client) logIn(ctx context.Context, conn *sharedConn) error {
 	return nil
 }
 
-// begin opens a session that is already included in the connection's count.
+// begin opens a session that was already reserved in conn.sessions.
 func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLease, error) {
 	s := &session{conn: conn}
 	opened := panics.Start(ctx, func() error { return c.openChannel(ctx, s) })
@@ -217,7 +218,7 @@ func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLe
 	case err = <-opened:
 	case <-ctx.Done():
 		err = ctx.Err()
-		panics.Go(ctx, func() { // it ends with the connection at the latest
+		panics.Go(ctx, func() { // exits at the latest when the connection closes
 			if <-opened == nil {
 				s.close()
 			}
@@ -235,8 +236,8 @@ func (c *Client) begin(ctx context.Context, conn *sharedConn, u use) (*sessionLe
 	return c.join(s, u), nil
 }
 
-// openChannel opens a session after the login of its connection, and learns from a refusal. Some servers refuse
-// a second channel by ending the connection.
+// openChannel waits for the connection's login and opens a session on it. If the server rejects the channel, it adjusts
+// the host's fallback level. Some servers reject a second channel by closing the connection.
 func (c *Client) openChannel(ctx context.Context, s *session) error {
 	conn := s.conn
 	<-conn.ready
@@ -256,7 +257,7 @@ func (c *Client) openChannel(ctx context.Context, s *session) error {
 		return err
 	}
 	refusal, refused := errors.AsType[*ssh.OpenChannelError](err)
-	if refused && crowded { // the server may still allow the usual number
+	if refused && crowded { // the server may still allow maxSessions
 		return errNoChannel
 	}
 	if conn.channels.Load() > 1 && s.fallback < oneChannel {
@@ -272,8 +273,8 @@ func (c *Client) openChannel(ctx context.Context, s *session) error {
 	return err
 }
 
-// hasLostSession reports whether a session of a connection has ended, and so perhaps the connection. The caller
-// holds the lock.
+// hasLostSession reports whether any of conn's sessions is dead, which suggests that the connection is too. The caller
+// must hold the lock.
 func (c *Client) hasLostSession(conn *sharedConn) bool {
 	g := c.groups[conn.account]
 	return g != nil && slices.ContainsFunc(g.sessions, func(s *session) bool {
@@ -282,7 +283,7 @@ func (c *Client) hasLostSession(conn *sharedConn) bool {
 	})
 }
 
-// open opens the channel, and starts SFTP in it.
+// open opens the channel and starts the SFTP subsystem.
 func (s *session) open(ctx context.Context) (err error) {
 	if s.channel, err = s.conn.client.NewSession(); err != nil {
 		return err
@@ -321,19 +322,18 @@ func (s *session) open(ctx context.Context) (err error) {
 	return s.askLimits(ctx)
 }
 
-// close ends the channel. The server closes the files that are still open.
+// close closes the channel. The server closes any files that are still open.
 func (s *session) close() {
 	s.fail(errLost)
 	select {
-	case s.conn.writing <- struct{}{}: // no part of a request is left behind
+	case s.conn.writing <- struct{}{}: // don't leave a partial request on the connection
 		defer func() { <-s.conn.writing }()
 	case <-time.After(drainTimeout):
 	}
-	_ = s.channel.Close() // nobody waits for a response
+	_ = s.channel.Close() // no one is waiting for a response
 }
 
-// leave removes a session from its connection's count, and closes the connection after the last
-// session.
+// leave decrements the connection's session count, and closes the connection when it reaches zero.
 func (c *Client) leave(conn *sharedConn, full bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

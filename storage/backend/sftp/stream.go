@@ -14,13 +14,13 @@ const (
 	worthStream = 8 << 20
 )
 
-// stream writes some blocks of an upload, in order. A channel transfers at most one window per
-// round trip, so a distant server needs several streams.
+// stream writes a subset of an upload's blocks, in order. A channel transfers at most one window per round trip, so a
+// high-latency server needs several streams.
 type stream struct {
 	user caller
 	// file is the server's handle.
 	file string
-	// end closes the file and gives the session back.
+	// end closes the file and releases the session.
 	end func()
 }
 
@@ -34,7 +34,7 @@ func (c *Client) keepInOrder(to account) {
 	c.inOrder[to] = true
 }
 
-// maxInOrder is the limit for the accounts that keepInOrder remembers.
+// maxInOrder limits the number of accounts that keepInOrder remembers.
 const maxInOrder = 1024
 
 // mayWiden reports whether the file may be written by several streams, and thus out of order. The
@@ -46,8 +46,8 @@ func (w *writer) mayWiden() bool {
 	return w.user.openSSH && !w.inPlace() && w.created.Exists && !w.client.inOrder[w.account]
 }
 
-// widen opens further streams in the background, whose requests have the context writing. The returned
-// function closes them.
+// widen opens additional streams in the background. Their requests use the writing context. The returned function
+// closes them.
 func (w *writer) widen(writing context.Context) (done func()) {
 	ctx, cancel := context.WithCancel(writing)
 	var opening sync.WaitGroup
@@ -57,7 +57,7 @@ func (w *writer) widen(writing context.Context) (done func()) {
 				l, err := w.openStream(ctx, writing)
 				if err != nil {
 					w.count(n - 1)
-					return // the upload continues with the streams that it has
+					return // continue with the existing streams
 				}
 				select {
 				case w.more <- l:
@@ -91,10 +91,9 @@ func (w *writer) count(n int) {
 	}
 }
 
-// openStream opens the file in another session and writes its first byte again, because even
-// OpenSSH may serve a file system without random access. A server that refuses the write gets no
-// further stream. A server that appends the byte ends up with a file of the wrong size, which is
-// never published.
+// openStream opens the file in another session and rewrites its first byte as a test, because even OpenSSH may serve a
+// file system without random access. If the server rejects the write, no stream is added. If the server appends the
+// byte, the file ends up with the wrong size and is never published.
 func (w *writer) openStream(ctx, writing context.Context) (*stream, error) {
 	s, err := w.client.acquire(ctx, w.account, useAlone, openTimeout, nil)
 	if err != nil {
@@ -121,7 +120,7 @@ func (w *writer) openStream(ctx, writing context.Context) (*stream, error) {
 	return l, nil
 }
 
-// join adds a stream that is ready, and ends the streams that exceed the host's connection limit.
+// join adds a newly opened stream, if one is ready, and closes streams that exceed the host's connection limit.
 func (w *writer) join() {
 	select {
 	case l := <-w.more:

@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// uploadConn implements [fileserver.Conn]. Only open, write and close are required of a server.
-// Every other request may be refused.
+// uploadConn implements [fileserver.Conn]. The server must support only open, write and close. It may reject any other
+// request.
 type uploadConn struct {
 	ctx     context.Context
 	client  *Client
@@ -31,18 +31,17 @@ type uploadConn struct {
 	// timeout is how long an operation may take, unless it reads or writes content.
 	timeout time.Duration
 
-	// user has no lease until an operation needs one. cancel ends its context.
+	// user has no lease until an operation needs one. cancel cancels its context.
 	user   caller
 	cancel context.CancelFunc
 	traits fileserver.Traits
-	// ahead holds the LSTAT requests that were sent when the file was closed, for the calls of Lookup
-	// that follow.
+	// ahead holds the LSTAT requests that were pipelined with the file's CLOSE, for later Lookup calls to use.
 	ahead map[string]*call
-	// wasIdle means that the session has not responded since it was idle. broken means that it
-	// must not be used for another file.
+	// wasIdle is true if the session has not responded since it was last idle. broken is true if it must not be reused
+	// for another file.
 	wasIdle, broken bool
 
-	// writer is that of the last Write, or nil.
+	// writer is the writer from the last Write call, or nil.
 	writer *writer
 }
 
@@ -69,8 +68,8 @@ func (c *uploadConn) Names() (destination, partial string) { return c.destinatio
 
 func (c *uploadConn) Traits() fileserver.Traits { return c.traits }
 
-// connect gets a lease in a session, unless there is one. An in-place upload shares no session, because
-// after a failure only the end of the session closes its file.
+// connect acquires a session lease if c has none. In-place uploads never share a session, because after a failure their
+// file is closed only by closing the session.
 func (c *uploadConn) connect() error {
 	if c.user.sessionLease != nil {
 		return nil
@@ -85,7 +84,7 @@ func (c *uploadConn) use() use {
 	return useAlone
 }
 
-// connectFor gets a lease for a use.
+// connectFor acquires a session lease for u.
 func (c *uploadConn) connectFor(u use, suspected *suspectedLimit) error {
 	s, err := c.client.acquire(c.ctx, c.account, u, openTimeout, suspected)
 	if err != nil {
@@ -105,7 +104,7 @@ func (c *uploadConn) connectFor(u use, suspected *suspectedLimit) error {
 	return nil
 }
 
-// release gives up the lease.
+// release releases the lease, if any.
 func (c *uploadConn) release() {
 	if c.user.sessionLease == nil {
 		return
@@ -116,11 +115,11 @@ func (c *uploadConn) release() {
 	c.ahead = nil
 }
 
-// pipelines reports whether requests are sent before earlier ones have their responses. That needs a
-// temporary file, which nobody takes for complete before it is checked and renamed.
+// pipelines reports whether requests may be sent without waiting for earlier responses. This requires a temporary file,
+// which cannot be mistaken for complete before it is verified and renamed.
 func (c *uploadConn) pipelines() bool { return c.user.ordered && !c.upload.Outgoing.InPlace }
 
-// call sends requests in the session. The server may make no progress for up to timeout.
+// call runs requests in the session. It fails if the server makes no progress within timeout.
 func (c *uploadConn) call(timeout time.Duration, requests func(caller) error) error {
 	if err := c.connect(); err != nil {
 		return err
@@ -128,7 +127,7 @@ func (c *uploadConn) call(timeout time.Duration, requests func(caller) error) er
 	return c.conclude(panics.Call(c.ctx, func() error { return requests(c.user.withTimeout(timeout)) }))
 }
 
-// conclude returns the error to report for some requests, and gives up a lease that is of no further use.
+// conclude converts the error from a series of requests, and releases the lease if it has become unusable.
 func (c *uploadConn) conclude(err error) error {
 	if optional(err) == nil {
 		c.wasIdle = false
@@ -148,8 +147,8 @@ func (c *uploadConn) conclude(err error) error {
 	return cmp.Or(canceled, err)
 }
 
-// callIdempotent is like call, but repeats the requests if an idle session turns out to have ended, or
-// if the session had too many users.
+// callIdempotent is like call, but retries if an idle session turns out to be closed, or if the session had too many
+// users.
 func (c *uploadConn) callIdempotent(requests func(caller) error) error {
 	for {
 		if err := c.connect(); err != nil {
@@ -164,8 +163,8 @@ func (c *uploadConn) callIdempotent(requests func(caller) error) error {
 	}
 }
 
-// confirm calls attempt, and repeats it alone in a session if it meets a refusal beside other users and
-// matters selects its error. If they were the cause, fewer users share a session.
+// confirm calls attempt. If a request is rejected in a shared session and matters returns true for the error, it
+// retries in an exclusive session. If the retry succeeds, the limit on users per session is lowered.
 func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) error {
 	if c.user.sessionLease != nil {
 		c.user.refusedAmong.Store(0)
@@ -190,7 +189,7 @@ func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) err
 	}
 	err = c.resolve(attempt)
 	if usersAtRefusal(err) > 0 {
-		return c.user.stopSharing() // the others have not left in time
+		return c.user.stopSharing() // the other users did not finish in time
 	}
 	if err == nil {
 		c.user.blameSharing(refusedAmong)
@@ -198,8 +197,8 @@ func (c *uploadConn) confirm(attempt func() error, matters func(error) bool) err
 	return err
 }
 
-// resolve calls attempt, and repeats it as the sole user of the account after a suspicious refusal to open
-// the file.
+// resolve calls attempt. If opening the file fails because of a suspected open file limit, it retries with exclusive
+// access to the account.
 func (c *uploadConn) resolve(attempt func() error) error {
 	for {
 		err := attempt()
@@ -220,7 +219,7 @@ func (c *uploadConn) resolve(attempt func() error) error {
 	}
 }
 
-// callConfirmed is like call, but a refusal is confirmed alone.
+// callConfirmed is like call, but retries rejected requests in an exclusive session; see confirm.
 func (c *uploadConn) callConfirmed(requests func(caller) error) error {
 	return c.confirm(func() error { return c.call(c.timeout, requests) }, isRefusal)
 }
@@ -234,7 +233,8 @@ func (c *uploadConn) Lookup(name string) (fileserver.Entry, error) {
 	}
 	matters := func(err error) bool {
 		if errors.Is(err, fs.ErrNotExist) {
-			// Every upload meets this. It is confirmed where an unknown server could lose a file by it.
+			// Every upload sees "not found", so recheck it only if a wrong result from an unrecognized server could
+			// cause a file to be overwritten.
 			return name == c.destination && !c.upload.Replace && !c.user.recognized
 		}
 		return isRefusal(err)
@@ -251,8 +251,8 @@ func entryOf(a attributes) fileserver.Entry {
 	return fileserver.Entry{Exists: true, Dir: a.kind() == modeDir, File: file}
 }
 
-// SetAttributes sets the file's time to that of the source. The permissions come from the replaced
-// file, if there is one and they need not be exact, and otherwise from the source.
+// SetAttributes sets the file's modification time to the source's. The permissions come from the replaced file, if
+// there is one and ExactMode is not set, and otherwise from the source.
 func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) error {
 	if !own.Exists {
 		own = c.writer.created
@@ -273,7 +273,7 @@ func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) 
 		var err error
 		switch {
 		case mode == own.Mode:
-		case exact: // a later failure would leave a published file that no run has recorded
+		case exact: // verify now: failing later would leave a published file that no run recorded
 			err = r.setMode(name, attributes{}, mode)
 		default:
 			err = r.setstat(modePacket(name, mode), c.pipelines())
@@ -289,8 +289,8 @@ func (c *uploadConn) SetAttributes(name string, own, replaced fileserver.Entry) 
 	}))
 }
 
-// setstat changes attributes if the server allows that. If pipelined is set, the caller then waits
-// for a later request, which shows that this one has been executed.
+// setstat sets attributes, ignoring a rejection by the server. If pipelined is set, it does not wait for the response;
+// the caller must wait for a later request, which implies that this one was executed.
 func (r caller) setstat(request packet, pipelined bool) error {
 	setting := r.start(request)
 	if pipelined {
@@ -309,8 +309,8 @@ func sourceMode(u *upload.Upload, own fs.FileMode) fs.FileMode {
 	return u.Mode() & (own | own&0o444>>2)
 }
 
-// Rename uses the plain request, which must not replace a file, and the extension that does. Servers
-// refuse either, so both are tried, the more promising one first.
+// Rename uses the standard RENAME request, which must not replace a file, and the posix-rename extension, which does.
+// Servers may reject either, so when overwriting it tries both, starting with the one more likely to succeed.
 func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) error {
 	c.ahead = nil
 	return c.callConfirmed(func(r caller) error {

@@ -38,7 +38,7 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 		content = opened
 	}
 	if c.broken {
-		c.release() // an earlier Write has left its file open
+		c.release() // an earlier Write left its file open
 	}
 	var written fileserver.Written
 	attempt := func() (err error) {
@@ -54,7 +54,7 @@ func (c *uploadConn) Write(name string, opts fileserver.WriteOptions) (fileserve
 	return written, err
 }
 
-// write is one attempt of Write. It reads no content unless it has opened the file.
+// write makes a single attempt at Write. It reads from content only after it has opened the file.
 func (c *uploadConn) write(name string, opts fileserver.WriteOptions, content io.Reader) (fileserver.Written, error) {
 	if err := c.connect(); err != nil {
 		return fileserver.Written{}, err
@@ -96,9 +96,9 @@ func (c *uploadConn) write(name string, opts fileserver.WriteOptions, content io
 	}, nil
 }
 
-// lookAhead sends the requests that the publisher makes after a file is closed. The destination
-// is looked up this early only for a small file, which is renamed at once, and only on a server whose
-// rename is a second check.
+// lookAhead pipelines the lookups that the publisher makes after a file is closed. The destination is looked up this
+// early only for small files, which are renamed immediately, and only on servers whose rename also fails if the
+// destination exists.
 func (c *uploadConn) lookAhead() {
 	if !c.pipelines() {
 		return
@@ -116,8 +116,7 @@ type writer struct {
 	upload  *upload.Upload
 	account account
 	name    string
-	// user has the timeout for a write. slow is how long the server may take to sync, close or rename
-	// the file.
+	// user carries the timeout for writes. slow is the longer timeout for syncing, closing or renaming the file.
 	user caller
 	slow time.Duration
 	// pipelines is the result of [uploadConn.pipelines].
@@ -129,7 +128,7 @@ type writer struct {
 	begun bool
 	// syncing and describing are the FSYNC and the FSTAT that were sent with the last write, or nil.
 	syncing, describing *call
-	// created and beforeClose describe the open file, if the server does.
+	// created and beforeClose hold the open file's attributes, if the server reports them.
 	created, beforeClose fileserver.Entry
 
 	// The server has acknowledged the bytes before offset at, and has synced the bytes before offset
@@ -144,8 +143,8 @@ type writer struct {
 	streams []*stream
 	more    chan *stream
 	turn    int
-	// widened is set once an additional stream has written to the file. closeFailed is set if the
-	// server refused to close the file handle of an additional stream.
+	// widened is set once an additional stream has written to the file. closeFailed is set if the server failed to
+	// close an additional stream's handle.
 	widened, closeFailed atomic.Bool
 	// pending are the writes that are not acknowledged yet, in order.
 	pending []pendingWrite
@@ -160,7 +159,7 @@ type pendingWrite struct {
 
 func (w *writer) inPlace() bool { return w.upload.Outgoing.InPlace }
 
-// run writes the file. It calls closing when it has asked the server to close the file.
+// run writes the file. It calls closing right after sending the CLOSE request.
 func (w *writer) run(content io.Reader, closing func()) error {
 	// A complete file is opened only if it must be synced, because some servers truncate a file
 	// that is opened again.
@@ -177,12 +176,12 @@ func (w *writer) run(content io.Reader, closing func()) error {
 	return w.close(closing)
 }
 
-// open opens the file to be written. A new file is created with the folders that it needs.
+// open opens the file for writing. For a new file, it also creates any missing parent folders.
 func (w *writer) open() error {
 	r := w.user.withTimeout(openTimeout)
 	stat, err := w.openFile(r)
 	if w.Offset == 0 && r.mayLackFolder(err) {
-		r.suspected = nil // the second response decides
+		r.suspected = nil // only the retry's result counts
 		if err := optional(r.makeFolder(fileserver.Dir(w.name))); err != nil {
 			return err
 		}
@@ -214,14 +213,14 @@ func (w *writer) open() error {
 	return nil
 }
 
-// openFile opens the file. If it can, it also returns a request that describes the new file.
+// openFile opens the file. When pipelining, it also returns a pending STAT request for the new file.
 func (w *writer) openFile(r caller) (stat *call, err error) {
 	flags := uint32(openWrite)
 	if w.Offset == 0 {
 		flags |= openCreate
 	}
-	// A late open must not truncate the temporary file of a later attempt; the size reveals a longer leftover.
-	// Servers other than OpenSSH may refuse to write without the flag.
+	// On OpenSSH, don't truncate a temporary file, so that a delayed OPEN cannot destroy a later attempt's data. The
+	// size check detects a longer leftover file. Other servers may reject writes without the truncate flag.
 	if w.Offset == 0 && (w.inPlace() || !w.user.openSSH) {
 		flags |= openTruncate
 	}
@@ -272,10 +271,10 @@ func (w *writer) write(content io.Reader) error {
 	w.flow.End(err == nil)
 	last := err
 	for i := 0; i < len(w.pending) && !errors.Is(last, errStalled); i++ {
-		last = w.pending[i].user.status(w.pending[i].call) // the attempt has failed already
+		last = w.pending[i].user.status(w.pending[i].call) // drain responses; the attempt already failed
 	}
 	if errors.Is(last, errStalled) {
-		cancel() // the other streams do not wait for the server again
+		cancel() // don't let the other streams wait for the server again
 		return last
 	}
 	if isRefusal(err) {
@@ -284,9 +283,8 @@ func (w *writer) write(content io.Reader) error {
 	return err
 }
 
-// explainWrite returns the error for a refused write. If the server can only write new files
-// sequentially, the upload must start over with a new file. If the server is out of space, the
-// partial file is kept.
+// explainWrite returns the error for a rejected write. If the server can only write new files sequentially, the upload
+// must start over with a new file. If the server is out of space, the partial file is kept.
 func (w *writer) explainWrite(refusal error) error {
 	if w.widened.Load() {
 		w.client.keepInOrder(w.account)
@@ -338,7 +336,7 @@ func (w *writer) fill(content io.Reader) error {
 		w.join()
 		most := len(w.streams)*w.user.depth() - 1
 		if w.Offset > 0 && w.at == w.Offset {
-			most = 0 // a server that cannot resume may take a second to refuse each write
+			most = 0 // a server that cannot resume may take a second to reject each write
 		}
 		if err := w.await(most); err != nil {
 			return err
@@ -358,8 +356,7 @@ func (w *writer) fill(content io.Reader) error {
 	return w.await(0)
 }
 
-// await handles the responses to pending writes as they arrive, until the number of pending writes
-// is no greater than the argument most.
+// await processes write responses as they arrive, until no more than most writes are pending.
 func (w *writer) await(most int) error {
 	for len(w.pending) > most || (len(w.pending) > 0 && w.pending[0].call.isDone()) {
 		p := w.pending[0]
@@ -374,7 +371,7 @@ func (w *writer) await(most int) error {
 	return nil
 }
 
-// writeBlock starts the write of the next block, and returns its size.
+// writeBlock sends a write request for the next block and returns the block's size.
 func (w *writer) writeBlock(content io.Reader, offset int64) (int64, error) {
 	w.turn++
 	l := w.streams[w.turn%len(w.streams)]

@@ -18,8 +18,8 @@ const (
 	maxName = 255
 )
 
-// PartialURL returns the URL of a temporary file beside a destination, which is the session of an
-// upload to a file server. A short token distinguishes it from those of other uploads.
+// PartialURL returns the URL of a temporary file next to destination. It serves as the session URL for an upload to a
+// file server. The short token distinguishes it from other uploads' temporary files.
 func PartialURL(destination *url.URL, token string) string {
 	folder, name := path.Split(destination.Path)
 	end := "." + token + partSuffix

@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Upload is one upload, as the protocols see it.
+// Upload describes an upload to a protocol implementation.
 type Upload struct {
 	// URL is canonical. It may carry a secret query.
 	URL string
@@ -24,7 +24,7 @@ type Upload struct {
 	Method string
 	// Headers are the user's headers. They are sent only to the exact origin of URL.
 	Headers []place.Header
-	// Network is how the server is reached.
+	// Network holds the settings for connecting to the server.
 	Network place.Network
 	// ContentType is the media type of the content, unless Headers sets one. Name is a file name to
 	// suggest to the server, or "".
@@ -39,10 +39,10 @@ type Upload struct {
 	// opened yet. Mode may be nil.
 	Replace bool
 	Mode    func() fs.FileMode
-	// OnlyUnchanged limits Replace to the file that was there when Send began.
+	// OnlyUnchanged restricts Replace to the file that existed when Send started.
 	OnlyUnchanged bool
-	// ExactMode asks an SFTP server for all the permissions of Mode, which must not be nil. After a refusal,
-	// a temporary file does not get its final name.
+	// ExactMode sets exactly the permissions returned by Mode, which must not be nil, on an SFTP server. If the server
+	// rejects them, the temporary file is not renamed.
 	ExactMode bool
 	// Outgoing holds the user's protocol options.
 	Outgoing request.Outgoing
@@ -58,14 +58,14 @@ type Upload struct {
 	// OpenQuietly is like Open, but for bytes that are read without being sent. These bytes are not
 	// counted and not rate-limited. OpenQuietly may be nil; see [Upload.Reread].
 	OpenQuietly func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
-	// Finishing, if not nil, reports whether the upload must not begin another request with
-	// content. Send then fails with server.stopping.
+	// Finishing, if not nil, reports whether the upload must stop sending new content requests. Send then fails with
+	// server.stopping.
 	Finishing func() bool
 	// MostConnections returns how many connections the host currently allows. A result of 0 or a
 	// nil function means no limit.
 	MostConnections func() int
-	// Connected, if not nil, is called with the number of connections that carry content. A new
-	// connection is counted before MostConnections is asked whether it may be opened.
+	// Connected, if not nil, is called with the number of connections that carry content. A new connection is counted
+	// before MostConnections is called to check whether it may be opened.
 	Connected func(n int)
 }
 
@@ -78,7 +78,7 @@ func (d *Upload) Reread(ctx context.Context, offset, length int64) (io.ReadClose
 	return d.OpenQuietly(ctx, offset, length)
 }
 
-// Ending reports whether the upload must not begin another request with content.
+// Ending reports whether the upload must stop sending new content requests.
 func (d *Upload) Ending() bool { return d.Finishing != nil && d.Finishing() }
 
 // Body returns a function that opens n bytes of the content, starting at offset. The function may
@@ -92,7 +92,7 @@ func (d *Upload) Body(ctx context.Context, offset, n int64) func() (io.ReadClose
 	}
 }
 
-// AtATime returns how many requests with content may run at a time. own is the protocol's default.
+// AtATime returns how many content requests may run concurrently. own is the protocol's default.
 func (d *Upload) AtATime(own int) int {
 	n := own
 	if d.Connections > 0 {
@@ -127,7 +127,7 @@ type Choice struct {
 type Opened struct {
 	// Session has Protocol and Reason set if the upload must switch to a different protocol.
 	outgoing.Session
-	// Answer is set when the server needs nothing more.
+	// Answer is set if the upload is already complete.
 	Answer *Answer
 }
 
@@ -149,17 +149,17 @@ type Answer struct {
 	Size int64
 }
 
-// Failure describes why a request of an upload failed.
+// Failure describes a failed upload request.
 type Failure struct {
 	Err *errcode.Error
-	// Unknown means that the server may have executed the request. Lost means that the server has
-	// forgotten the session. Sent means that some content was sent.
+	// Unknown is true if the server may have executed the request. Lost is true if the session does not exist on the
+	// server anymore. Sent is true if some content was sent.
 	Unknown, Lost, Sent bool
 	// Answer is the server's response, or nil if there was none.
 	Answer *Answer
 }
 
-// ContentError returns err if it has a code, and otherwise the error for content that cannot be read.
+// ContentError returns err if it has an error code, and otherwise wraps it in a "cannot read upload content" error.
 func ContentError(err error) *errcode.Error {
 	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e
@@ -172,12 +172,12 @@ func ContentError(err error) *errcode.Error {
 	}
 }
 
-// Stopping returns the failure for an upload that must not begin another request.
+// Stopping returns the failure for an upload that was told to stop sending requests.
 func Stopping() *Failure {
 	return &Failure{Err: errcode.Errorf(errcode.ShuttingDown, "upload stopped on this node")}
 }
 
-// Crashed is the failure of an upload that has panicked; err is from package panics.
+// Crashed returns the failure for an upload that panicked. err comes from package panics.
 func Crashed(err error) *Failure {
 	return &Failure{Err: &errcode.Error{
 		Code:    errcode.Internal,

@@ -16,70 +16,69 @@ import (
 )
 
 const (
-	// nearMemory is how many bytes the finished reads that come before a folder may hold, for that
-	// folder to be read ahead. If all finished reads hold more than aheadMemory, the farthest are
-	// dropped. Each running read holds minSortMemory at most, until its folder is due.
+	// nearMemory limits prefetching: a folder is prefetched only if the finished reads that precede it use fewer bytes
+	// than this. If all finished reads together use more than aheadMemory, those farthest ahead are dropped. A running
+	// read uses at most minSortMemory until the walker reaches its folder.
 	nearMemory  = 2 << 20
 	aheadMemory = 12 << 20
-	// folderOverhead is the memory of a folder without its entries, and runOverhead that of reading a
-	// run of its temporary file.
+	// folderOverhead is a folder's size in memory, excluding its entries. runOverhead is the memory needed to read one
+	// sorted run from its temporary file.
 	folderOverhead = 4 << 10
 	runOverhead    = 64 << 10
-	// maxAheadRuns bounds the temporary file of a folder that is not due yet.
+	// maxAheadRuns limits how many sorted runs a prefetched folder may spill to disk before the walker reaches it.
 	maxAheadRuns = 64
-	// maxLead bounds how long a listing waits for a server because it has read ahead.
+	// maxLead limits how long a listing waits out rate limiting that prefetching may have caused.
 	maxLead = time.Minute
-	// repeatedWithin is how close two failures must be to suggest a limit on connections.
+	// repeatedWithin is how close together two failures must be to suggest a connection limit.
 	repeatedWithin = 5 * time.Second
 )
 
-// errTooLarge ends the read of a folder that has to wait for its turn.
+// errTooLarge aborts the prefetch of a large folder. The walker reads the folder when it reaches it.
 var errTooLarge = errors.New("folder is too large to prefetch")
 
-// ahead reads the folders of a listing before their turn, the nearest first.
+// ahead prefetches the folders of a listing, nearest first.
 //
-// Only a read that has succeeded is used. After a failure the walker reads the folder itself, in its
-// turn and while no other read runs. No error and no evidence of absence is therefore out of date, or
-// caused by the number of requests.
+// Only successful reads are used. After a failure, the walker rereads the folder itself when it reaches it, with no
+// other read running. Errors, including "not found", are therefore never stale and never caused by concurrent requests.
 //
-// Its methods run in the goroutine of the walker. No read waits for the walker, so a listing whose
-// consumer pauses soon holds no connection.
+// Its methods run on the walker's goroutine. Reads never wait for the walker, so a listing releases all its connections
+// soon after its consumer pauses.
 type ahead struct {
-	// ctx ends with the listing.
+	// ctx is canceled when the listing finishes.
 	ctx    context.Context
 	cancel context.CancelFunc
-	// read reads a folder once.
+	// read reads a folder, without retries.
 	read func(ctx context.Context, f *folder, before func() error) error
-	// concurrency is the most reads at a time, and limit is Tree.Limit.
+	// concurrency is the maximum number of concurrent reads. limit is Tree.Limit.
 	concurrency int
 	limit       func() int
-	// excused is when the walker could last read a folder whose fetch had failed.
+	// excused is the last time the walker successfully read a folder whose prefetch had failed.
 	excused time.Time
-	// queue has the known folders whose turn has not come, in the order of the listing. Of the
-	// subfolders of a folder that were never started, it has only the first.
+	// queue holds the known folders that the walker has not reached yet, in listing order. For each parent, it contains
+	// only the first subfolder whose read was never started.
 	queue []*fetch
-	// running counts the reads that have not been received from ended.
+	// running is the number of reads whose result has not been received from the ended channel yet.
 	running int
 	ended   chan *fetch
-	// held is the memory of the finished reads in the queue, in bytes.
+	// held is the memory used by finished reads in the queue, in bytes.
 	held int
-	// caughtUp is when the successful reads would have ended, had they run one at a time. Until then, a
-	// server may refuse requests because of their rate.
+	// caughtUp is when the successful reads would have finished if they had run sequentially. Until then, a rejected
+	// request may be due to rate limiting.
 	caughtUp time.Time
 }
 
-// fetch is the read of one folder.
+// fetch is the prefetch of one folder.
 type fetch struct {
 	path   string
 	parent *folder
 	state  fetchState
-	// last is set if the next subfolder of the parent is not in the queue yet.
+	// last is set if the parent's next subfolder is not in the queue yet.
 	last  bool
 	began time.Time
-	// capacity is the memory that the folder may use once it is due, and 0 before.
+	// capacity is the folder's memory limit once the walker has reached it, and 0 until then.
 	capacity atomic.Int64
 
-	// The results. After a failure, notBefore is the time until which the server wants no request.
+	// The results. After a failure, notBefore is the earliest time at which the server accepts a retry.
 	folder    *folder
 	err       error
 	took      time.Duration
@@ -98,7 +97,7 @@ const (
 
 type aheadKey struct{}
 
-// IsAhead reports whether a call of [Tree.ReadDir] reads a folder before its turn. If it fails, it is repeated.
+// IsAhead reports whether a [Tree.ReadDir] call is a prefetch. A failed prefetch is retried later.
 func IsAhead(ctx context.Context) bool { return ctx.Value(aheadKey{}) != nil }
 
 func newAhead(ctx context.Context, w *walker) *ahead {
@@ -113,7 +112,7 @@ func newAhead(ctx context.Context, w *walker) *ahead {
 	return a
 }
 
-// close ends all reads, and releases their results.
+// close cancels all reads and releases their results.
 func (a *ahead) close() {
 	a.cancel()
 	for _, r := range a.queue {
@@ -125,8 +124,8 @@ func (a *ahead) close() {
 	}
 }
 
-// expand makes the subfolders of a folder known. It may be called repeatedly. Folders below
-// deepLevel, where a tree probably has no end, are not read ahead.
+// expand starts queuing a folder's subfolders for prefetching. It may be called repeatedly. Folders below deepLevel,
+// where the tree is probably infinite, are not prefetched.
 func (a *ahead) expand(f *folder) {
 	if a.concurrency == 1 || f.subfolders == 0 || f.next != nil || strings.Count(f.path, "/") >= deepLevel {
 		return
@@ -135,7 +134,7 @@ func (a *ahead) expand(f *folder) {
 	a.enqueueNext(f)
 }
 
-// enqueueNext adds the next subfolder of a folder to the queue.
+// enqueueNext adds parent's next subfolder to the queue.
 func (a *ahead) enqueueNext(parent *folder) {
 	if path, ok := parent.next(); ok {
 		i, _ := a.find(path)
@@ -147,8 +146,8 @@ func (a *ahead) find(path string) (int, bool) {
 	return slices.BinarySearchFunc(a.queue, path, func(r *fetch, path string) int { return strings.Compare(r.path, path) })
 }
 
-// take returns the folder whose turn has come, and which may use capacity bytes. If the walker has to read
-// the folder, take returns nil and the fetch that has failed, if any.
+// take returns the prefetched folder dir, waiting for it if necessary, and raises its memory limit to capacity bytes.
+// If the walker must read the folder itself, take returns nil and the failed fetch, if any.
 func (a *ahead) take(dir string, capacity int) (*folder, *fetch) {
 	if len(a.queue) == 0 || a.queue[0].path != dir {
 		return nil, nil
@@ -163,22 +162,22 @@ func (a *ahead) take(dir string, capacity int) (*folder, *fetch) {
 	}
 	a.queue = slices.Delete(a.queue, 0, 1)
 	if r.state == failed {
-		_ = retry.Sleep(a.ctx, time.Until(r.notBefore)) // the next read notices a cancellation
+		_ = retry.Sleep(a.ctx, time.Until(r.notBefore)) // the next read detects cancellation
 		return nil, r
 	}
 	a.held -= r.folder.memory()
 	return r.folder, nil
 }
 
-// wait returns when no read is running.
+// wait blocks until no read is running.
 func (a *ahead) wait() {
 	for a.running > 0 {
 		a.receive()
 	}
 }
 
-// fill starts as many reads as the limits allow. It starts none beyond a read that has failed, because
-// the cause may concern all folders.
+// fill starts as many reads as the limits allow. It starts none past a failed read, because the cause may affect all
+// folders.
 func (a *ahead) fill() {
 	before := 0
 	allowed := a.allowed()
@@ -196,7 +195,7 @@ func (a *ahead) fill() {
 	}
 }
 
-// allowed returns how many reads may run at present.
+// allowed returns the current limit on concurrent reads.
 func (a *ahead) allowed() int {
 	if a.limit == nil {
 		return a.concurrency
@@ -204,7 +203,7 @@ func (a *ahead) allowed() int {
 	return min(max(a.limit(), 1), a.concurrency)
 }
 
-// freeCapacity drops the farthest results while there are too many. They are read again later.
+// freeCapacity drops the results farthest ahead until memory use is within aheadMemory. They are read again later.
 func (a *ahead) freeCapacity() {
 	for i := len(a.queue) - 1; a.held > aheadMemory; i-- {
 		r := a.queue[i]
@@ -219,7 +218,7 @@ func (a *ahead) freeCapacity() {
 	}
 }
 
-// drop gives up a read. One that is running continues, so that its connection can be used again.
+// drop discards a read. A running read is left to finish, so that its connection can be reused.
 func (a *ahead) drop(r *fetch) {
 	if r.state == finished {
 		a.held -= r.folder.memory()
@@ -243,7 +242,8 @@ func (a *ahead) start(ctx context.Context, r *fetch) {
 	}
 }
 
-// checkCapacity is called by the read before each entry.
+// checkCapacity is called before each entry is added. It applies the current memory limit, or aborts the prefetch if
+// the folder is too large.
 func (r *fetch) checkCapacity() error {
 	entries := r.folder.entries
 	if capacity := r.capacity.Load(); capacity > 0 {
@@ -254,7 +254,7 @@ func (r *fetch) checkCapacity() error {
 	return nil
 }
 
-// receive waits for the end of a read.
+// receive waits for a read to finish and records its result.
 func (a *ahead) receive() {
 	r := <-a.ended
 	a.running--
@@ -271,25 +271,26 @@ func (a *ahead) receive() {
 		r.state = finished
 		a.held += r.folder.memory()
 		a.addLead(r)
-		if r.folder.noLoop { // else the walker first checks for a loop
+		if r.folder.noLoop { // otherwise the walker must check for a loop first
 			a.expand(r.folder)
 		}
 	}
 	panics.Raise(r.err)
 }
 
-// addLead moves caughtUp for a read that has succeeded.
+// addLead advances caughtUp after a successful read.
 func (a *ahead) addLead(r *fetch) {
 	lead := max(a.caughtUp.Sub(r.began), 0)
 	a.caughtUp = r.began.Add(min(lead, maxLead) + r.took)
 }
 
-// isTooLarge reports whether the read may have ended with errTooLarge, which a backend need not pass on.
+// isTooLarge reports whether the read may have failed with errTooLarge. It does not check the error, because backends
+// need not propagate it.
 func (r *fetch) isTooLarge() bool { return len(r.folder.entries.runs) >= maxAheadRuns }
 
-// excuse is called when the walker could read a folder after its fetch had failed. Some servers refuse
-// one request too many as they refuse a forbidden folder or a wrong password.
-// The gate cannot see that, and is told if it happens repeatedly.
+// excuse is called when the walker successfully reads a folder whose prefetch failed. Some servers reject excess
+// requests with the same error as a forbidden folder or a wrong password. The host limiter cannot detect that, so if it
+// happens repeatedly, excuse tells it to halve the number of connections.
 func (a *ahead) excuse(r *fetch) {
 	if r.isTooLarge() || errors.Is(r.err, ErrChanged) || mayBeThrottling(backend.AsError(r.err)) {
 		return

@@ -1,6 +1,6 @@
 package walk
 
-// folder is a folder that has been read.
+// folder holds the entries read from a folder.
 type folder struct {
 	path string
 	// parent is nil for the listed folder.
@@ -11,12 +11,12 @@ type folder struct {
 	count int
 	sum   uint64
 
-	// noLoop is set once the folder is known not to be a link to a folder above.
+	// noLoop is set once the folder is known not to be a symlink to one of its ancestors.
 	noLoop  bool
 	recheck recheck
 
-	// subfolders counts the entries that the listing descends into. Next and stop iterate over their
-	// paths, and are nil unless they are read ahead.
+	// subfolders is the number of entries that the listing descends into. next and stop iterate over their paths, and
+	// are nil unless the subfolders are being prefetched.
 	subfolders int
 	next       func() (string, bool)
 	stop       func()
@@ -34,13 +34,13 @@ func (f *folder) close() {
 	f.entries.close()
 }
 
-// memory estimates the bytes that the folder holds.
+// memory estimates the folder's memory use in bytes.
 func (f *folder) memory() int {
 	return folderOverhead + f.entries.held + len(f.entries.runs)*runOverhead
 }
 
-// subfolderPaths yields the paths of the subfolders in order. It leaves errors to the walker, which
-// reads the same entries.
+// subfolderPaths yields the subfolders' paths in order. It ignores errors, because the walker reads the same entries
+// and reports them.
 func (f *folder) subfolderPaths(yield func(string) bool) {
 	left := f.subfolders
 	for entry, err := range f.entries.sorted() {

@@ -11,21 +11,21 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxContradictions is how many new listings of a folder may still have a subfolder that is reported
-// as missing. After that the folder is not listed again: FTP servers report each forbidden folder as
-// missing, and a folder may have thousands.
+// maxContradictions limits how often a folder is relisted and still contains a subfolder that was reported as missing.
+// After that the folder is not relisted again: FTP servers report every forbidden folder as missing, and a folder may
+// contain thousands.
 const maxContradictions = 3
 
-// recheck is what new listings of an open folder have shown.
+// recheck holds the results of relisting a folder to confirm that a subfolder is gone.
 type recheck struct {
-	// names has the sorted hashes of the names in the last new listing. It is valid if done is set.
+	// names holds the sorted hashes of the names in the latest relisting. It is valid only if done is set.
 	names []uint64
 	done  bool
-	// contradictions counts the listings that did not explain a missing subfolder.
+	// contradictions counts the relistings that did not confirm that a missing subfolder is gone.
 	contradictions int
 }
 
-// lacks reports whether the last new listing has no entry of any type with the name of dir.
+// lacks reports whether the latest relisting has no entry of any type with dir's name.
 func (r *recheck) lacks(dir string) bool {
 	_, found := slices.BinarySearch(r.names, hashName(dir))
 	return r.done && !found
@@ -38,10 +38,10 @@ func isMissing(err error) bool {
 	return ok && e.Code == errcode.SourceMissing
 }
 
-// confirmGone returns nil if dir, a subfolder of the current folder that is reported as missing, has
-// really been removed. Servers report a folder that they refuse to show in the same way, and all
-// folders are missing once a disk is unmounted. The error never has the code source.not_found, so that
-// no caller takes it for evidence of absence.
+// confirmGone returns nil if dir, a subfolder of the current folder that was reported as missing, was really removed.
+// The check is needed because servers also report inaccessible folders as missing, and all folders appear missing once
+// a disk is unmounted. The error never has the code source.not_found, so that callers do not conclude that the folder
+// was deleted.
 func (w *walker) confirmGone(ctx context.Context, dir string, missing error) error {
 	gone, err := w.isGone(ctx, len(w.open)-1, dir)
 	if gone {
@@ -57,8 +57,8 @@ func (w *walker) confirmGone(ctx context.Context, dir string, missing error) err
 	return e
 }
 
-// isGone reports whether a new listing of the open folder at a level lacks its subfolder dir, while
-// the listed folder still has entries.
+// isGone relists the open folder at the given level and reports whether its subfolder dir is absent. It also requires
+// that the top-level folder is not empty.
 func (w *walker) isGone(ctx context.Context, level int, dir string) (bool, error) {
 	parent := w.open[level]
 	if parent.recheck.lacks(dir) {
@@ -76,7 +76,7 @@ func (w *walker) isGone(ctx context.Context, level int, dir string) (bool, error
 	case level == 0:
 		valid = len(names) > 0
 	default:
-		// The listed folder is read last, so that it shows an unmount that has emptied the parent.
+		// Read the top-level folder last, to detect an unmount that made the parent look empty.
 		var top []uint64
 		top, err = w.readNames(ctx, "")
 		valid = len(top) > 0

@@ -14,12 +14,11 @@ import (
 // pages of an S3 listing, in order to detect a server that sorts only within each page.
 const lookahead = 2000
 
-// Keys yields the entries of a place whose server returns a flat list of all paths, usually in byte
-// order. The server may omit the paths up to the argument after. The path of a folder ends in a
-// slash.
+// Keys yields the entries from a server that returns a flat list of all paths, usually in byte order. The server may
+// omit paths up to and including after. Folder paths end in a slash.
 type Keys func(ctx context.Context, after string) iter.Seq2[backend.Info, error]
 
-// errUnsorted means that keys were found out of order before any key was yielded.
+// errUnsorted indicates that out-of-order keys were found before any key was yielded.
 var errUnsorted = errors.New("keys are not sorted")
 
 // List implements [backend.Lister] for keys. If the first keys are out of order, all keys are
@@ -66,7 +65,7 @@ func inSkipped(path string, opts backend.ListOptions) bool {
 	return false
 }
 
-// stream passes on the keys as they arrive, and checks their order.
+// stream emits keys as they arrive and checks their order.
 func (k Keys) stream(ctx context.Context, after string, emit func(backend.Info) bool) error {
 	var first []backend.Info
 	flush := func() bool {

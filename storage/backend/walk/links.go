@@ -8,21 +8,23 @@ import (
 	"godwit/storage/backend"
 )
 
-// Links tells where the symbolic links of a [Tree] lead. Paths are relative to the listed folder. No call is made
-// during a call of ReadDir for the same folder, so one connection serves both.
+// Links resolves the symlinks in a [Tree]. Paths are relative to the listed folder. Its functions are never called
+// while ReadDir is running for the same folder, so both can use the same connection.
 type Links struct {
-	// Stat describes the target of a link. If the link is broken, the error is not temporary.
+	// Stat returns information about a symlink's target. It returns a permanent error if the symlink is broken.
 	Stat func(ctx context.Context, path string) (backend.Info, error)
-	// RealPath returns the absolute path without links, or "" if the place does not tell.
+	// RealPath returns the absolute path with symlinks resolved, or "" if the backend cannot determine it.
 	RealPath func(ctx context.Context, path string) (string, error)
 }
 
-// mayFollow reports whether an entry is a link that the listing replaces with its target, if that can be reached.
+// mayFollow reports whether entry is a symlink that the listing should replace with its target, if the target is
+// reachable.
 func (w *walker) mayFollow(entry item) bool {
 	return entry.Link && !entry.Unsafe && w.opts.FollowLinks && w.Links != nil
 }
 
-// follow returns the target of a link in the folder dir under the name of the link, or else the link itself.
+// follow returns the target of a symlink in dir, under the symlink's name. If the symlink cannot be followed, it
+// returns the symlink itself.
 func (w *walker) follow(ctx context.Context, dir string, link item) (item, error) {
 	if w.opts.Unfollowed != nil && w.opts.Unfollowed(link.Path) {
 		return link, nil
@@ -44,8 +46,9 @@ func (w *walker) follow(ctx context.Context, dir string, link item) (item, error
 	return item{Info: target}, nil
 }
 
-// allowsTarget reports whether a link neither forms a loop nor leads out of the listed folder unasked. Where a
-// server does not tell the target, its own rules are the only limit, and [walker.checkLoop] finds the loops.
+// allowsTarget reports whether a symlink may be followed: it must not form a loop or, unless that was requested, point
+// outside the listed folder. If the server does not reveal the target, only the server's own access rules apply, and
+// [walker.checkLoop] detects loops.
 func (w *walker) allowsTarget(ctx context.Context, dir string, link item, isFolder bool) (bool, error) {
 	if w.opts.FollowOutside && !isFolder && w.opts.Avoided == "" {
 		return true, nil
@@ -74,8 +77,8 @@ func (w *walker) allowsTarget(ctx context.Context, dir string, link item, isFold
 	}
 }
 
-// realTarget returns the absolute path of a link's target, or "". FTP resolves only the paths of folders, but many
-// listings have the text of a link.
+// realTarget returns the absolute path of a symlink's target, or "". FTP can resolve only folder paths, so it falls
+// back to the link target included in many listings.
 func (w *walker) realTarget(ctx context.Context, dir string, link item) (string, error) {
 	target, err := w.Links.RealPath(ctx, link.Path)
 	switch {
@@ -96,7 +99,7 @@ func contains(outer, inner string) bool {
 	return strings.HasPrefix(inner+"/", strings.TrimSuffix(outer, "/")+"/")
 }
 
-// asFolder returns an entry with the path and the size of a folder.
+// asFolder returns entry marked as a folder, with a trailing slash and an unknown size.
 func asFolder(entry item) item {
 	entry.Dir = true
 	entry.Path += "/"

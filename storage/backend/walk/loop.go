@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// loopRepeats is how many levels deep a folder must contain itself to be treated as a loop. It
-// is below the 40 links that Linux follows at most in a path.
+// loopRepeats is how many levels deep a folder must contain itself to be treated as a loop. It is below Linux's limit
+// of 40 symlinks per path.
 const loopRepeats = 32
 
 // checkLoop returns an error if f is really a link to an ancestor folder, although the server
@@ -29,8 +29,8 @@ func (w *walker) checkLoop(ctx context.Context, f *folder) error {
 	return nil
 }
 
-// rulesOutLoop is the part of checkLoop that is done ahead, in any goroutine. It leaves all doubts
-// to checkLoop.
+// rulesOutLoop reports whether f is certainly not a loop. It runs during prefetching, on any goroutine, and leaves
+// uncertain cases to checkLoop.
 func (w *walker) rulesOutLoop(ctx context.Context, f *folder) bool {
 	probe := w.loopProbe(f)
 	if probe == "" {
@@ -43,8 +43,8 @@ func (w *walker) rulesOutLoop(ctx context.Context, f *folder) bool {
 	return !f.hasSameEntries(deep)
 }
 
-// loopProbe returns the path that shows whether f is a loop, or "" if no ancestor has the same entries.
-// Folders with a single entry need no check: a loop through them yields nothing, and ends at maxDepth.
+// loopProbe returns the path to read to test whether f is a loop, or "" if no ancestor has the same entries. Folders
+// with a single entry need no check: a loop through them yields nothing and stops at maxDepth.
 func (w *walker) loopProbe(f *folder) string {
 	if w.ReportsLinks || f.count < 2 {
 		return ""

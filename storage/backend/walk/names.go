@@ -35,10 +35,10 @@ func folderWithContent() error {
 		"rename or remove it with the store's console or tools")
 }
 
-// probePrefix begins the names of the files with which godwit tests a folder.
+// probePrefix is the name prefix of the files that godwit creates to test a folder.
 const probePrefix = ".godwit-probe-"
 
-// hidden reports whether an entry is omitted from a listing. It passes temporary files to opts.
+// hidden reports whether an entry is omitted from a listing. It reports temporary files to opts.Temporary.
 func hidden(entry backend.Info, opts backend.ListOptions) bool {
 	name := path.Base(entry.Path)
 	if entry.Dir || !Temporary(name) || (opts.Probes && strings.HasPrefix(name, probePrefix)) {
@@ -50,8 +50,8 @@ func hidden(entry backend.Info, opts backend.ListOptions) bool {
 	return true
 }
 
-// Temporary reports whether a name belongs to one of godwit's temporary files, which are written
-// beside a destination or to test a folder.
+// Temporary reports whether name is one of godwit's temporary files, which are created next to a destination or to test
+// a folder.
 func Temporary(name string) bool {
 	if !strings.HasPrefix(name, ".") {
 		return false

@@ -25,8 +25,8 @@ func Place(ctx context.Context, backends *backend.Resolver, at backend.Location,
 	return listPlace(ctx, backends, at, opts, new(bool))
 }
 
-// Describe describes the file that [Place] would list, with its name as the path. For a folder it sets
-// only Dir. A URL that ends in a slash is taken for a folder without a request.
+// Describe returns information about the file that [Place] would list, with its name as the path. For a folder it sets
+// only Dir. A URL that ends in a slash is assumed to be a folder, without a request.
 func Describe(ctx context.Context, backends *backend.Resolver, at backend.Location, opts backend.ListOptions) (backend.Info, error) {
 	if !at.IsFolder() {
 		isFile := false
@@ -40,7 +40,7 @@ func Describe(ctx context.Context, backends *backend.Resolver, at backend.Locati
 	return backend.Info{Dir: true}, nil
 }
 
-// listPlace implements [Place]. It sets isFile before it yields the place itself.
+// listPlace implements [Place]. If the URL refers to a file, it sets isFile before yielding that file.
 func listPlace(ctx context.Context, backends *backend.Resolver, at backend.Location, opts backend.ListOptions, isFile *bool) iter.Seq2[backend.Info, error] {
 	where, e := place.ParseFolder(at.URL(), "url")
 	if e != nil {
@@ -98,7 +98,7 @@ func statFile(ctx context.Context, backends *backend.Resolver, at backend.Locati
 	if place.Scheme().TakesHTTPOptions() {
 		file, err = statPage(ctx, b, at, code != errcode.SourceMissing && path.Ext(name) == "")
 	} else if file, err = b.Stat(ctx, at); err == nil && file.Size < 0 && file.ModTime.IsZero() {
-		return file, failure // the server has confirmed nothing
+		return file, failure // the server did not confirm that the file exists
 	}
 	if errors.Is(err, backend.ErrNotPermitted) && errors.Is(failure, backend.ErrNoKeys) {
 		file, err = findInParent(ctx, b.(backend.Lister), at, name)
@@ -108,7 +108,7 @@ func statFile(ctx context.Context, backends *backend.Resolver, at backend.Locati
 		return file, errcode.Errorf(errcode.SourceMissing, "no such file or folder")
 	case err != nil && (code == errcode.NotFolder || !concernsFolder(err)):
 		return file, err
-	case errcode.IsMissing(failure) && isDenied(err): // the listing has shown only that there is no such folder
+	case errcode.IsMissing(failure) && isDenied(err): // the listing only showed that there is no such folder
 		return file, err
 	case err != nil, file.Dir:
 		return file, failure
@@ -117,7 +117,7 @@ func statFile(ctx context.Context, backends *backend.Resolver, at backend.Locati
 	return file, nil
 }
 
-// findInParent describes an object for credentials that may list it, but not look it up.
+// findInParent looks up an object by listing its parent, for credentials that may list objects but not stat them.
 func findInParent(ctx context.Context, lister backend.Lister, at backend.Location, name string) (backend.Info, error) {
 	parent, _ := place.ParentURL(at.URL())
 	at.Place = place.Of(parent)
@@ -133,7 +133,7 @@ func findInParent(ctx context.Context, lister backend.Lister, at backend.Locatio
 	return backend.Info{}, backend.MissingSource(nil)
 }
 
-// isDenied reports whether an error, which may be nil, is a refusal of access.
+// isDenied reports whether err is an "access denied" error. It returns false for nil.
 func isDenied(err error) bool {
 	e, ok := errors.AsType[*errcode.Error](err)
 	if ok && e.Code == errcode.Status && !errors.Is(err, backend.ErrFolder) { // SFTP and FTP have no HTTP status
@@ -162,7 +162,7 @@ func statPage(ctx context.Context, b backend.Backend, at backend.Location, htmlI
 	return info, nil
 }
 
-// buckets lists the buckets of an account that the access rules allow.
+// buckets lists the account's buckets, omitting those that the access rules deny.
 func buckets(ctx context.Context, backends *backend.Resolver, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	b, err := backends.Resolve(at)
 	if err != nil {

@@ -18,12 +18,13 @@ const (
 	throttledAttempts = 8
 	retryDelay        = 200 * time.Millisecond
 	maxRetryAfter     = 30 * time.Second
-	// quietTime is how long a listing sends nothing before it believes a 403. Servers count requests per second.
+	// quietTime is how long a listing pauses before it retries and accepts a 403 as final. Rate limits usually count
+	// requests per second.
 	quietTime = time.Second
 )
 
-// read reads a folder while no other read runs, retrying after transient errors, and keeps the entries
-// that keep selects. It does not give up on a busy server while reading ahead may be the cause.
+// read reads a folder with no other read running, and keeps the entries for which keep returns true. It retries
+// transient errors, and keeps retrying a busy server for as long as prefetching may be the cause.
 func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
 	w.ahead.wait()
 	var (
@@ -39,7 +40,7 @@ func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*f
 			case !errors.As(err, &last):
 				return false
 			case dir == "" && last.RetryAfter > maxRetryAfter:
-				return false // the caller shows its wait, and the gate would wait in silence
+				return false // let the caller wait visibly; the host limiter would wait silently
 			case last.Code == errcode.StatusRetry && early:
 				return true
 			case last.Code == errcode.StatusRetry && dir != "" && mayBeThrottling(last):
@@ -58,8 +59,8 @@ func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*f
 	})
 }
 
-// readInTurn reads a folder, and again after a pause if the rate may have caused a 403. That status is a
-// temporary error if the server now also refuses the listed folder.
+// readInTurn reads a folder. If a 403 may be due to rate limiting, it retries after a pause. The 403 is reported as a
+// temporary error if the server has also started rejecting the top-level folder.
 func (w *walker) readInTurn(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
 	f, err := w.readNew(ctx, dir, keep)
 	if dir == "" || !isForbidden(err) {
@@ -83,7 +84,8 @@ func (w *walker) readInTurn(ctx context.Context, dir string, keep func(item) boo
 	}
 }
 
-// quietTime returns the pause after a 403. Forbidden folders cost at most the time that reading ahead has saved.
+// quietTime returns how long to pause after a 403. The pauses for folders that really are forbidden cost at most the
+// time that prefetching saved.
 func (w *walker) quietTime() time.Duration {
 	if w.forbidsBursts {
 		return quietTime
@@ -106,7 +108,8 @@ func (w *walker) readNew(ctx context.Context, dir string, keep func(item) bool) 
 
 var errReadable = errors.New("folder is readable")
 
-// isLockedOut reports whether the server forbids the listed folder, which was readable at first.
+// isLockedOut reports whether the server returns 403 for the top-level folder, which was readable when the listing
+// started.
 func (w *walker) isLockedOut(ctx context.Context) bool {
 	return isForbidden(w.ReadDir(ctx, "", func(backend.Info) error { return errReadable }))
 }
@@ -116,7 +119,7 @@ func isForbidden(err error) bool {
 	return ok && e.Status == http.StatusForbidden && e.RetryAfter == 0
 }
 
-// mayBeThrottling reports whether an error has a status from which the gate of the host learns by itself.
+// mayBeThrottling reports whether e has a status that the host limiter already treats as a possible sign of throttling.
 func mayBeThrottling(e *errcode.Error) bool {
 	return e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable || e.Status == http.StatusForbidden
 }

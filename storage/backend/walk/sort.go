@@ -20,13 +20,13 @@ const (
 	// limit, each open folder may keep minSortMemory bytes.
 	sortMemory    = 4 << 20
 	minSortMemory = 256 << 10
-	// itemOverhead is the memory of an item without its strings.
+	// itemOverhead is an item's size in memory, excluding its strings.
 	itemOverhead = 480
-	// maxSpill bounds the temporary file of a sorter, in case a server never ends its listing.
+	// maxSpill limits the size of a sorter's temporary file, in case a server sends an endless listing.
 	maxSpill = 4 << 30
 )
 
-// item is an entry that waits to be listed. Its fields are exported for gob.
+// item is a buffered listing entry. Its fields are exported for gob.
 type item struct {
 	backend.Info
 	Unsafe bool
@@ -37,7 +37,7 @@ func (i *item) isSubfolder() bool { return i.Dir && !i.Unsafe }
 
 func byPath(a, b *item) int { return strings.Compare(a.Path, b.Path) }
 
-// spareItems holds the items of closed sorters. Items are large, and a listing needs one for each file.
+// spareItems recycles the items of closed sorters. Items are large, and a listing needs one per file.
 var spareItems = sync.Pool{New: func() any { return new(item) }}
 
 // sorter sorts items by path. Items beyond its memory limit go to a temporary file in sorted runs.
@@ -51,7 +51,7 @@ type sorter struct {
 	runs []span
 }
 
-// span is the place of a run in the temporary file.
+// span is the position of a sorted run in the temporary file.
 type span struct {
 	offset, size int64
 	count        int
@@ -68,7 +68,7 @@ func (s *sorter) add(entry item) error {
 	return nil
 }
 
-// spill writes the items in memory as a run.
+// spill writes the in-memory items to the temporary file as a sorted run.
 func (s *sorter) spill() error {
 	if s.end > maxSpill {
 		return errcode.Errorf(errcode.ListFailed, "folder has too many entries: sorting requires more than %d GiB", maxSpill>>30)
@@ -109,7 +109,7 @@ func spillError(err error) error {
 	return e
 }
 
-// recycle removes the items in memory.
+// recycle returns the in-memory items to spareItems.
 func (s *sorter) recycle() {
 	for _, entry := range s.items {
 		spareItems.Put(entry)
@@ -134,7 +134,7 @@ func (s *sorter) finish() error {
 	return s.spill()
 }
 
-// sorted yields the items of a finished sorter in order, each path once. It does not change the sorter.
+// sorted yields the items of a finished sorter in order, skipping duplicate paths. It does not modify the sorter.
 func (s *sorter) sorted() iter.Seq2[item, error] {
 	return func(yield func(item, error) bool) {
 		if s.file != nil {
@@ -151,7 +151,7 @@ func (s *sorter) sorted() iter.Seq2[item, error] {
 	}
 }
 
-// merge yields the items of all runs.
+// merge merges all runs and yields their items in order.
 func (s *sorter) merge(yield func(item, error) bool) error {
 	var readers runReaders
 	for _, run := range s.runs {
@@ -200,7 +200,7 @@ func (r *runReader) next() (bool, error) {
 	return true, nil
 }
 
-// runReaders is a heap of runs by their next path.
+// runReaders is a min-heap of runs, ordered by their next path.
 type runReaders []*runReader
 
 func (h runReaders) Len() int           { return len(h) }

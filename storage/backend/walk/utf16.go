@@ -8,13 +8,13 @@ import (
 	"godwit/storage/backend"
 )
 
-// firstDisputed is the first character whose rank differs between UTF-8 and UTF-16, which sorts the characters
-// above U+FFFF before it.
+// firstDisputed is the first character that sorts differently in UTF-8 and UTF-16. In UTF-16, characters above U+FFFF
+// sort before it.
 const firstDisputed = '\uE000'
 
-// FromUTF16 returns in byte order the keys of a server that may sort by UTF-16 code units. In both orders, the keys
-// that share the text before their first disputed character are adjacent, so only such a group is held and sorted.
-// The server is always asked for all keys, because it would skip the wrong ones.
+// FromUTF16 returns the keys in byte order, for a server that may sort by UTF-16 code units. Keys that share a prefix
+// up to their first character at or above firstDisputed are adjacent in both orders, so only one such group at a time
+// is buffered and sorted. All keys are always requested, because the server would skip the wrong ones.
 func (k Keys) FromUTF16() Keys {
 	return func(ctx context.Context, _ string) iter.Seq2[backend.Info, error] {
 		return func(yield func(backend.Info, error) bool) {
@@ -30,7 +30,8 @@ func (k Keys) FromUTF16() Keys {
 	}
 }
 
-// keyGroup holds keys that have a disputed character after one prefix. Its methods report whether the listing continues.
+// keyGroup buffers keys that share a prefix followed by a character at or above firstDisputed. Its methods report
+// whether the listing should continue.
 type keyGroup struct {
 	yield  func(backend.Info, error) bool
 	prefix string
@@ -69,7 +70,7 @@ func (g *keyGroup) flush() bool {
 	return true
 }
 
-// check ends the listing with an error, unless that is nil.
+// check yields err if it is not nil, and reports whether the listing should continue.
 func (g *keyGroup) check(err error) bool {
 	if err != nil {
 		g.yield(backend.Info{}, err)

@@ -19,34 +19,34 @@ import (
 )
 
 const (
-	// maxDepth is how many levels of folders are read.
+	// maxDepth is the maximum folder depth that is read.
 	maxDepth = 512
-	// maxDeepFailures is how many folders below deepLevel may be unreadable. Each branch of an endless
-	// tree fails somewhere down there, at maxDepth or at the limit for the length of a path.
+	// maxDeepFailures limits how many folders below deepLevel may be unreadable. This detects infinite trees, where
+	// every branch eventually fails at maxDepth or at the path length limit.
 	maxDeepFailures = 100
 	deepLevel       = 30
 )
 
-// ErrChanged is the cause of an error that may be due to a change of the folder while it was read.
+// ErrChanged is the cause of errors that may be due to the folder changing while it was being read.
 var ErrChanged = errors.New("folder changed during listing")
 
-// Tree is a place whose folders are read one by one.
+// Tree is a folder hierarchy that is read one folder at a time.
 type Tree struct {
-	// ReadDir calls add for each entry of a folder, in any order, and stops at an error of add. Dir
-	// is "" for the listed folder, and otherwise a relative path that ends in a slash. The Path of
-	// an entry is its name as the server reports it, without a final slash. ReadDir returns nil only
-	// if it has certainly seen all entries. It is called again after a transient error, or one that
-	// wraps [ErrChanged]. For a folder that does not exist it returns source.not_found.
+	// ReadDir calls add for each entry of a folder, in any order, and stops if add returns an error. dir is "" for the
+	// listed folder, and otherwise a relative path that ends in a slash. An entry's Path is its name as the server
+	// reports it, without a trailing slash. ReadDir returns nil only if it is certain that it saw all entries. It is
+	// called again after a transient error, or one that wraps [ErrChanged]. It returns source.not_found if the folder
+	// does not exist.
 	ReadDir func(ctx context.Context, dir string, add func(backend.Info) error) error
-	// ReportsLinks is set if a link is never reported as a folder, so that there are no loops.
+	// ReportsLinks is set if symlinks are never reported as folders, which rules out loops.
 	ReportsLinks bool
-	// Links is nil if the place cannot follow symbolic links.
+	// Links is nil if the backend cannot follow symlinks.
 	Links *Links
-	// Concurrency is how many calls of ReadDir may run at a time; 0 means 1. With more, folders are
-	// read before their turn, in other goroutines, and some are read twice. The gate of the host
-	// may delay calls. No call waits for the consumer of the listing, or outlasts the listing.
+	// Concurrency is how many ReadDir calls may run at once; 0 means 1. If it is greater than 1, folders are prefetched
+	// on other goroutines, and some may be read twice. The host limiter may delay calls. Calls never wait for the
+	// listing's consumer, and never outlive the listing.
 	Concurrency int
-	// Limit, if not nil, returns how many calls are useful at present. One call may always run.
+	// Limit, if not nil, returns how many concurrent calls are currently worthwhile. One call is always allowed.
 	Limit func() int
 }
 
@@ -67,7 +67,7 @@ type walker struct {
 	Tree
 	opts  backend.ListOptions
 	yield func(backend.Info, error) bool
-	// stopped is set when the caller wants no more entries.
+	// stopped is set once yield returns false.
 	stopped bool
 	// open holds the folders on the path from the listed folder to the current folder.
 	open []*folder
@@ -76,7 +76,7 @@ type walker struct {
 	// forbidsBursts is set once a 403 has turned out to be temporary.
 	forbidsBursts bool
 	ahead         *ahead
-	// skipping is held during calls of opts.Skip.
+	// skipping serializes calls to opts.Skip.
 	skipping sync.Mutex
 }
 
@@ -95,7 +95,7 @@ func (w *walker) emit(entry backend.Info, err error) {
 	w.stopped = !w.yield(entry, err)
 }
 
-// visit yields the entries of a folder. It returns the errors that end the listing.
+// visit yields a folder's entries. It returns only errors that abort the whole listing.
 func (w *walker) visit(ctx context.Context, dir string) error {
 	f, err := w.enter(ctx, dir)
 	if dir != "" && isMissing(err) {
@@ -138,7 +138,8 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 				return err
 			}
 		case w.mayFollow(entry):
-			// If a server does not resolve links, a loop through several of them ends only where it refuses one more.
+			// If a server does not resolve symlinks, a loop through several of them ends only when the server hits its
+			// symlink limit, so count unfollowed symlinks as failures.
 			if err := w.countFailure(); err != nil {
 				return err
 			}
@@ -153,7 +154,8 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 	return nil
 }
 
-// countFailure notes that an entry of the current folder cannot be entered. It returns an error if the tree seems endless.
+// countFailure records that an entry of the current folder cannot be entered. It returns an error if the tree appears
+// to be infinite.
 func (w *walker) countFailure() error {
 	if len(w.open) > deepLevel {
 		w.deepFailures++
@@ -214,8 +216,8 @@ func (w *walker) capacity() int {
 	return max(capacity, minSortMemory)
 }
 
-// readOnce fills a folder with the entries that keep selects. It calls before for each entry, and stops
-// at its error. It may run in any goroutine.
+// readOnce fills f with the entries for which keep returns true. It calls before for each entry, and stops if it
+// returns an error. It may run on any goroutine.
 func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, before func() error) error {
 	add := func(entry item) error {
 		if !keep(entry) {
@@ -273,12 +275,12 @@ func (w *walker) readOnce(ctx context.Context, f *folder, keep func(item) bool, 
 
 func proceed() error { return nil }
 
-// interrupted returns the error for a listing whose context has ended.
+// interrupted returns the error for a listing whose context is done.
 func interrupted(ctx context.Context) error {
 	return &errcode.Error{Code: errcode.ListFailed, Message: "listing was interrupted", Err: ctx.Err()}
 }
 
-// Fail returns a listing that consists of an error.
+// Fail returns a listing that yields only err.
 func Fail(err error) iter.Seq2[backend.Info, error] {
 	return func(yield func(backend.Info, error) bool) { yield(backend.Info{}, err) }
 }

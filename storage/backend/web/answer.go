@@ -21,13 +21,12 @@ type answer struct {
 	// ranged is set if the request had a Range header, and conditional if it also had If-Range.
 	ranged, conditional bool
 	now                 time.Time
-	// resource identifies the target of the redirects (see content.Validator).
+	// resource identifies the final redirect target (see content.Validator).
 	resource string
 }
 
-// judge decides whether a response is acceptable for a request, and which range of the content it
-// holds. Some servers send a part with status 200, or everything with 206, so the headers take
-// precedence over the status.
+// judge validates a response against its request and determines which byte range it contains. Some servers send a range
+// with status 200, or the whole content with 206, so the headers take precedence over the status.
 func judge(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) {
 	if !hasContent(a.status) {
 		return nil, refused(req, a)
@@ -46,7 +45,7 @@ func judge(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) 
 	case e != nil, cr == nil:
 		return judgeWhole(req, a)
 	case cr.whole() && (!a.ranged || !part || req.Offset > 0):
-		a.length = cr.length() // the body may have none of its own
+		a.length = cr.length() // Content-Length may be missing
 		return judgeWhole(req, a)
 	case !a.ranged:
 		return nil, badRange("server sent a range, expected the whole file")
@@ -102,7 +101,7 @@ func judgeWhole(req *backend.Request, a *answer) (*backend.Response, *errcode.Er
 	return r, nil
 }
 
-// errUnlabeled is the cause for refusing a partial response that does not identify its version.
+// errUnlabeled is the cause reported for a partial response without an ETag or Last-Modified.
 var errUnlabeled = errors.New("no validator")
 
 // judgePart validates a partial response (RFC 9110, section 15.3.7).

@@ -11,18 +11,17 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// boundedRange is the length of each request to a server that refuses open ranges. CDNs do so for
-// files above their limit for one response, which is tens of gigabytes.
+// boundedRange is the length of each request to a server that rejects open-ended ranges. CDNs do so for files above
+// their response size limit, which is tens of gigabytes.
 const boundedRange = 1 << 30
 
-// refusesOpenRange reports whether a refused open-ended range request might succeed as a bounded
-// range.
+// refusesOpenRange reports whether a rejected open-ended range request might succeed as a bounded range.
 func refusesOpenRange(req *backend.Request, e *errcode.Error) bool {
 	return e.Status == http.StatusBadRequest && !req.Whole && req.Length < 0
 }
 
-// openBounded serves a request for the rest of a file with a series of bounded ranges. It returns nil
-// if the server refuses those too, or if their versions cannot be compared.
+// openBounded reads the rest of a file with a series of bounded range requests. It returns nil if the server rejects
+// those too, or sends no strong validator to ensure that all ranges are from the same version.
 func (c *Client) openBounded(ctx context.Context, req backend.Request, first hop) *backend.Response {
 	req.Length = c.rangeLength
 	r, e := c.follow(ctx, &req, first)
@@ -32,7 +31,7 @@ func (c *Client) openBounded(ctx context.Context, req backend.Request, first hop
 	case r.Length == r.Size-r.Offset || r.Size < 0:
 		return r
 	case !r.Validator.Strong():
-		_ = r.Body.Close() // the content is not wanted
+		_ = r.Body.Close() // discard the response
 		return nil
 	}
 	req.Validator = r.Validator
@@ -53,14 +52,14 @@ func (c *Client) openBounded(ctx context.Context, req backend.Request, first hop
 	return r
 }
 
-// rangeSeries is a body that requests the next range when one ends.
+// rangeSeries is a response body that requests the next range each time the current one is exhausted.
 type rangeSeries struct {
 	offset, size int64
 	open         func(offset int64) (*backend.Response, *errcode.Error)
 	cancel       context.CancelFunc
 	err          error
 
-	mu   sync.Mutex // guards the replacement of body against Close, which may interrupt a Read
+	mu   sync.Mutex // guards replacing body, because Close may run during a Read
 	body io.ReadCloser
 }
 
@@ -86,7 +85,7 @@ func (s *rangeSeries) next() error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_ = s.body.Close() // it was read to its end
+	_ = s.body.Close() // already fully read
 	s.body = r.Body
 	if r.Offset != s.offset {
 		return errcode.Errorf(errcode.RangeIgnored, "server ignored the range request and sent the whole file")

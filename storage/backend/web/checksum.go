@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// checksumOf returns the digest of the whole content from the headers of an accepted response. Of
-// several digests it returns the cheapest to compute. Unknown and malformed digests are ignored.
+// checksumOf returns the whole content's digest from the headers of an accepted response. If there are several, it
+// returns the cheapest to compute. Unknown and malformed digests are ignored.
 func checksumOf(h http.Header, r *backend.Response) content.Checksum {
 	if encodingOf(h) != "" {
 		// An intermediary may have encoded the content after the digest was computed.
@@ -25,7 +25,7 @@ func checksumOf(h http.Header, r *backend.Response) content.Checksum {
 		sums.addList(h["X-Goog-Hash"])
 	}
 	if r.Offset != 0 || r.Length != r.Size {
-		return content.ServerChecksum(sums) // the others may be of the part alone
+		return content.ServerChecksum(sums) // the other digests may cover only this range
 	}
 	sums.addOfMessage(h)
 	if !strings.EqualFold(h.Get("X-Amz-Checksum-Type"), "COMPOSITE") {
@@ -40,8 +40,7 @@ func checksumOf(h http.Header, r *backend.Response) content.Checksum {
 	return content.ServerChecksum(sums)
 }
 
-// linkedChecksum returns the SHA-256 that a redirect of a Hugging Face hub announces for its target,
-// or the zero value.
+// linkedChecksum returns the target's SHA-256 from a Hugging Face Hub redirect, or the zero value.
 func linkedChecksum(h http.Header) content.Checksum {
 	sum, _ := content.DecodeChecksum("sha256", strings.Trim(h.Get("X-Linked-Etag"), `"`))
 	return sum
@@ -50,7 +49,7 @@ func linkedChecksum(h http.Header) content.Checksum {
 // digests maps algorithm names to digests.
 type digests map[string][]byte
 
-// addOfMessage adds the fields that cover only the content of the message, which may be a range.
+// addOfMessage adds the digests that cover only the message body, which may be a range of the file.
 func (d digests) addOfMessage(h http.Header) {
 	d.addList(h["Digest"])
 	d.addList(h["Content-Digest"])

@@ -25,18 +25,16 @@ import (
 	"godwit/transfer/place"
 )
 
-// Client is the backend of HTTP servers. It is safe for concurrent use.
+// Client is the HTTP backend. It is safe for concurrent use.
 type Client struct {
-	// OneLogin means that a password that the server refuses for one folder is treated as refused
-	// for all its folders.
+	// OneLogin treats a password that the server rejects for one folder as rejected for all folders on that server.
 	OneLogin bool
-	// FTP opens the targets of redirects to ftp:// and ftps://. If it is nil, such redirects are
-	// refused.
+	// FTP opens redirects to ftp:// and ftps:// URLs. If it is nil, such redirects are rejected.
 	FTP backend.Backend
-	// Cookies has the cookies that each chain of redirects begins with; nil for none.
+	// Cookies holds the initial cookies for each redirect chain. It may be nil.
 	Cookies *cookies.Jar
 	guard   backend.Guard
-	// uploads speaks the upload protocols.
+	// uploads implements the upload protocols.
 	uploads *httpupload.Client
 	routes  *network.Routes
 	config  *network.Config
@@ -45,7 +43,7 @@ type Client struct {
 	held        *heldURLs
 }
 
-// New returns a Client that reaches servers by these routes.
+// New returns a Client that connects to servers through routes.
 func New(routes *network.Routes) *Client {
 	return &Client{uploads: httpupload.New(routes), routes: routes, config: new(routes.Config()), rangeLength: boundedRange, held: new(heldURLs)}
 }
@@ -53,13 +51,12 @@ func New(routes *network.Routes) *Client {
 // Close closes the idle connections.
 func (c *Client) Close() { c.routes.Close() }
 
-// openFile requests a range of a source and returns a response that was checked against the request.
-// Errors are of type *errcode.Error, and wrap the error of ctx if ctx has ended. ctx also applies
-// to reading the body, which the caller closes.
+// openFile requests a range of a source and returns a response that was validated against the request. Errors are of
+// type *errcode.Error, and wrap ctx's error if ctx is done. ctx also applies to reading the body, which the caller must
+// close.
 //
-// If a response does not identify its version, the request is repeated with If-Range, which makes
-// the server compare versions. Other requests omit If-Range, because some servers respond to it
-// with the whole content.
+// If a response does not identify its version, the request is repeated with If-Range, which makes the server compare
+// versions. Other requests omit If-Range, because some servers respond to it with the whole content.
 func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	reads := req.Method == "" || req.Method == http.MethodGet || req.Method == http.MethodHead
 	if !reads || !autoindex.MayBeNexus(req.URL) {
@@ -73,8 +70,8 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	return c.OpenObserved(ctx, req, nil)
 }
 
-// OpenObserved is like [Client.Open], but before it returns it calls observe for each response,
-// including redirects and refusals.
+// OpenObserved is like [Client.Open], but calls observe for each response before returning, including redirects and
+// error responses.
 func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe func(from *url.URL, status int, header http.Header)) (*backend.Response, error) {
 	first, e := begin(&req)
 	if e != nil {
@@ -105,7 +102,7 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 	return c.decode(ctx, req, first, r)
 }
 
-// begin checks a request and returns its first hop. Only GET has ranges (RFC 9110, section 14.2).
+// begin validates a request and returns its first hop. Only GET supports ranges (RFC 9110, section 14.2).
 func begin(req *backend.Request) (hop, *errcode.Error) {
 	u, e := network.ParseURL(req.URL)
 	if e != nil {
@@ -160,7 +157,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 		if !network.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
 			r, e := c.accept(req, &h, x, resourceOf(h.requested, h.url))
 			if e != nil && errcode.IsMissing(e) && x.Resent() && h.method == http.MethodGet {
-				// The first request may have taken a file that the server delivers only once.
+				// The first request may have consumed a file that the server delivers only once.
 				e = network.OpenError(errcode.Errorf(errcode.Reset, "connection lost, and the file was not found on retry"), h.url)
 			}
 			return c.orEarlierMirror(ctx, req, h, r, e)
@@ -186,8 +183,8 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 	}
 }
 
-// send sends the request of a hop, and repeats a read whose refusal may be due to the load. Its error may be
-// of any type.
+// send sends a hop's request, and retries a read that may have been rejected because of throttling. The error is not
+// necessarily an *errcode.Error.
 func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (x *network.Exchange, err error) {
 	if !readsOneFile(h.method, req.Headers) {
 		return c.sendWithLogin(ctx, req, h)
@@ -205,7 +202,7 @@ func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (x *net
 	return x, err
 }
 
-// readsOneFile reports whether a request reads a file or its properties. Listings have their own test for throttling.
+// readsOneFile reports whether a request reads a single file or its properties. Listings detect throttling separately.
 func readsOneFile(method string, headers []place.Header) bool {
 	if method == "PROPFIND" {
 		return slices.Contains(headers, place.Header{Name: "Depth", Value: "0"})
@@ -213,7 +210,7 @@ func readsOneFile(method string, headers []place.Header) bool {
 	return method == http.MethodGet || method == http.MethodHead
 }
 
-// sendWithLogin repeats a request for authentication challenges.
+// sendWithLogin sends a request and resends it as needed to answer authentication challenges.
 func (c *Client) sendWithLogin(ctx context.Context, req *backend.Request, h *hop) (*network.Exchange, error) {
 	var auth network.Auth
 	for {
@@ -290,7 +287,7 @@ var (
 	identityEncoding = []string{"identity"}
 )
 
-// setHeaders sets our headers and the user's.
+// setHeaders sets godwit's and the user's request headers.
 func (c *Client) setHeaders(r *http.Request, req *backend.Request, h *hop) {
 	r.Header["Accept"] = anyType
 	r.Header.Set("User-Agent", c.config.UserAgent)
@@ -323,7 +320,7 @@ func (c *Client) setHeaders(r *http.Request, req *backend.Request, h *hop) {
 	}
 }
 
-// accept validates the last response of a chain and takes ownership of its body.
+// accept validates the final response of a redirect chain and takes ownership of its body.
 func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resource string) (*backend.Response, *errcode.Error) {
 	header := x.Response.Header
 	r, e := judge(req, &answer{

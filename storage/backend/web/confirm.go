@@ -14,10 +14,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxHead is how many bytes at the start of a body are kept, to compare it with a shorter one.
+// maxHead is the number of bytes kept from the start of a body, for comparison with a shorter response.
 const maxHead = 64 << 10
 
-// fingerprint describes the bytes that were written to it.
+// fingerprint records the size, hash and first bytes of the data written to it.
 type fingerprint struct {
 	size int64
 	hash *xxhash.Digest
@@ -31,19 +31,19 @@ func (f *fingerprint) Write(p []byte) (int, error) {
 	return f.hash.Write(p)
 }
 
-// confirmingBody is a body that ends with its TLS connection. If the alert close_notify is missing, the
-// server may have died, or it may be one that never sends the alert. A second response tells which.
+// confirmingBody is a response body that is terminated by closing the TLS connection. A missing close_notify alert can
+// mean that the server crashed or that it never sends one, so the request is repeated to find out which.
 type confirmingBody struct {
 	network.OpenEnded
 	content fingerprint
-	// end returns the error for an end without the alert, which is io.EOF if the body is accepted.
+	// end is called if the body ends without close_notify. It returns io.EOF to accept the body, or an error.
 	end    func() error
 	cancel context.CancelFunc
 	err    error
 }
 
-// confirmEnd makes the body of a response without a length fail if it ends without close_notify and
-// was cut off.
+// confirmEnd wraps the body of a response of unknown length so that it checks for truncation if the connection closes
+// without close_notify.
 func (c *Client) confirmEnd(ctx context.Context, req backend.Request, first hop, r *backend.Response) {
 	body, ok := r.Body.(network.OpenEnded)
 	if !ok {
@@ -86,13 +86,13 @@ func (b *confirmingBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close implements io.Closer. It also ends a second request.
+// Close implements io.Closer. It also cancels the confirmation request, if one is in progress.
 func (b *confirmingBody) Close() error {
 	b.cancel()
 	return b.OpenEnded.Close()
 }
 
-// confirmResult is what a second response shows about the end of the first.
+// confirmResult indicates whether a repeated request showed the first response to be complete or truncated.
 type confirmResult int
 
 const (
@@ -109,7 +109,7 @@ func (c *Client) compareWithRepetition(ctx context.Context, req backend.Request,
 	}
 	r, e := c.follow(ctx, &req, first)
 	if e != nil && e.Code.Retryable() {
-		return endIsCut // the server is in trouble
+		return endIsCut // the server is failing
 	}
 	if e != nil {
 		return endIsUnknown // the URL may be valid only once
@@ -127,10 +127,10 @@ func (c *Client) compareWithRepetition(ctx context.Context, req backend.Request,
 		return endIsCut
 	}
 	if second.size < content.size && bytes.HasPrefix(content.head, second.head) {
-		return endIsCut // the server cuts responses off
+		return endIsCut // the server truncates responses
 	}
-	// The content differs with each request. A server that marks the end of this response would have
-	// marked the end of the first.
+	// The content differs between requests. If this response is properly terminated, the first one should have been
+	// too, so it was truncated.
 	body, isOpenEnded := r.Body.(network.OpenEnded)
 	if !isOpenEnded {
 		return endIsCut

@@ -20,7 +20,7 @@ func (r contentRange) length() int64 { return r.Last - r.First + 1 }
 // whole reports whether the range covers the whole content.
 func (r contentRange) whole() bool { return r.First == 0 && r.length() == r.Total }
 
-// parseContentRange understands RFC 9110, section 14.4, for the unit "bytes".
+// parseContentRange parses a Content-Range header with the unit "bytes" (RFC 9110, section 14.4).
 func parseContentRange(s string) (contentRange, bool) {
 	unit, rest, ok := strings.Cut(s, " ")
 	if !ok || !strings.EqualFold(unit, "bytes") {

@@ -18,12 +18,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// acceptedEncoding returns the Accept-Encoding that is sent in place of the user's. A browser lists all
-// that it can decode, so a coding is requested only for a file that is meant to be compressed.
+// acceptedEncoding returns the Accept-Encoding to send in place of the user's. Headers copied from a browser list every
+// encoding it supports, so an encoding is requested only if the file is meant to be compressed.
 func acceptedEncoding(req *backend.Request, given string) string {
 	named := content.EncodingOfName(place.FileName(req.URL))
 	switch {
-	case named != "" && given == named: // Google's storage would decompress the archive
+	case named != "" && given == named: // otherwise Google Cloud Storage would decompress the archive
 		return named
 	case named == "" && req.KeptEncoding != "" && strings.Contains(given, req.KeptEncoding):
 		return req.KeptEncoding
@@ -31,15 +31,15 @@ func acceptedEncoding(req *backend.Request, given string) string {
 	return "identity"
 }
 
-// decode returns r, or a response with the file itself if the server has compressed it unasked. Ranges, sizes and
-// digests refer to the compressed bytes, so such a response has none.
+// decode returns r or, if the server applied an unrequested compression, a response with the decompressed file. A
+// decompressed response has no size or range support, because ranges, sizes and digests refer to the compressed bytes.
 func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *backend.Response) (*backend.Response, error) {
 	extra := r.Redacted.ExtraEncoding(r.Validator.Encoding, req.URL, req.KeptEncoding)
 	if extra == "" {
 		return r, nil
 	}
 	if err := measure(r, req.KnownSize); err != nil {
-		_ = r.Body.Close() // it has failed
+		_ = r.Body.Close() // the read already failed
 		return nil, err
 	}
 	switch {
@@ -53,10 +53,10 @@ func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *
 		}
 		return c.OpenObserved(ctx, req, first.observe)
 	case r.Size < 0 && req.KnownSize > maxMeasured && req.Whole && req.Method == http.MethodGet:
-		_ = r.Body.Close() // it is too large to be measured
+		_ = r.Body.Close() // too large to measure in memory
 		return c.openByRange(ctx, req, first)
 	case extra != "gzip" && req.Method != http.MethodHead:
-		_ = r.Body.Close() // the content is of no use
+		_ = r.Body.Close() // discard the response
 		return nil, &errcode.Error{
 			Code:    errcode.Encoded,
 			Op:      "open",
@@ -64,7 +64,7 @@ func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *
 			Message: "server sends the file only with Content-Encoding " + extra + ", which is not supported",
 		}
 	case r.Length != r.Size && !req.Whole:
-		_ = r.Body.Close() // a part cannot be decoded
+		_ = r.Body.Close() // a partial response cannot be decompressed
 		req.Whole = true
 		return c.OpenObserved(ctx, req, first.observe)
 	}
@@ -78,23 +78,24 @@ func (c *Client) decode(ctx context.Context, req backend.Request, first hop, r *
 	return r, nil
 }
 
-// isStoredCompressed reports whether a compressed response has the size of the file on the server, as map tiles do.
-// A mirror of their decoded content would differ from the listing in every run.
+// isStoredCompressed reports whether the file is stored compressed on the server, as map tiles are, by comparing the
+// response size with the file size. Decompressing such a file would make a mirror differ from the listing on every run.
 func isStoredCompressed(req *backend.Request, r *backend.Response) bool {
-	// Apache's index pages round the sizes, but its entity tags begin with the exact one.
+	// Apache's index pages round sizes, but its ETags start with the exact size.
 	isTagged := req.Listed && strings.HasPrefix(r.Validator.ETag, fmt.Sprintf(`"%x-`, r.Size))
 	return r.Size > 0 && (r.Size == req.KnownSize || isTagged)
 }
 
-// hasSizeInNginxTag reports whether the entity tag ends in the size of the response, as nginx's does for a file on its
-// disk. A file that is compressed on its way has a weak tag, or one with another size.
+// hasSizeInNginxTag reports whether the ETag ends with the response size, as nginx ETags do for static files. A file
+// compressed on the fly has a weak ETag or one with a different size.
 func hasSizeInNginxTag(r *backend.Response) bool {
 	tag := r.Validator.ETag
 	return r.Size > 0 && strings.HasPrefix(tag, `"`) && strings.HasSuffix(tag, fmt.Sprintf(`-%x"`, r.Size))
 }
 
-// isOwnTag reports whether nginx's entity tag is known to describe the requested file. With "gzip_static always", the
-// response for a.css is the file a.css.gz with its tag, and the mirror would get compressed bytes under the plain name.
+// isOwnTag reports whether an nginx ETag is known to belong to the requested file rather than its .gz sibling. With
+// "gzip_static always", nginx serves a.css.gz and its ETag for a.css, and a mirror would store compressed bytes under
+// the plain name.
 func (c *Client) isOwnTag(ctx context.Context, req *backend.Request, tag string) bool {
 	file, query, hasQuery := strings.Cut(req.URL, "?")
 	archive := backend.Request{
@@ -113,15 +114,15 @@ func (c *Client) isOwnTag(ctx context.Context, req *backend.Request, tag string)
 	if err != nil {
 		return backend.AsError(err).Status == http.StatusNotFound
 	}
-	_ = r.Body.Close() // it is empty
+	_ = r.Body.Close() // a HEAD response has no body
 	return r.Validator.ETag != tag
 }
 
-// maxMeasured is the largest size in bytes that measure confirms, because it holds the body in memory.
+// maxMeasured is the largest size in bytes that measure checks, because it buffers the body in memory.
 const maxMeasured = 1 << 20
 
-// measure gives a response without a length the size that is expected, if its body has that size. Go's file server
-// sends no length together with a Content-Encoding. The body still delivers all its bytes afterwards.
+// measure sets the size of a response without Content-Length to expected, if the body turns out to have that size. Go's
+// file server omits the length when it sends a Content-Encoding. The whole body remains readable afterwards.
 func measure(r *backend.Response, expected int64) error {
 	if r.Size >= 0 || expected <= 0 || expected > maxMeasured {
 		return nil
@@ -138,8 +139,8 @@ func measure(r *backend.Response, expected int64) error {
 	return err
 }
 
-// openByRange requests a whole file as a range, whose response must tell its size. Unless that is the known size, the
-// file is requested once more, and decoded.
+// openByRange requests the whole file as a range, which forces the server to report its size. If that differs from the
+// known size, the file is requested again and decompressed.
 func (c *Client) openByRange(ctx context.Context, req backend.Request, first hop) (*backend.Response, error) {
 	ranged := req
 	ranged.Whole = false
@@ -148,19 +149,19 @@ func (c *Client) openByRange(ctx context.Context, req backend.Request, first hop
 		if r.Size == req.KnownSize && r.Length == r.Size {
 			return r, nil
 		}
-		_ = r.Body.Close() // the content is of no use
+		_ = r.Body.Close() // discard the response
 	}
 	req.KnownSize = 0
 	return c.OpenObserved(ctx, req, first.observe)
 }
 
-// gzipMagic is how gzip data begins.
+// gzipMagic is the magic number at the start of gzip data.
 const gzipMagic = "\x1f\x8b"
 
-// gzipBody decompresses a body, unless the server has only labeled it as gzip.
+// gzipBody decompresses a body. A body that is labeled as gzip but is not compressed is passed through.
 type gzipBody struct {
 	io.Closer
-	// decoded returns the reader of the content. It waits for the first bytes, so only Read calls it.
+	// decoded returns the decompressing reader. It blocks until the first bytes arrive, so only Read calls it.
 	decoded func() (io.Reader, error)
 }
 
@@ -176,7 +177,7 @@ func (b *gzipBody) Read(p []byte) (n int, err error) {
 	return n, errcode.Errorf(errcode.Reset, "compressed response is corrupt or truncated")
 }
 
-// gunzip returns the decompressed body, or the body itself if it does not begin like gzip.
+// gunzip returns the decompressed body, or the body itself if it does not start with gzipMagic.
 func gunzip(body *bufio.Reader) (io.Reader, error) {
 	start, err := body.Peek(len(gzipMagic))
 	if err != nil && err != io.EOF { //nolint:errorlint // the error of a broken connection may wrap io.EOF

@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// openFTP opens the file on an FTP server that a chain of redirects has led to. The server gets none of
-// the user's headers, only the login that the redirect names.
+// openFTP opens the FTP target of a redirect chain. The FTP server receives none of the user's headers, only the
+// credentials in the redirect URL.
 func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resource string) (*backend.Response, *errcode.Error) {
 	var e *errcode.Error
 	switch {
@@ -51,10 +51,9 @@ func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resour
 	return r, nil
 }
 
-// OpenByGateway asks the HTTP proxy to fetch an ftp:// URL itself, as curl and wget do. Most
-// proxies allow that, but allow CONNECT only to port 443. The response has the whole file. The
-// argument noTunnel is the error with which the proxy refused CONNECT; it is returned if the proxy
-// is not an FTP gateway either.
+// OpenByGateway fetches an ftp:// URL by sending an HTTP request to the proxy, as curl and wget do. Most proxies allow
+// that, but allow CONNECT only to port 443. The response contains the whole file. noTunnel is the error from the
+// proxy's rejection of CONNECT; it is returned if the proxy is not an FTP gateway either.
 func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunnel error) (*backend.Response, error) {
 	u, e := network.ParseRemoteURL(req.URL)
 	if e != nil {
@@ -72,7 +71,7 @@ func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunne
 		return nil, noTunnel
 	}
 	missing := x.Response.StatusCode == http.StatusNotFound
-	if missing { // other proxies take the type code for a part of the name
+	if missing { // some proxies treat the type code as part of the name
 		x.Discard()
 		h.typeCode = ""
 		if x, err = c.send(ctx, &req, &h); err != nil {
@@ -86,7 +85,7 @@ func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunne
 	}
 	r, e := c.accept(&req, &h, x, "")
 	if e == nil && h.method == http.MethodHead {
-		_ = r.Body.Close() // it is empty
+		_ = r.Body.Close() // a HEAD response has no body
 		r.Length = 0
 		r.Body = http.NoBody
 	}

@@ -6,16 +6,17 @@ import (
 )
 
 const (
-	// heldTolerance multiplies the timeouts for a URL whose response was just given up as too slow.
+	// heldTolerance is the timeout multiplier for a URL whose response was recently aborted as too slow.
 	heldTolerance = 5
-	// heldMemory is how long that applies. maxHeld bounds the number of such URLs.
+	// heldMemory is how long heldTolerance applies to a URL. maxHeld limits the number of URLs tracked.
 	heldMemory = 15 * time.Minute
 	maxHeld    = 1024
 )
 
-// heldURLs has the URLs whose responses were given up as too slow. A new connection usually cures that, so the first
-// timeouts are short. But a virus scanner holds back every response until it has scanned the file, so with the same
-// timeouts the download would never end (TestScannerOnlyDelaysADownload). The zero value is ready.
+// heldURLs tracks the URLs whose responses were aborted as too slow, so that retries get longer timeouts. The initial
+// timeouts are short, because a new connection usually fixes a slow response. But a virus scanner delays every response
+// until it has scanned the file, so with unchanged timeouts the download would never finish
+// (TestScannerOnlyDelaysADownload). The zero value is ready to use.
 type heldURLs struct {
 	mu    sync.Mutex
 	since map[string]time.Time
@@ -30,7 +31,7 @@ func (h *heldURLs) add(url string) {
 	h.since[url] = time.Now()
 }
 
-// tolerance returns the factor for the timeouts of a URL.
+// tolerance returns the timeout multiplier for url.
 func (h *heldURLs) tolerance(url string) time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()

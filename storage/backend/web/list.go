@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// acceptIndex prefers the JSON that Caddy sends on request, which has exact sizes and times.
+// acceptIndex prefers Caddy's JSON index format, which has exact sizes and times.
 var acceptIndex = place.Header{Name: "Accept", Value: "application/json, text/html;q=0.9, */*;q=0.1"}
 
 // listFolder is [Client.List] without the guard. It reads the index pages that servers generate for folders.
@@ -38,8 +38,8 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	}).List(ctx, opts)
 }
 
-// FileError maps the HTTP statuses for a missing file and a refused login to the error codes that
-// file servers use.
+// FileError maps the HTTP statuses for a missing file and failed authentication to the error codes used for file
+// servers.
 func FileError(err error) *errcode.Error {
 	e := *backend.AsError(err)
 	switch e.Status {

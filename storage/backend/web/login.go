@@ -25,10 +25,11 @@ func (c *Client) loginFor(h *hop) (name, password string, ok bool) {
 	return name, password, ok
 }
 
-// followOnce is like follow, but does not resend a password that the server of the hop has just refused. The attempt
-// lasts until the end of the chain, because a server may redirect before it looks at the password.
+// followOnce is like follow, but does not resend a password that the hop's server recently rejected. The login attempt
+// lasts until the end of the redirect chain, because a server may redirect before checking the password.
 func (c *Client) followOnce(ctx context.Context, req *backend.Request, h hop) (*backend.Response, *errcode.Error) {
-	// A login host redirects back to the archive. A second attempt at that origin would wait for the first.
+	// A login server may redirect back to the original server. Starting a second attempt for that origin would deadlock
+	// waiting for the first.
 	origin := h.origin()
 	if slices.Contains(h.attempted, origin) {
 		return c.follow(ctx, req, h)
@@ -57,8 +58,9 @@ func (c *Client) followOnce(ctx context.Context, req *backend.Request, h hop) (*
 	return r, e
 }
 
-// explainLogin adds to a refused login which server has refused, and what it was sent, unless that was the user's
-// login. The user would otherwise check a password that is right, and that this server has never seen.
+// explainLogin extends an authentication error with the server that rejected the request and the credentials it
+// received, unless those were the user's own. Without this, the user would check a correct password that was never sent
+// to this server.
 func (c *Client) explainLogin(h *hop, e *errcode.Error) {
 	_, password, sent := c.loginFor(h)
 	forbidden := sent && e.Status == http.StatusForbidden
@@ -77,13 +79,13 @@ func (c *Client) explainLogin(h *hop, e *errcode.Error) {
 		if c.config.Login == nil {
 			advice += " and run the command without --server (a service ignores your ~/.netrc)"
 		}
-		if h.redirects == 0 { // the user does not choose the URL of a redirect
+		if h.redirects == 0 { // the user cannot change a redirect URL
 			advice += ", or pass credentials with a URL on that server"
 		}
 	case h.login != "" && strings.HasSuffix(h.login, ":"+password):
 		cause = "rejected the credentials in the redirect URL"
 		advice = "request a new URL"
-	case forbidden: // this may concern only one file, so the password is still sent for the others
+	case forbidden: // may affect only this file, so the password is still sent for others
 		cause = "was sent credentials from ~/.netrc"
 		advice = "check the entry for " + h.url.Hostname() + ", and that the account can read this file"
 	default:

@@ -11,8 +11,8 @@ import (
 	"godwit/storage/backend/web/autoindex"
 )
 
-// openInNexus opens a file by the URL that it has in the index of Sonatype Nexus, which serves no file
-// there. The argument usual is the URL that most files have; the index is asked for the others.
+// openInNexus opens a file given its URL in a Sonatype Nexus index, where Nexus does not serve files. It first tries
+// usual, the download URL that works for most files, and then looks the file up in the index.
 func (c *Client) openInNexus(ctx context.Context, req backend.Request, shown *url.URL, usual string) (*backend.Response, error) {
 	req.Home = cmp.Or(req.Home, req.URL)
 	direct := req
@@ -37,6 +37,6 @@ func (c *Client) openInNexus(ctx context.Context, req backend.Request, shown *ur
 	if err != nil {
 		return nil, err
 	}
-	req.URL = cmp.Or(linked, req.URL) // the name of a folder leads to its index
+	req.URL = cmp.Or(linked, req.URL) // not a file: for a folder, this URL serves its index
 	return c.OpenObserved(ctx, req, nil)
 }

@@ -13,20 +13,19 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxPages bounds the pages of one folder's listing.
+// maxPages is the maximum number of pages in a folder listing.
 const maxPages = 10_000
 
-// ListResponse is one response of a folder's listing.
+// ListResponse is one page of a folder listing.
 type ListResponse struct {
 	*backend.Response
 	// Number is 1 for the first page.
 	Number int
-	// URL is the URL of this page, and Folder is that of the first page. Both are the URLs after
-	// redirects, without their queries.
+	// URL is this page's URL, and Folder is the first page's URL. Both are taken after redirects and have no query.
 	URL, Folder *url.URL
 }
 
-// FromNginx reports whether the response has come from or through nginx, or one of its forks.
+// FromNginx reports whether the response was served or proxied by nginx or one of its forks.
 func (r *ListResponse) FromNginx() bool {
 	return slices.ContainsFunc(r.Redacted.Headers, func(h place.Header) bool {
 		product, _, _ := strings.Cut(h.Value, "/")
@@ -34,12 +33,11 @@ func (r *ListResponse) FromNginx() bool {
 	})
 }
 
-// ReadPages sends a request for a folder's listing, and repeats it for each further page on the same
-// server. The function read consumes a page. It returns the link to the next page if the content has
-// one; a Link header takes precedence. Errors of read are returned as they are.
+// ReadPages requests a folder listing and follows its pagination on the same server. It calls read for each page, which
+// returns the page's next-page link, if any; a Link header takes precedence. Errors from read are returned unchanged.
 func (c *Client) ReadPages(ctx context.Context, req backend.Request, read func(ListResponse) (next string, err error)) error {
 	req.Home = cmp.Or(req.Home, req.URL)
-	req.AcceptUnconfirmed = true // a listing has a syntax that marks its end
+	req.AcceptUnconfirmed = true // listings have their own end markers
 	seen := map[string]bool{}
 	for page := (ListResponse{Number: 1}); page.Number <= maxPages; page.Number++ {
 		seen[req.URL] = true
@@ -76,8 +74,8 @@ func (r *ListResponse) consume(read func(ListResponse) (string, error)) (next st
 	return cmp.Or(r.NextLink, next), err
 }
 
-// PageError returns the error for a failed request for a page of a listing. The refusal of a later
-// page loses its status, because it does not mean that the folder is missing or forbidden.
+// PageError returns the error for a failed listing page request. A permanent error after the first page loses its HTTP
+// status, because it does not mean that the folder is missing or forbidden.
 func PageError(number int, e *errcode.Error) *errcode.Error {
 	if number == 1 || e.Code.Retryable() {
 		return e

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// hop is one request of a chain of redirects.
+// hop is one request in a redirect chain.
 type hop struct {
 	// requested is the URL of the first hop, and redirects the number of hops before this one.
 	url, requested *url.URL
@@ -24,23 +24,23 @@ type hop struct {
 	// body, if not nil, returns the request body of size bytes.
 	body func() (io.ReadCloser, error)
 	size int64
-	// trusted is set if the user's credentials may be sent, which requires that every hop so far
-	// had the origin that they are for. Once false it stays false, because a chain that returns to
-	// that origin may have been steered by a different origin.
+	// trusted is set if the user's credentials may be sent, which requires that every hop so far was on the origin they
+	// were given for. Once false it stays false, because a redirect back to that origin may be controlled by another
+	// origin.
 	trusted bool
 	// unprotected allows a redirect from https to http.
 	unprotected bool
-	// typeCode follows an ftp:// URL in the request to a proxy (RFC 1738, section 3.2.2).
+	// typeCode is appended to an ftp:// URL in a request to a proxy (RFC 1738, section 3.2.2).
 	typeCode string
-	// ifRange makes the server compare the validator.
+	// ifRange adds an If-Range header, so that the server checks the validator.
 	ifRange bool
-	// login is the NAME:PASSWORD that a redirect has named for this origin, or "".
+	// login is the NAME:PASSWORD from a redirect URL for this origin, or "".
 	login string
-	// attempted has the origins at which the chain has begun a login attempt.
+	// attempted lists the origins for which this chain has started a login attempt.
 	attempted []string
-	// cookies has the cookies of the chain.
+	// cookies is the redirect chain's cookie jar.
 	cookies *cookies.Jar
-	// linked is the checksum that a redirect has announced for its target.
+	// linked is the target's checksum, if a redirect provided one.
 	linked content.Checksum
 	// observe, if not nil, is called for each response.
 	observe func(from *url.URL, status int, header http.Header)
@@ -48,8 +48,8 @@ type hop struct {
 
 func (h hop) origin() string { return h.url.Scheme + "://" + h.url.Host }
 
-// userHeaders returns the headers of a request without those that may have a key for another server. A redirect that
-// only adds TLS leads to the same server.
+// userHeaders returns the user's headers, omitting those that may contain credentials if the hop goes to a different
+// server. A redirect that only upgrades to HTTPS counts as the same server.
 func (h hop) userHeaders(req *backend.Request) []place.Header {
 	if h.trusted || len(req.Headers) == 0 || place.KeepsCredentials(cmp.Or(req.Home, req.URL), h.url.String()) {
 		return req.Headers
@@ -57,13 +57,13 @@ func (h hop) userHeaders(req *backend.Request) []place.Header {
 	return slices.DeleteFunc(slices.Clone(req.Headers), place.Header.StaysWithServer)
 }
 
-// leadsOn reports whether a 3xx response other than the usual redirects names a URL to follow, as
-// 300 does (RFC 9110, section 15.4.1).
+// leadsOn reports whether a 3xx response other than the usual redirects has a Location to follow, as 300 may (RFC 9110,
+// section 15.4.1).
 func leadsOn(status int, h http.Header) bool {
 	return status/100 == 3 && status != http.StatusNotModified && status != http.StatusUseProxy && h.Get("Location") != ""
 }
 
-// next is the hop that a redirect asks for.
+// next returns the hop that follows a redirect response.
 func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	if len(locations) == 0 || locations[0] == "" {
 		return hop{}, errcode.Errorf(errcode.RedirectBad, "redirect has no Location header")

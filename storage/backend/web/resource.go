@@ -12,9 +12,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// resourceOf returns an identifier for the resource that redirects have led to from the requested
-// URL. The identifier is the final URL, with its query replaced by a hash of the parameters that
-// select a file.
+// resourceOf returns an identifier for the final target of a redirect chain: the final URL, with its query replaced by
+// a hash of the parameters that select a file.
 func resourceOf(requested, final *url.URL) string {
 	if final == requested {
 		return content.NotRedirected
@@ -26,8 +25,8 @@ func resourceOf(requested, final *url.URL) string {
 	return resource
 }
 
-// orEarlierMirror normally returns r and e, the result of a chain of redirects. If the chain has
-// led to a different mirror than before, it tries to get the range from the earlier mirror instead.
+// orEarlierMirror normally returns r and e, the result of a redirect chain. If the chain ended at a different mirror
+// than before, it tries to get the range from the earlier mirror instead.
 func (c *Client) orEarlierMirror(ctx context.Context, req *backend.Request, last hop, r *backend.Response, e *errcode.Error) (*backend.Response, *errcode.Error) {
 	if e != nil && e.Code == errcode.OtherCopy {
 		if earlier := c.openEarlierMirror(ctx, req, last); earlier != nil {
@@ -37,9 +36,9 @@ func (c *Client) orEarlierMirror(ctx context.Context, req *backend.Request, last
 	return r, e
 }
 
-// openEarlierMirror requests a range from the mirror that a download began with. It is used when
-// the redirects have led to a file of the same name elsewhere, because many download sites choose a
-// mirror for each request. It returns nil if the earlier mirror does not serve the range.
+// openEarlierMirror requests a range from the mirror that the download started on. It is used when redirects lead to a
+// file of the same name elsewhere, because many download sites choose a mirror for each request. It returns nil if the
+// earlier mirror does not serve the range.
 func (c *Client) openEarlierMirror(ctx context.Context, req *backend.Request, last hop) *backend.Response {
 	resource := req.Validator.Resource
 	earlier, err := url.Parse(resource)

@@ -22,10 +22,10 @@ func hasContent(status int) bool {
 	return status/100 == 2
 }
 
-// errEmpty is the cause of the error when a range is refused because the content is empty.
+// errEmpty is the cause reported when a range is rejected because the file is empty.
 var errEmpty = errors.New("content is empty")
 
-// refused returns the error for a response that delivers no content for a request.
+// refused returns the error for a response that does not deliver the requested content.
 func refused(req *backend.Request, a *answer) *errcode.Error {
 	e := network.StatusError(a.status, a.header, a.now)
 	if a.status == http.StatusRequestedRangeNotSatisfiable {
@@ -44,7 +44,7 @@ func refused(req *backend.Request, a *answer) *errcode.Error {
 	return e
 }
 
-// explainSAS adds the remedy to the error for a SAS URL that names a container or has a wildcard.
+// explainSAS adds a hint to the error for a SAS URL that refers to a container or contains a wildcard.
 func explainSAS(url string, e *errcode.Error) {
 	if signed, ok := sasurl.Parse(url); ok && (signed.Path == "" || strings.Contains(signed.Path, "*")) {
 		e.Message += "; for multiple blobs, " + signed.Advice()

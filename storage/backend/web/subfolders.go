@@ -13,15 +13,17 @@ import (
 )
 
 const (
-	// maxAmbiguous bounds the ambiguous entries of a folder in bytes, each with entryOverhead. Further entries count as files.
+	// maxAmbiguous limits the bytes of ambiguous entries buffered per folder, counting an extra entryOverhead bytes for
+	// each. Further entries are treated as files.
 	maxAmbiguous  = 8 << 20
 	entryOverhead = 256
-	// maxFilesProbed is how many entries may turn out to be files before a folder is assumed to have no subfolders.
+	// maxFilesProbed is the number of entries to probe without finding a folder before assuming that there are no
+	// subfolders.
 	maxFilesProbed = 100
 )
 
-// ambiguousEntries holds the entries of an index that may be folders although their links lack the final slash.
-// They are resolved after the index is closed, because the host may allow only one request at a time.
+// ambiguousEntries buffers the index entries that may be folders although their links have no trailing slash. They are
+// resolved after the index is closed, because the host may allow only one request at a time.
 type ambiguousEntries struct {
 	add     func(backend.Info) error
 	entries []backend.Info
@@ -37,7 +39,8 @@ func (a *ambiguousEntries) hold(entry backend.Info) error {
 	return nil
 }
 
-// resolve adds the entries. To save requests, it assumes that the names with the extension of a file are files too.
+// resolve probes which buffered entries are folders and passes them all to add. To save requests, once an entry turns
+// out to be a file, other entries with the same extension are assumed to be files.
 func (a *ambiguousEntries) resolve(isFolder func(name string) (bool, error)) error {
 	fileExtensions := map[string]bool{}
 	hasFolders := false
@@ -51,7 +54,7 @@ func (a *ambiguousEntries) resolve(isFolder func(name string) (bool, error)) err
 			}
 			probed++
 			hasFolders = hasFolders || entry.Dir
-			hasLetter := strings.ContainsFunc(extension, unicode.IsLetter) // unlike "" and the ".2" of "v1.2"
+			hasLetter := strings.ContainsFunc(extension, unicode.IsLetter) // excludes "" and the ".2" in "v1.2"
 			fileExtensions[extension] = !entry.Dir && hasLetter
 		}
 		if err := a.add(entry); err != nil {
@@ -61,7 +64,7 @@ func (a *ambiguousEntries) resolve(isFolder func(name string) (bool, error)) err
 	return nil
 }
 
-// redirectsToFolder reports whether the server redirects an entry of an index to the same name with a slash.
+// redirectsToFolder reports whether the server redirects an index entry to the same name with a trailing slash.
 func (c *Client) redirectsToFolder(ctx context.Context, index backend.Request, name string) (bool, error) {
 	if name == "." || name == ".." || strings.Contains(name, "/") { // the walk rejects such a name
 		return false, nil
@@ -77,8 +80,8 @@ func (c *Client) redirectsToFolder(ctx context.Context, index backend.Request, n
 		_ = r.Body.Close() // the body is empty
 		return isFolder, nil
 	}
-	// A folder that passed for a file during an outage would seem to have lost its content. But a file that the
-	// server cannot send must not fail the listing.
+	// Fail on a temporary error, because a folder mistaken for a file would appear to have lost its contents. Status
+	// 500 is exempt, so that one file that the server cannot send does not fail the listing.
 	if e := backend.AsError(err); !isFolder && (ctx.Err() != nil || (e.Code.Retryable() && e.Status != http.StatusInternalServerError)) {
 		return false, err
 	}

@@ -11,24 +11,24 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// trailerAlgorithms are computed for a digest that follows the content, because the header announces only
-// the name of its field.
+// trailerAlgorithms are all computed when a digest is sent in a trailer, because the Trailer header announces only the
+// field name, not the algorithm.
 var trailerAlgorithms = []string{"sha256", "sha512", "sha1", "md5", "crc32c"}
 
-// trailedBody is a body that is compared with the digests in its trailer. If they differ, it fails in
-// place of its last read.
+// trailedBody is a response body that is verified against the digests in its trailer. On a mismatch, the last Read
+// returns an error instead of data.
 type trailedBody struct {
 	io.ReadCloser
-	// response has the values of the trailer once the body has ended.
+	// response holds the trailer values once the body is fully read.
 	response *http.Response
-	// left is how many bytes are to come, or negative if that is unknown.
+	// left is the number of bytes remaining, or negative if unknown.
 	left      int64
 	digesters map[string]*content.Digester
 	err       error
 }
 
-// checkTrailer makes the body of r verify the digests that the header of the response announces for the
-// trailer. That requires the whole content, without an encoding.
+// checkTrailer wraps r.Body to verify the digests that the response announces as trailers. It does nothing unless the
+// response contains the whole, unencoded content.
 func checkTrailer(r *backend.Response, response *http.Response) {
 	if len(response.Trailer) == 0 || r.Offset != 0 || r.Length != r.Size || encodingOf(response.Header) != "" {
 		return

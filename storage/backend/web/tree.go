@@ -10,15 +10,15 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// A listing uses a connection for each timePerConnection that its fastest subfolder has taken, but at
-// least fewConnections. A near server gains little from more, and a small one, such as Python's, stalls
-// for a second whenever more than five connections wait to be accepted.
+// A listing uses one connection per timePerConnection of its fastest subfolder read, but at least fewConnections. A
+// low-latency server gains little from more, and a small one, such as Python's, stalls for a second whenever more than
+// five connections are waiting to be accepted.
 const (
 	fewConnections    = 4
 	timePerConnection = time.Millisecond
 )
 
-// Tree returns the tree of an HTTP server, for one listing.
+// Tree returns a [walk.Tree] for one listing of an HTTP server. It adapts its concurrency to the server's latency.
 func Tree(readDir func(context.Context, string, func(backend.Info) error) error) walk.Tree {
 	p := &pace{}
 	return walk.Tree{
@@ -35,7 +35,7 @@ func Tree(readDir func(context.Context, string, func(backend.Info) error) error)
 	}
 }
 
-// pace decides how many connections a listing uses. It is safe for concurrent use.
+// pace chooses the number of connections for a listing. It is safe for concurrent use.
 type pace struct {
 	mu sync.Mutex
 	// fastest is the duration of the fastest read, or 0 before the first.

@@ -13,17 +13,15 @@ import (
 )
 
 const (
-	// maxRepeats is how often a step is repeated for a busy server.
+	// maxRepeats is the maximum number of retries when the server is busy.
 	maxRepeats = 5
-	// firstPause is the shortest pause before the first repetition. It doubles with each further one,
-	// and jitter makes a pause up to twice as long.
+	// firstPause is the base delay before the first retry. It doubles with each retry, and jitter adds up to 100%.
 	firstPause = 250 * time.Millisecond
 )
 
-// repeatIfBusy calls step, and calls it again after a growing pause while the server responds with 429.
-// Such a request was not executed. An upload takes several requests, and one that started over after each
-// refusal would seldom get them all past a rate limit. A response with Retry-After is left to the caller,
-// which makes all work wait.
+// repeatIfBusy calls step, retrying with exponential backoff while the server responds with 429, which means that the
+// request was not executed. An upload takes several requests, and would rarely get all of them past a rate limit if it
+// started over after each 429. Responses with Retry-After are left to the caller, which pauses all jobs.
 func repeatIfBusy(ctx context.Context, step func() error) error {
 	return retry.Do(ctx, retry.Policy{Retries: maxRepeats, Retryable: isBusy, Backoff: busyPause}, step)
 }

@@ -24,7 +24,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Client is the backend of WebDAV servers. It is safe for concurrent use.
+// Client is the WebDAV backend. It is safe for concurrent use.
 type Client struct {
 	fileserver.Backend
 
@@ -41,7 +41,7 @@ var (
 	_ backend.FolderRemover = (*Client)(nil)
 )
 
-// New returns a Client that reaches servers by these routes.
+// New returns a Client that connects to servers using the given routes.
 func New(routes *network.Routes) *Client {
 	c := &Client{web: web.New(routes), sender: httpupload.NewSender(routes), known: &knownFolders{}}
 	c.web.OneLogin = true
@@ -103,9 +103,8 @@ func (c *Client) statOnce(ctx context.Context, at backend.Location) (backend.Inf
 		return backend.Info{}, e
 	}
 	info.Size = described.Size
-	// For a file of an unknown type, lighttpd has a validator only in PROPFIND. Without it, no listing would match
-	// the version that a sync has recorded, and each run would send the file again. TestLighttpd in package syncio
-	// shows this.
+	// For files of unknown type, lighttpd returns a validator only in PROPFIND. Without it, listings would never match
+	// the version that a sync recorded, and every run would resend the file. See TestLighttpd in package syncio.
 	if !versioned {
 		info.ETag = described.ETag
 		info.ModTime = described.ModTime
@@ -119,7 +118,7 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	home := cmp.Or(req.Home, req.URL)
 	req.URL = httpURL(req.URL)
 	req.Home = httpURL(home)
-	if req.Length == 0 { // a check of the version; HTTP has no empty range
+	if req.Length == 0 { // a version check; HTTP has no empty ranges
 		req.Length = 1
 	}
 	r, err := c.web.Open(ctx, req)
@@ -130,14 +129,14 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 		}
 		return nil, e
 	}
-	// GET of a folder may return a page for browsers, which must not be mistaken for a file.
+	// A GET on a folder may return an index page, which must not be mistaken for a file.
 	if kind, _, _ := mime.ParseMediaType(r.ContentType); req.Validator.Empty() && (kind == "text/html" || strings.HasSuffix(r.Redacted.ActualURL, "/")) {
 		info, e := c.describeFor(ctx, at, home)
 		if e == nil && info.Dir {
 			e = backend.IsFolder()
 		}
 		if e != nil {
-			_ = r.Body.Close() // the content is not wanted
+			_ = r.Body.Close() // discard the content
 			return nil, e
 		}
 	}
@@ -147,7 +146,7 @@ func (c *Client) openFile(ctx context.Context, req backend.Request) (*backend.Re
 	return r, nil
 }
 
-// mayBeFolder reports whether some servers respond to GET of a folder with this status.
+// mayBeFolder reports whether some servers return this status for a GET on a folder.
 func mayBeFolder(status int) bool {
 	return status == http.StatusForbidden || status == http.StatusNotFound || status == http.StatusMethodNotAllowed
 }
@@ -169,7 +168,7 @@ func (c *Client) removeAnyVersion(ctx context.Context, at backend.Location) erro
 	return c.removeFile(ctx, at, "")
 }
 
-// removeFile is RemoveVersion without the guard. It checks the type first, because DELETE of a folder removes
+// removeFile is RemoveVersion without the guard. It checks the type first, because DELETE on a folder removes
 // everything in it.
 func (c *Client) removeFile(ctx context.Context, at backend.Location, etag string) error {
 	info, e := c.describe(ctx, at)
@@ -231,10 +230,10 @@ func (c *Client) change(ctx context.Context, at backend.Location, m httpupload.M
 	return c.sender.Deliver(ctx, &upload.Upload{URL: m.URL, Headers: at.Headers, Network: at.Network}, m)
 }
 
-// refused returns the failure for a response that refuses an action.
+// refused returns the failure for a response that rejects an action.
 func refused(r *httpupload.Reply, action string) *upload.Failure {
 	f := r.Refused()
-	if r.Status == http.StatusLocked { // perhaps by an interrupted request that the server has not given up yet
+	if r.Status == http.StatusLocked { // possibly by an interrupted request that the server hasn't timed out yet
 		f.Err.Code = errcode.StatusRetry
 	}
 	f.Err.Message = "cannot " + action + ": " + f.Err.Message

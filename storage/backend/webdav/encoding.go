@@ -29,7 +29,7 @@ func newDecoder(r io.Reader) (*xml.Decoder, error) {
 	decoder.CharsetReader = func(name string, rest io.Reader) (io.Reader, error) {
 		switch strings.ToLower(name) {
 		case "utf-16", "utf-16le", "utf-16be", "utf8", "us-ascii":
-			return rest, nil // the declaration could be read, so this is UTF-8 by now
+			return rest, nil // the declaration was parsed, so the input is already UTF-8
 		case "iso-8859-1", "latin1":
 			return charmap.ISO8859_1.NewDecoder().Reader(rest), nil
 		case "windows-1252":

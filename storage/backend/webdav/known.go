@@ -13,26 +13,26 @@ import (
 const (
 	// folderMemory is how long a folder is assumed to exist after it was seen.
 	folderMemory = time.Minute
-	// folderWait is how long an upload waits for another one that looks for the same folder.
+	// folderWait is how long an upload waits for another upload's lookup of the same folder.
 	folderWait      = 5 * time.Second
 	maxKnownFolders = 4096
 )
 
-// knownFolders has the folders that uploads have just found or created, so that the files of a folder
-// share those requests. The zero value is ready, and safe for concurrent use.
+// knownFolders caches the folders that uploads recently found or created, so that files in the same folder share those
+// requests. The zero value is ready to use, and it is safe for concurrent use.
 type knownFolders struct {
 	mu      sync.Mutex
 	folders map[folderKey]*knownFolder
 }
 
-// folderKey identifies a folder by its URL and by the settings with which it is reached.
+// folderKey identifies a folder by its URL, headers and network settings.
 type folderKey [sha256.Size]byte
 
 func keyOf(at backend.Location) folderKey {
 	return sha256.Sum256(fmt.Appendf(nil, "%q %#v %#v", at.URL(), at.Headers, at.Network))
 }
 
-// knownFolder is the result of one upload's search for a folder.
+// knownFolder is the result of a folder lookup.
 type knownFolder struct {
 	began time.Time
 	// done is closed when the other fields are set.
@@ -40,7 +40,8 @@ type knownFolder struct {
 	exists, isOwnCloud bool
 }
 
-// join returns the recent search for a folder. If there is none, it begins one, which the caller must end.
+// join returns a recent or in-progress lookup of a folder. If there is none, it registers a new one, and the caller
+// must perform it and call end.
 func (k *knownFolders) join(key folderKey) (f *knownFolder, first bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -55,7 +56,7 @@ func (k *knownFolders) join(key folderKey) (f *knownFolder, first bool) {
 	return f, true
 }
 
-// end ends a search whose fields have been set.
+// end completes a lookup after its result fields have been set.
 func (k *knownFolders) end(key folderKey, f *knownFolder) {
 	if !f.exists {
 		k.forget(key)
@@ -69,7 +70,7 @@ func (k *knownFolders) forget(key folderKey) {
 	delete(k.folders, key)
 }
 
-// wait reports whether the search ends soon, and with success.
+// wait reports whether the lookup succeeds within folderWait.
 func (f *knownFolder) wait(ctx context.Context) bool {
 	select {
 	case <-f.done:

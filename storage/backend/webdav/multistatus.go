@@ -20,13 +20,13 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxElement is how many bytes of XML may follow each other without a complete entry.
+// maxElement limits how many bytes of XML may be read without completing an entry.
 const maxElement = 1 << 20
 
 // resource is a response element of a multistatus (RFC 4918, section 14.24).
 type resource struct {
 	Hrefs []string `xml:"DAV: href"`
-	// Status takes the place of the properties if the server cannot describe the resource.
+	// Status replaces the properties if the server cannot provide them.
 	Status    string `xml:"DAV: status"`
 	Propstats []struct {
 		Status string `xml:"DAV: status"`
@@ -42,17 +42,17 @@ type resource struct {
 	} `xml:"DAV: propstat"`
 }
 
-// ignoresETag reports whether the server has neither sent the requested entity tag nor reported it as missing.
-// That tells the WebDAV module of nginx from a server for which nginx is only a proxy.
+// ignoresETag reports whether the server neither sent the requested ETag nor reported it as missing. This distinguishes
+// nginx's WebDAV module from a server behind an nginx proxy.
 func (r *resource) ignoresETag() bool { return len(r.Propstats) == 1 && r.Propstats[0].Prop.ETag == "" }
 
-// visitor is called for a resource of a multistatus. It reports whether the resource is an entry, which
-// a folder is not in its own listing.
+// visitor is called for each resource in a multistatus response. It reports whether the resource is a listing entry;
+// the listed folder itself is not.
 type visitor func(*resource) (isEntry bool, err error)
 
-// parseMultistatus calls the function each for every resource of a document. It returns nil only if
-// the document is complete and has no trailing data. Trailing data matters because servers that fail
-// in the middle of a listing close the document and then append their error message.
+// parseMultistatus calls each for every resource in a document. It returns nil only if the document is complete and has
+// no trailing data. Trailing data matters because servers that fail in the middle of a listing close the document and
+// then append their error message.
 func parseMultistatus(body io.Reader, each visitor) error {
 	limited := &io.LimitedReader{R: body, N: maxElement}
 	decoder, err := newDecoder(limited)
@@ -106,8 +106,7 @@ func parseMultistatus(body io.Reader, each visitor) error {
 	}
 }
 
-// unreadable returns the error for a multistatus that cannot be parsed. An error of the connection
-// keeps its code.
+// unreadable returns the error for a multistatus response that cannot be parsed. Connection errors keep their code.
 func unreadable(err error) *errcode.Error {
 	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e
@@ -118,7 +117,7 @@ func unreadable(err error) *errcode.Error {
 	return errcode.Errorf(errcode.ListFailed, "invalid PROPFIND response: %v", err)
 }
 
-// href returns the first name of the resource, or "" if it has none.
+// href returns the resource's first href, or "" if it has none.
 func (r *resource) href() string { return strings.TrimSpace(cmp.Or(r.Hrefs...)) }
 
 // split returns the clean path of the resource's parent folder, and the resource's name in that

@@ -17,8 +17,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// The bodies of PROPFIND for a listing and for a single resource. Without a body, servers compute all
-// properties.
+// PROPFIND request bodies for a listing and for a single resource. Without a body, servers compute all properties.
 const (
 	propfindStart = `<?xml version="1.0" encoding="utf-8"?>
 <D:propfind xmlns:D="DAV:"><D:prop><D:resourcetype/><D:getcontentlength/><D:getlastmodified/><D:getetag/>`
@@ -28,9 +27,8 @@ const (
 	describedProperties = propfindStart + `<O:fileid xmlns:O="http://owncloud.org/ns"/>` + propfindEnd
 )
 
-// propfind calls the function each for every resource that the server reports, on all pages, and also
-// passes it the decoded path of the request after redirects. The argument home is a URL of the origin
-// for which the location's credentials were given.
+// propfind calls each for every resource that the server reports, across all pages, along with the decoded request path
+// after redirects. home is a URL on the origin that the location's credentials belong to.
 func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth string, each func(requested string, r *resource) (isEntry bool, err error)) error {
 	req := at.Request()
 	req.URL = httpURL(at.URL())
@@ -107,8 +105,7 @@ func (c *Client) find(ctx context.Context, at backend.Location, home string) (*r
 	return first, nil
 }
 
-// listFolder is List without the guard. It sends a request for each folder, because most servers refuse
-// "Depth: infinity".
+// listFolder is List without the guard. It sends one request per folder, because most servers reject "Depth: infinity".
 func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	top, e := place.ParseFolder(at.URL(), "url")
 	if e != nil {
@@ -129,12 +126,12 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 			})
 			return isEntry, err
 		})
-		// Apache closes the connection if it cannot read a folder, but still describes the folder itself.
+		// Apache closes the connection if it cannot read a folder, but still returns the folder's own properties.
 		if dir != "" && resources <= 1 && errcode.Has(err, errcode.Reset) && c.isFolder(ctx, folder, folder.URL()) {
 			return &errcode.Error{
 				Code:    errcode.ListFailed,
 				Message: "server aborted the folder listing; check that the server can read the folder, or exclude it from the sync",
-				Err:     walk.ErrChanged, // a connection may also break by chance, so the folder is read again
+				Err:     walk.ErrChanged, // the disconnect may be a coincidence, so read the folder again
 			}
 		}
 		if err != nil {
@@ -144,7 +141,7 @@ func (c *Client) listFolder(ctx context.Context, at backend.Location, opts backe
 	}).List(ctx, opts)
 }
 
-// addMember passes a resource of a folder's listing to add, unless it is the folder itself.
+// addMember passes a resource from a folder listing to add, unless it is the folder itself.
 func addMember(folder string, r *resource, add func(backend.Info) error) error {
 	info, e := r.info()
 	parent, name := r.split()
@@ -153,7 +150,7 @@ func addMember(folder string, r *resource, add func(backend.Info) error) error {
 	case len(r.Hrefs) != 1:
 		return errcode.Errorf(errcode.ListFailed, "server listed an entry with %d names", len(r.Hrefs))
 	case strings.EqualFold(path.Join(parent, name), folder) && !strings.EqualFold(parent, folder), name == "":
-		if e != nil { // 507 says that the listing is truncated
+		if e != nil { // 507 indicates a truncated listing
 			return errcode.Errorf(errcode.ListFailed, "incomplete listing: %s", e.Message)
 		}
 		if !info.Dir {
@@ -165,7 +162,7 @@ func addMember(folder string, r *resource, add func(backend.Info) error) error {
 	case e != nil:
 		failure := errcode.Errorf(errcode.ListFailed,
 			"server listed %q without properties: %s; check the entry on the server", name, e.Message)
-		if isMissing(e) { // if it was just removed, the next listing lacks it
+		if isMissing(e) { // if it was just removed, a new listing will omit it
 			failure.Err = walk.ErrChanged
 		}
 		return failure

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// renameFile is Rename without the guard. It looks first, because some servers ignore the header
-// Overwrite.
+// renameFile is Rename without the guard. It first checks that the target does not exist, because some servers ignore
+// the Overwrite header.
 func (c *Client) renameFile(ctx context.Context, from, to backend.Location) error {
 	conn := c.connTo(ctx, to)
 	there, err := conn.Lookup(to.URL())
@@ -36,7 +36,7 @@ func (c *Client) connTo(ctx context.Context, at backend.Location) *uploadConn {
 	return &uploadConn{ctx: ctx, client: c, upload: u}
 }
 
-// move renames a file or folder of the user.
+// move renames one of the user's files or folders, as opposed to a temporary file.
 func (c *uploadConn) move(from, to backend.Location, overwrite fileserver.Overwrite) error {
 	if e := upload.MayChange(c.ctx); e != nil {
 		return e

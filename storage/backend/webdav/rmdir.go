@@ -14,15 +14,15 @@ import (
 	"godwit/transfer/place"
 )
 
-// probeName is the name of a folder that shows whether listings include names that begin with a dot.
+// probeName is the name of the folder created to test whether listings include dotfiles.
 const probeName = ".godwit-probe-listed"
 
-// probeRetries is how often the removal of that folder is repeated at a busy server.
+// probeRetries is how many times removing the probe folder is retried if the server is busy.
 const probeRetries = 6
 
-// removeFolder is RemoveFolder without the guard. DELETE removes a folder with everything in it, so a
-// listing must prove that the folder is empty. An empty listing is no proof, because nginx omits the
-// names that begin with a dot. So the folder gets such an entry, and must then have no other.
+// removeFolder is RemoveFolder without the guard. DELETE removes a folder recursively, so a listing must first prove
+// that the folder is empty. An empty listing is not enough, because nginx omits dotfiles. So removeFolder creates a
+// probe whose name starts with a dot, and checks that the listing contains the probe and nothing else.
 func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 	at.Place = place.Of(strings.TrimSuffix(at.URL(), "/") + "/")
 	probe := at
@@ -31,7 +31,7 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 		return err
 	}
 	r, f := c.change(ctx, probe, httpupload.Message{Method: "MKCOL"})
-	if f == nil && !r.OK() && r.Status != http.StatusMethodNotAllowed { // an earlier attempt may have left it
+	if f == nil && !r.OK() && r.Status != http.StatusMethodNotAllowed { // 405: left by an earlier attempt
 		f = refused(r, "check that the folder is empty")
 	}
 	if f != nil {
@@ -52,8 +52,8 @@ func (c *Client) removeFolder(ctx context.Context, at backend.Location) error {
 
 // deleteWithProbe deletes a folder whose only entry is the probe.
 //
-// If the folder's path on the server's disk is longer than about 175 bytes, Apache deletes only the probe, and
-// responds with 207. It accepts a second DELETE. TestRemoveFolderWithLongPath shows this.
+// If the folder's path on the server's disk is longer than about 175 bytes, Apache deletes only the probe and responds
+// with 207. A second DELETE succeeds. See TestRemoveFolderWithLongPath.
 func (c *Client) deleteWithProbe(ctx context.Context, folder backend.Location) error {
 	e := c.delete(ctx, folder)
 	if e != nil && e.Status == http.StatusMultiStatus {
@@ -68,9 +68,10 @@ func (c *Client) deleteWithProbe(ctx context.Context, folder backend.Location) e
 	return nil
 }
 
-// removeProbe cleans up after a failure. A probe that stays would keep the next attempt from finding its folder empty.
+// removeProbe removes the probe after a failure. A leftover probe would make the folder look non-empty to the next
+// attempt.
 func (c *Client) removeProbe(ctx context.Context, probe backend.Location) {
-	_ = retry.Do(ctx, retry.Soon(probeRetries, backend.IsBusy, rand.Float64), func() error { // the first error matters
+	_ = retry.Do(ctx, retry.Soon(probeRetries, backend.IsBusy, rand.Float64), func() error { // the caller reports the original error
 		if e := c.delete(ctx, probe); e != nil {
 			return e
 		}
@@ -78,7 +79,7 @@ func (c *Client) removeProbe(ctx context.Context, probe backend.Location) {
 	})
 }
 
-// listsProbe reports whether the listing of a folder has the entry probeName. Any other entry is an error.
+// listsProbe reports whether the folder's listing contains probeName. Any other entry is an error.
 func (c *Client) listsProbe(ctx context.Context, folder backend.Location) (listed bool, _ error) {
 	err := c.propfind(ctx, folder, folder.URL(), "1", func(requested string, r *resource) (isEntry bool, err error) {
 		err = addMember(requested, r, func(info backend.Info) error {

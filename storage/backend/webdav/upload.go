@@ -20,8 +20,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxHopefulPut is the size of the largest file that is sent to a folder on the word of another upload.
-// A refused PUT may have cost the whole content.
+// maxHopefulPut is the maximum size of a file that is uploaded optimistically, relying on another upload's cached
+// folder lookup. A rejected PUT may waste sending the whole content.
 const maxHopefulPut = 1 << 20
 
 // A file that is missing after its PUT is looked up maxLooks more times. The pause before each lookup
@@ -31,20 +31,21 @@ const (
 	firstLookPause = 100 * time.Millisecond
 )
 
-// uploadConn implements [fileserver.Conn]; its names are URLs. WebDAV has no standard way to append
-// to a file, so a file is written with one PUT, and an interrupted PUT starts again.
+// uploadConn implements [fileserver.Conn]; its names are URLs. WebDAV has no standard way to append to a file, so a
+// file is written with a single PUT, and an interrupted PUT starts over.
 //
-// Its errors are never a [fileserver.Refusal]: the status of a response says enough.
+// It never returns a [fileserver.Refusal], because the HTTP status is informative enough.
 type uploadConn struct {
 	ctx     context.Context
 	client  *Client
 	upload  *upload.Upload
 	partial string
-	// stored is the URL of the file whose PUT has succeeded, or "".
+	// stored is the URL of the last successful PUT, or "".
 	stored string
 	// isOwnCloud is set once a lookup has shown that the server is Nextcloud or ownCloud.
 	isOwnCloud bool
-	// hopeful allows relying on the folders that other uploads have seen. assumed has those folders.
+	// hopeful allows relying on other uploads' cached folder lookups. assumed lists the folders that were assumed to
+	// exist that way.
 	hopeful bool
 	assumed []folderKey
 }
@@ -69,7 +70,7 @@ func (c *uploadConn) locate(url string) backend.Location {
 	return at
 }
 
-// requestError is a failed request as an error. It keeps the response for users to see.
+// requestError wraps a failed request as an error. It keeps the response so that it can be shown to the user.
 type requestError struct{ *upload.Failure }
 
 func (e requestError) Error() string { return e.Err.Error() }
@@ -89,7 +90,7 @@ func (c *uploadConn) Lookup(url string) (fileserver.Entry, error) {
 			return there, err
 		}
 		if retry.Sleep(c.ctx, backoff.Delay(firstLookPause, backoff.NoLimit, looks+1)) != nil {
-			return there, nil // an error would allow the content to be sent again
+			return there, nil // an error would cause the content to be sent again
 		}
 	}
 }
@@ -114,7 +115,7 @@ func (c *uploadConn) lookupOnce(url string) (fileserver.Entry, error) {
 	return fileserver.Entry{}, requestError{f}
 }
 
-// Read reads a whole file. Without resuming, there is no other range to compare.
+// Read reads the whole file. Uploads never resume, so no other range is ever compared.
 func (c *uploadConn) Read(url string, _, _ int64) (io.ReadCloser, error) {
 	req := c.locate(url).Request()
 	req.URL = httpURL(url)
@@ -149,8 +150,8 @@ func (c *uploadConn) Write(url string, opts fileserver.WriteOptions) (fileserver
 	return c.put(url)
 }
 
-// mayLackFolder reports whether a missing folder may be the cause of an error that no later attempt
-// follows. Servers disagree on the status.
+// mayLackFolder reports whether err is a permanent error that a missing folder may have caused. Servers use different
+// statuses for that.
 func mayLackFolder(err error) bool {
 	e, ok := errors.AsType[requestError](err)
 	return ok && e.Err.Status/100 == 4 && e.Err.Status != http.StatusUnauthorized && !e.Err.Code.Retryable()
@@ -158,8 +159,8 @@ func mayLackFolder(err error) bool {
 
 // put writes a file.
 //
-// On Nextcloud and ownCloud it replaces a file directly. MOVE would delete that file with its shares and
-// versions, and these servers collect the content of a PUT in a temporary file of their own.
+// On Nextcloud and ownCloud it overwrites an existing file directly. MOVE would delete that file along with its shares
+// and versions, and these servers already stage a PUT in their own temporary file.
 func (c *uploadConn) put(url string) (fileserver.Written, error) {
 	u := c.upload
 	if err := c.makeParent(url); err != nil {
@@ -180,7 +181,7 @@ func (c *uploadConn) put(url string) (fileserver.Written, error) {
 	}
 	header := http.Header{}
 	if modified := u.Outgoing.SourcePin.Modified; modified.Unix() > 0 {
-		header.Set("X-OC-Mtime", strconv.FormatInt(modified.Unix(), 10)) // an extension of ownCloud
+		header.Set("X-OC-Mtime", strconv.FormatInt(modified.Unix(), 10)) // ownCloud extension
 	}
 	r, f := c.create(url, httpupload.Message{
 		Method:      http.MethodPut,
@@ -199,8 +200,7 @@ func (c *uploadConn) put(url string) (fileserver.Written, error) {
 	return written, nil
 }
 
-// create sends a request that creates a file or a folder. It is repeated for a busy server, unless it
-// has much content.
+// create sends a request that creates a file or folder. It retries if the server is busy, unless the body is large.
 func (c *uploadConn) create(url string, m httpupload.Message) (r *httpupload.Reply, f *upload.Failure) {
 	_ = repeatIfBusy(c.ctx, func() error { // the result is in r and f
 		r, f = c.client.change(c.ctx, c.locate(url), m)
@@ -235,7 +235,7 @@ func (c *uploadConn) makeParent(url string) error {
 	return nil
 }
 
-// makeFolder creates a folder, whose URL ends in a slash, and the missing folders above it.
+// makeFolder creates a folder and any missing parents. The URL must end in a slash.
 func (c *uploadConn) makeFolder(url string) error {
 	if url == place.OriginOf(url)+"/" {
 		return nil
@@ -267,7 +267,8 @@ func (c *uploadConn) makeFolder(url string) error {
 // SetAttributes does nothing: the time was sent with the content.
 func (c *uploadConn) SetAttributes(string, fileserver.Entry, fileserver.Entry) error { return nil }
 
-// Rename looks at the destination again after a pause, because something may have appeared there.
+// Rename retries if the server is busy. It rechecks the destination before each retry, because a file may have appeared
+// there.
 func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) error {
 	repeated := false
 	return repeatIfBusy(c.ctx, func() error {
@@ -281,7 +282,7 @@ func (c *uploadConn) Rename(from, to string, overwrite fileserver.Overwrite) err
 	})
 }
 
-// checkDestination fails if a MOVE would replace what it must not.
+// checkDestination returns an error if a MOVE would replace a folder, or a file that must not be overwritten.
 func (c *uploadConn) checkDestination(url string, overwrite fileserver.Overwrite) error {
 	there, err := c.lookupOnce(url)
 	if there.Dir || (there.Exists && overwrite == fileserver.OverwriteNever) {

@@ -9,13 +9,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 )
 
-// Editors on Windows begin a file with a byte order mark. The SDK then skips its first profile, or in UTF-16 all
-// of them, and it reads nothing but files.
+// Windows editors may start a file with a byte order mark (BOM). The AWS SDK then skips the first profile, or every
+// profile if the file is UTF-16. The SDK reads only from files, so it cannot be given decoded text instead.
 
-// fileWithBOM returns the path of an AWS file that has a byte order mark, or "".
+// fileWithBOM returns the path of the AWS credentials or config file that starts with a BOM, or "" if neither does.
 func fileWithBOM() string {
 	for _, path := range []string{credentialsFile(), configFile()} {
-		saved, _ := os.ReadFile(path) // loadFile has reported any error
+		saved, _ := os.ReadFile(path) // loadFile already reported any error
 		for _, mark := range []string{"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"} {
 			if bytes.HasPrefix(saved, []byte(mark)) {
 				return path
@@ -25,12 +25,12 @@ func fileWithBOM() string {
 	return ""
 }
 
-// hasProvider reports whether the credentials of the profile come from a role, a program or single sign-on.
+// hasProvider reports whether the profile gets its credentials from a role, a credential_process or SSO.
 func (p profile) hasProvider() bool {
 	return p.get("role_arn")+p.get("credential_process")+p.get("sso_account_id") != ""
 }
 
-// isMissingFrom reports whether the SDK has overlooked the credentials of the profile.
+// isMissingFrom reports whether the SDK failed to load the profile's credentials into cfg.
 func (p profile) isMissingFrom(cfg *sdk.Config) bool {
 	var read config.SharedConfig
 	for _, source := range cfg.ConfigSources {
@@ -53,7 +53,8 @@ func (p profile) keys() sdk.Credentials {
 	}
 }
 
-// keysDespiteBOM returns the keys of the profile. Any other kind of credentials needs the SDK.
+// keysDespiteBOM returns the profile's static keys. It fails for other kinds of credentials, because only the SDK can
+// load them.
 func (p profile) keysDespiteBOM(path string) (sdk.CredentialsProvider, error) {
 	if p.hasProvider() {
 		return nil, fmt.Errorf("%s starts with a byte order mark; save it as UTF-8 without a BOM", path)

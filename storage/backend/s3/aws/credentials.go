@@ -28,8 +28,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Timeouts of one request for credentials. The metadata service is on the machine itself, if there
-// is one.
+// Timeouts for a single credentials request. The metadata timeout is short because that service, if present, is local
+// to the machine.
 const (
 	serviceTimeout  = 10 * time.Second
 	metadataTimeout = time.Second
@@ -38,30 +38,30 @@ const (
 // Server is the S3 server for which credentials are needed.
 type Server struct {
 	Endpoint, Region string
-	// Profile, if set, is the only source of the credentials: it takes precedence over the keys in
-	// the environment, as the option --profile of the AWS command line does.
+	// Profile, if set, is the only source of credentials. It takes precedence over keys in the environment, like the
+	// AWS CLI's --profile flag.
 	Profile string
 }
 
-// Credentials sign requests. The zero value means that none are configured.
+// Credentials are the keys used to sign requests. The zero value means none are configured.
 type Credentials struct {
 	ID, Secret, Session string
 	// Expires is zero for credentials that do not expire.
 	Expires time.Time
 }
 
-// CredentialsError reports that the configured source of credentials failed.
+// CredentialsError reports a failure of the configured credential source.
 type CredentialsError struct {
 	Message string
-	// Temporary reports whether a later attempt may succeed without the user's help.
+	// Temporary reports whether a retry may succeed without user action.
 	Temporary bool
-	// Lapsed reports whether the source has worked before.
+	// Lapsed reports whether the source returned credentials earlier.
 	Lapsed bool
-	// ProxyRefused reports whether a proxy has refused its own login.
+	// ProxyRefused reports whether proxy authentication failed.
 	ProxyRefused bool
 }
 
-// Is matches [backend.ErrLapsed].
+// Is reports whether target is [backend.ErrLapsed] and e.Lapsed is set.
 func (e *CredentialsError) Is(target error) bool { return e.Lapsed && target == backend.ErrLapsed }
 
 func (e *CredentialsError) Error() string { return "cannot get AWS credentials: " + e.Message }
@@ -91,7 +91,7 @@ func Find(ctx context.Context, server Server) (Credentials, error) {
 	}, nil
 }
 
-// selectProvider returns the source of credentials that the settings name, or nil.
+// selectProvider returns the credential provider selected by the settings, or nil.
 func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider, error) {
 	p, err := loadProfile(server.Profile)
 	if err != nil {
@@ -101,8 +101,7 @@ func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider
 	if err != nil {
 		return nil, err
 	}
-	// The keys in the environment take precedence, unless they serve only to assume the profile's
-	// role.
+	// Keys in the environment take precedence, unless they are only used to assume the profile's role.
 	roleFromEnvironment := p.get("credential_source") == "Environment"
 	switch keys := env.Credentials; {
 	case server.Profile != "" && !roleFromEnvironment:
@@ -169,8 +168,8 @@ func loadOptions(p profile, server Server) []func(*config.LoadOptions) error {
 	}
 }
 
-// withEndpoint returns an STS client like the given one, which may be nil, for an endpoint. The SDK creates that client
-// before it reads AWS_ENDPOINT_URL and endpoint_url, and would send the token of a private server to AWS.
+// withEndpoint returns a copy of an STS client that uses endpoint. client may be nil. The SDK creates its STS client
+// before reading AWS_ENDPOINT_URL and endpoint_url, so it would otherwise send a private server's token to AWS.
 func withEndpoint[Client any](client Client, endpoint string) Client {
 	made, ok := any(client).(*sts.Client)
 	if !ok || endpoint == "" {
@@ -187,15 +186,15 @@ func isInstanceRole(provider sdk.CredentialsProvider) bool {
 	return sdk.IsCredentialsProvider(provider, (*ec2rolecreds.Provider)(nil))
 }
 
-// meansNoRole reports whether an error of the metadata service means that there is no such service,
-// or that the machine has no role. Other clouds and proxies refuse the request in various ways.
+// meansNoRole reports whether a metadata service error indicates that the service does not exist or the machine has no
+// role. Other clouds and proxies reject the request in various ways.
 func meansNoRole(err error) bool {
 	status := statusOf(err)
 	listing := strings.Contains(err.Error(), "no EC2 IMDS role found") || strings.Contains(err.Error(), "empty EC2 IMDS role list")
 	return listing && status < http.StatusInternalServerError && status != http.StatusTooManyRequests
 }
 
-// statusOf returns the HTTP status in an error of the SDK, or 0.
+// statusOf returns the HTTP status of an SDK error, or 0.
 func statusOf(err error) int {
 	var response interface{ HTTPStatusCode() int }
 	if errors.As(err, &response) {
@@ -204,13 +203,13 @@ func statusOf(err error) int {
 	return 0
 }
 
-// describe converts an error of the SDK to a *CredentialsError. It returns nil for nil.
+// describe converts an SDK error to a *CredentialsError. It returns nil if err is nil.
 func describe(err error) error {
 	if err == nil {
 		return nil
 	}
 	message := strings.ReplaceAll(strings.Join(strings.Fields(err.Error()), " "), "failed to refresh cached credentials, ", "")
-	// The SDK quotes the output, which may contain keys.
+	// The SDK's message includes the process output, which may contain keys.
 	if strings.Contains(message, "parse failed of process output") {
 		return &CredentialsError{Message: "credential_process output is not valid JSON"}
 	}

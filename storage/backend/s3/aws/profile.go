@@ -23,26 +23,25 @@ import (
 type Settings struct {
 	// Endpoint, Region and Addressing are "" if they are not set.
 	Endpoint, Region, Addressing string
-	// CABundle holds the PEM certificates that replace those of the system, if any.
+	// CABundle, if set, holds PEM certificates that replace the system roots.
 	CABundle []byte
-	// Proxy is for requests to AWS.
+	// Proxy is the proxy configuration for AWS requests.
 	Proxy httpproxy.Config
-	// Identity is a fingerprint that differs between settings that may lead to different
-	// credentials. It holds no secret.
+	// Identity is a fingerprint of the settings that determine which credentials are used. It contains no secrets.
 	Identity string
-	// Profiles are all profiles of the AWS files, by name.
+	// Profiles holds every profile in the AWS config files, by name.
 	Profiles map[string]Profile
 }
 
-// Profile has the settings of a profile that is chosen by name. They take precedence over the
-// variables AWS_*, which describe the default server.
+// Profile holds the settings of an explicitly selected profile. They take precedence over the AWS_* environment
+// variables, which describe the default server.
 type Profile struct {
 	Endpoint, Region, Addressing string
 	// CABundle is an absolute path, or "".
 	CABundle string
 }
 
-// settings returns the settings of a profile that is chosen by name.
+// settings returns the settings that apply when p is selected explicitly.
 func (p profile) settings() Profile {
 	s := Profile{
 		Region:     cmp.Or(p.get("region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
@@ -51,12 +50,12 @@ func (p profile) settings() Profile {
 	inVariables, inFile := p.endpoints("s3")
 	s.Endpoint = cmp.Or(inFile, inVariables)
 	if path := p.get("ca_bundle"); path != "" {
-		s.CABundle, _ = filepath.Abs(path) // without a current folder the certificates of the system apply
+		s.CABundle, _ = filepath.Abs(path) // on error, the system roots are used
 	}
 	return s
 }
 
-// all returns the settings of all profiles in the files of p.
+// all returns the settings of every profile in the files that p was loaded from.
 func (p profile) all() map[string]Profile {
 	all := map[string]Profile{}
 	for _, section := range slices.Concat(p.credentials.SectionStrings(), p.config.SectionStrings()) {
@@ -67,7 +66,7 @@ func (p profile) all() map[string]Profile {
 	return all
 }
 
-// LoadSettings reads the environment and the AWS files. It runs no program and sends no request.
+// LoadSettings reads the environment and the AWS config files. It does not run programs or send requests.
 func LoadSettings() (Settings, error) {
 	p, err := loadProfile("")
 	if err != nil {
@@ -108,8 +107,8 @@ type profile struct {
 	sections            []*ini.Section
 }
 
-// loadProfile reads the named profile or, if name is "", the profile that AWS_PROFILE names. A
-// missing profile is an error only if credentials must come from it.
+// loadProfile reads the named profile or, if name is empty, the one selected by AWS_PROFILE. A missing profile is an
+// error only if it is needed for credentials.
 func loadProfile(name string) (p profile, err error) {
 	if p.credentials, err = loadFile(credentialsFile()); err != nil {
 		return profile{}, err
@@ -128,7 +127,7 @@ func loadProfile(name string) (p profile, err error) {
 	return p, nil
 }
 
-// named returns another profile of the same files. It has no sections if it does not exist.
+// named returns another profile from the same files. The result has no sections if the profile does not exist.
 func (p profile) named(name string) profile {
 	p.name = name
 	p.sections = nil
@@ -157,7 +156,7 @@ func SecretFiles(home string) []string {
 	}
 }
 
-// filePath returns the path of an AWS file, or "" if there is no home folder to look in.
+// filePath returns the path of an AWS file, or "" if the variable is unset and there is no home folder.
 func filePath(variable, name string) string {
 	if path := os.Getenv(variable); path != "" {
 		return path
@@ -169,7 +168,7 @@ func filePath(variable, name string) string {
 	return filepath.Join(home, ".aws", name)
 }
 
-// loadFile reads one of the AWS files. A missing file is empty.
+// loadFile reads an AWS config file. A missing or forbidden file is treated as empty.
 func loadFile(path string) (*ini.File, error) {
 	saved, err := os.ReadFile(path)
 	switch {
@@ -195,7 +194,7 @@ func loadFile(path string) (*ini.File, error) {
 // get returns a setting without quotes, or "".
 func (p profile) get(key string) string { return strings.Trim(p.raw(key), `"'`) }
 
-// raw returns a setting as it is written, or "".
+// raw returns a setting verbatim, or "".
 func (p profile) raw(key string) string {
 	for _, s := range p.sections {
 		if value := s.Key(key).Value(); value != "" {
@@ -205,7 +204,7 @@ func (p profile) raw(key string) string {
 	return ""
 }
 
-// nested returns an indented setting below a key, as in "s3 =".
+// nested returns a setting that is indented under a key such as "s3 =".
 func nested(sections []*ini.Section, key, name string) string {
 	for _, s := range sections {
 		for _, line := range s.Key(key).NestedValues() {
@@ -217,9 +216,9 @@ func nested(sections []*ini.Section, key, name string) string {
 	return ""
 }
 
-// endpoints returns the URL of the service "s3" or "sts" according to the environment variables, and according
-// to the profile. Each is "" if it is not set. The service's own setting takes precedence over the
-// general setting ("Service-specific endpoints", AWS SDKs Reference Guide).
+// endpoints returns the endpoint URLs for service ("s3" or "sts") from the environment and from the profile. Each is ""
+// if unset. A service-specific setting takes precedence over the general one ("Service-specific endpoints", AWS SDKs
+// Reference Guide).
 func (p profile) endpoints(service string) (inVariables, inFile string) {
 	if strings.EqualFold(cmp.Or(os.Getenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), p.get("ignore_configured_endpoint_urls")), "true") {
 		return "", ""
@@ -234,8 +233,8 @@ func (p profile) endpoints(service string) (inVariables, inFile string) {
 	return cmp.Or(os.Getenv(variable), os.Getenv("AWS_ENDPOINT_URL")), cmp.Or(special, p.get("endpoint_url"))
 }
 
-// stsEndpoint returns the URL of STS for the credentials of a server, or "" to leave it to the SDK. That is right
-// for a bucket at AWS, whose endpoint serves only S3.
+// stsEndpoint returns the STS URL to use for server, or "" to let the SDK choose. The SDK always chooses for AWS,
+// because an AWS bucket endpoint serves only S3.
 func (p profile) stsEndpoint(server Server) string {
 	if IsAWS(server.Endpoint) {
 		return ""

@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	// findTimeout bounds one search for credentials. A credential_process may wait for the user.
+	// findTimeout is the timeout for one credential lookup. A credential_process may wait for user input.
 	findTimeout = 90 * time.Second
 	// renewAhead is the maximum time before expiry at which credentials are renewed.
 	renewAhead = 5 * time.Minute
-	// refusalMemory is how long a password that a proxy has refused is not sent again.
+	// refusalMemory is how long to wait before resending a password that a proxy rejected.
 	refusalMemory = time.Minute
 )
 
@@ -31,13 +31,13 @@ type provider struct {
 	last   Credentials
 	// renewAt is zero if last need not be renewed.
 	renewAt time.Time
-	// refusal is the last refusal of a proxy, and refusedAt its time.
+	// refusal is the last proxy authentication error, and refusedAt is when it occurred.
 	refusal   error
 	refusedAt time.Time
 }
 
-// RetrieveWithCredContext implements [credentials.Provider]. It ignores the client and the context
-// of the S3 request: a request through that client would wait for these very credentials.
+// RetrieveWithCredContext implements [credentials.Provider]. It ignores the S3 request's client and context, because a
+// request through that client would deadlock waiting for these credentials.
 func (p *provider) RetrieveWithCredContext(*credentials.CredContext) (credentials.Value, error) {
 	return p.Retrieve()
 }
@@ -49,7 +49,8 @@ func (p *provider) Retrieve() (credentials.Value, error) {
 	if err == nil && found.ID == "" && p.last.ID != "" {
 		err = &CredentialsError{Message: "previously used credentials are no longer available", Temporary: true}
 	}
-	// A credential_process fails while the network is away, and an SSO login works again once the user has renewed it.
+	// Credentials that worked before may work again: a credential_process fails while the network is down, and the user
+	// can renew an SSO login.
 	if failure, ok := errors.AsType[*CredentialsError](err); ok && p.last.ID != "" && !failure.ProxyRefused {
 		err = &CredentialsError{Message: failure.Message, Temporary: failure.Temporary, Lapsed: true}
 	}
@@ -59,7 +60,7 @@ func (p *provider) Retrieve() (credentials.Value, error) {
 	case !early || !time.Now().Before(p.last.Expires):
 		return credentials.Value{}, err
 	}
-	// After a failed renewal the previous credentials serve until they expire.
+	// If renewal failed, keep using the previous credentials until they expire.
 	p.renewAt = p.last.Expires
 	if !p.renewAt.IsZero() {
 		p.renewAt = p.renewAt.Add(-min(renewAhead, time.Until(p.renewAt)/2))
@@ -75,7 +76,8 @@ func (p *provider) Retrieve() (credentials.Value, error) {
 	}, nil
 }
 
-// search calls find, unless a proxy has just refused its password. Each file would otherwise send it again.
+// search calls find, unless a proxy recently rejected the password. This avoids resending a bad password for every
+// file.
 func (p *provider) search() (Credentials, error) {
 	if time.Since(p.refusedAt) < refusalMemory {
 		return Credentials{}, p.refusal

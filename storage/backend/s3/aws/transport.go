@@ -20,31 +20,31 @@ import (
 	"godwit/internal/network"
 )
 
-// CodeExpired is the error code for credentials that have expired.
+// CodeExpired is the error code for expired credentials.
 const CodeExpired = "ExpiredToken"
 
-// searchInterval is the minimum time between two searches for credentials while none are found.
+// searchInterval is the minimum time between credential lookups while no credentials are found.
 const searchInterval = time.Minute
 
-// signatureAge is how long a request may wait before it is signed again. Servers accept 15 minutes, less the
-// difference of the clocks.
+// signatureAge is how long a request may wait before it is signed again. Servers accept signatures up to 15 minutes
+// old, minus any clock skew.
 const signatureAge = 10 * time.Second
 
-// maxRefusal is how many bytes of an error response are read.
+// maxRefusal is the maximum number of bytes read from an error response.
 const maxRefusal = 64 << 10
 
-// Transport sends requests to the server of their bucket. It prepends the endpoint's path and signs
-// for the region that the server has named. minio-go supports no endpoint paths, and needs an extra
-// request and permission to find regions.
+// Transport routes requests to their bucket's region. It prepends the endpoint's path and signs for the region that the
+// server reported. minio-go does not support endpoint paths, and needs an extra request and permission to discover
+// regions.
 type Transport struct {
 	Base        http.RoundTripper
 	Credentials *credentials.Credentials
-	// Ungated means that requests never wait at the gate of their bucket.
+	// Ungated makes requests bypass the bucket's host limiter.
 	Ungated bool
 	// Renewable reports whether Credentials may change.
 	Renewable bool
-	// Refresh, if not nil, is called when the server has refused the credentials, before they are looked
-	// up again. Unlike that lookup, it holds up no other request.
+	// Refresh, if not nil, is called after the server rejects the credentials and before they are looked up again.
+	// Unlike the lookup, it does not block other requests.
 	Refresh func(context.Context) error
 	// Path is the endpoint's path, without a trailing slash.
 	Path string
@@ -52,14 +52,12 @@ type Transport struct {
 	// in a different region.
 	Region  string
 	regions sync.Map
-	// firstRefused is the time of the first refusal of an unsigned request since the last search
-	// for credentials, or nil.
+	// firstRefused is when an unsigned request was first rejected since the last credential lookup, or nil.
 	firstRefused atomic.Pointer[time.Time]
 }
 
-// Send sends a request for a bucket. It retries after a wrong region or expired credentials,
-// because the request was not executed in those cases. changed reports whether the request differs
-// from the one that minio-go has signed.
+// Send sends a request for a bucket. It retries once if the region was wrong or the credentials expired, which is safe
+// because the request was not executed. Set changed if the request was modified after minio-go signed it.
 func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.Response, error) {
 	region := t.Region
 	if known, ok := t.regions.Load(bucket); ok {
@@ -89,9 +87,8 @@ func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.
 	return t.sendTo(req, region, changed)
 }
 
-// needsCredentials reports whether a response is a reason to search for credentials again. That is
-// the case if the current credentials have expired or were replaced, or if there are no credentials
-// and requests have been refused for a while.
+// needsCredentials reports whether resp should trigger a new credential lookup: either the credentials expired or were
+// replaced, or there are none and requests have been rejected for at least searchInterval.
 func (t *Transport) needsCredentials(req *http.Request, resp *http.Response, code string) bool {
 	if req.Header.Get("Authorization") != "" || resp.StatusCode != http.StatusForbidden {
 		return strings.HasPrefix(code, CodeExpired) || (t.Renewable && (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch"))
@@ -110,7 +107,7 @@ func (t *Transport) sendTo(req *http.Request, region string, changed bool) (*htt
 	return t.withErrorBody(req, region, resp), nil
 }
 
-// sendOnce sends a request once it has passed its gate.
+// sendOnce waits for the host limiter and sends the request.
 func (t *Transport) sendOnce(req *http.Request, region string, changed bool) (_ *http.Response, err error) {
 	var pass *hostgate.Pass
 	if !t.Ungated {
@@ -137,7 +134,7 @@ func (t *Transport) sendOnce(req *http.Request, region string, changed bool) (_ 
 	return network.RoundTrip(pass, t.Base, req)
 }
 
-// regionalHost matches the hosts of S3 at AWS that name a region.
+// regionalHost matches AWS S3 host names that include a region.
 var regionalHost = lazyregexp.New(`^(.*\bs3(?:\.dualstack)?\.)[a-z0-9-]+(\.amazonaws\.com(?:\.cn)?)$`)
 
 // hostIn returns the equivalent of host in the given region. minio-go does not know the newest
@@ -149,7 +146,7 @@ func hostIn(region, host string) string {
 	return regionalHost().ReplaceAllString(host, "${1}"+region+"${2}")
 }
 
-// sign returns a copy of a request of minio-go that is signed for this region.
+// sign returns a copy of a minio-go request, signed for region.
 func (t *Transport) sign(req *http.Request, region string) (*http.Request, error) {
 	keys, err := t.Credentials.GetWithContext(nil)
 	if err != nil {
@@ -169,8 +166,8 @@ func (t *Transport) sign(req *http.Request, region string) (*http.Request, error
 	return req, nil
 }
 
-// withErrorBody returns a response whose body contains the reason for a refusal. A response to HEAD
-// has no body, so a refused HEAD request is repeated as a GET.
+// withErrorBody returns a response whose body explains why the request was rejected. HEAD responses have no body, so a
+// rejected HEAD request is repeated as a GET.
 func (t *Transport) withErrorBody(req *http.Request, region string, resp *http.Response) *http.Response {
 	if req.Method != http.MethodHead || !isRefusal(resp) {
 		return resp
@@ -189,7 +186,7 @@ func (t *Transport) withErrorBody(req *http.Request, region string, resp *http.R
 	return reason
 }
 
-// isRefusal reports whether a response may refuse the signature or the region of a request.
+// isRefusal reports whether resp's status may indicate a bad signature or the wrong region.
 func isRefusal(resp *http.Response) bool {
 	switch resp.StatusCode {
 	case http.StatusMovedPermanently, http.StatusTemporaryRedirect, http.StatusBadRequest, http.StatusForbidden:
@@ -198,8 +195,8 @@ func isRefusal(resp *http.Response) bool {
 	return false
 }
 
-// refusalReason returns the error code of a refused request and the region of its bucket, as far
-// as the response has them. The body can be read again.
+// refusalReason returns the error code and the bucket's region from an error response, if present. It leaves the body
+// readable.
 func refusalReason(resp *http.Response) (code, region string) {
 	if !isRefusal(resp) {
 		return "", ""
@@ -220,7 +217,7 @@ func refusalReason(resp *http.Response) (code, region string) {
 	return refusal.Code, region
 }
 
-// IsRegion reports whether s is valid in the scope of a signature.
+// IsRegion reports whether s is a valid region name for a signature's credential scope.
 func IsRegion(s string) bool {
 	return len(s) <= 64 && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
 }

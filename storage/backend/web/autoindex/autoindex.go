@@ -15,31 +15,31 @@ import (
 )
 
 const (
-	// maxToken bounds a tag or text of HTML, and an entry of JSON, in bytes.
+	// maxToken is the maximum size in bytes of an HTML token or JSON entry.
 	maxToken = 1 << 20
-	// signatureSize is how many bytes at the start of a page are compared with the templates of servers.
+	// signatureSize is the number of bytes at the start of a page that are matched against known server templates.
 	signatureSize = 4 << 10
 )
 
-// Source says where a page of an index comes from.
+// Source describes the origin of an index page and how to parse it.
 type Source struct {
-	// URL is the URL of the page. Folder is that of the listed folder, and its path ends in a slash.
+	// URL is the page's URL. Folder is the listed folder's URL, whose path ends in a slash.
 	URL, Folder *url.URL
 	// Number is 1 for the first page.
 	Number int
-	// AnyTitle accepts an HTML page of an unknown server, if its links show the names of their targets.
-	// If Delimited is set too, the page needs no closing tags.
+	// AnyTitle accepts an HTML page from an unknown server, provided that the link texts match the target names. If
+	// Delimited is also set, the page may omit its closing tags.
 	AnyTitle bool
-	// Delimited means that reading the page fails if it is cut off in transit.
+	// Delimited indicates that a response truncated in transit causes a read error.
 	Delimited bool
-	// Ambiguous, if not nil, is called instead of add for a file that may be a folder whose link lacks the final slash.
+	// Ambiguous, if not nil, is called instead of add for an entry that may be a folder although its link has no
+	// trailing slash.
 	Ambiguous func(backend.Info) error
 }
 
-// Parse calls add for each entry of a page, and returns the link to the next page, or "". The Path of
-// an entry is its name, which may be unsafe. Parse succeeds only if the page is a whole index and no
-// entry was left out; otherwise the entries that were added must be discarded. Errors of r and add are
-// returned as they are.
+// Parse calls add for each entry on a page and returns the link to the next page, or "". An entry's Path is its
+// unsanitized name. Parse succeeds only if the page is a complete index and no entry was skipped; on error, the caller
+// must discard the entries already added. Errors from r and add are returned unchanged.
 func Parse(r io.Reader, page Source, add func(backend.Info) error) (next string, err error) {
 	in := bufio.NewReaderSize(r, signatureSize)
 	start, err := in.Peek(signatureSize)
@@ -65,7 +65,7 @@ const notIndexText = "response is not a folder index; the server may be serving 
 
 func notIndex() error { return errcode.Errorf(errcode.ListFailed, notIndexText) }
 
-// unknownPage returns the error for a page that Source.AnyTitle may make acceptable.
+// unknownPage returns the error for an unrecognized page that might be accepted with Source.AnyTitle.
 func unknownPage() error {
 	return errcode.Errorf(errcode.ListFailed, notIndexText+". If the page links to all files, use --any-index")
 }
@@ -76,11 +76,11 @@ func tokenTooLong() error {
 
 func cutShort() error { return errcode.Errorf(errcode.ListFailed, "index page is truncated") }
 
-// silentLimit is the number of entries after which Caddy and Nexus, by default, end an index without
-// notice.
+// silentLimit is the number of entries at which Caddy and Nexus silently truncate an index by default.
 const silentLimit = 10_000
 
-// checkSilentLimit fails if a server may have left out entries. setting names its limit.
+// checkSilentLimit returns an error if count suggests that the server truncated the index. setting names the server
+// option that controls the limit.
 func checkSilentLimit(count int, server, setting string) error {
 	if count != silentLimit {
 		return nil

@@ -9,22 +9,23 @@ import (
 )
 
 const (
-	// maxUndecided is how many bytes of links wait for the end of the page, each with linkOverhead.
+	// maxUndecided limits the bytes of links buffered until the end of the page. Each link counts for an extra
+	// linkOverhead bytes.
 	maxUndecided = 1 << 20
 	linkOverhead = 512
 )
 
-// classify decides what a complete link is. A link into the folder is an entry if it is in a list.
-// Whether another link stands for an entry depends on the rest of the page.
+// classify handles a fully parsed link. A link to a child of the folder is an entry if it is in a list. Other
+// candidates are buffered, because whether they are entries depends on the rest of the page.
 func (p *htmlPage) classify(link *anchor) error {
-	// A link such as "get.php?name=a.zip" does not lead to the file that it shows.
+	// A link such as "get.php?name=a.zip" does not point directly to the file named in its text.
 	viaQuery := link.target != nil && link.target.RawQuery != "" && link.showsFileName() && !link.showsName()
 	switch {
 	case link.isNextPage(p.Source):
 		p.linkNext(link.href)
 		return nil
 	case link.list != nil && len(link.labels) == 1 && nexusTarget(p.Folder, link.target) != "":
-		link.entry.Path = link.labels[0] // the path of the file may end in another name
+		link.entry.Path = link.labels[0] // the target URL may end in a different name
 		p.raise(link.list, rankEntries)
 		return p.emit(link)
 	case viaQuery:
@@ -49,13 +50,13 @@ func (p *htmlPage) classify(link *anchor) error {
 	}
 	p.undecided = append(p.undecided, link)
 	p.undecidedSize += linkOverhead + len(link.href) + len(link.text())
-	if p.undecidedSize > maxUndecided { // more than a header or README has
+	if p.undecidedSize > maxUndecided { // too many links for a header or README
 		return p.decideLinks()
 	}
 	return nil
 }
 
-// leadsUp reports whether a link leads to the listed folder or to one above it.
+// leadsUp reports whether a link points to the listed folder or one of its ancestors.
 func (p *htmlPage) leadsUp(link *anchor) bool {
 	if link.target == nil || link.target.Opaque != "" {
 		return false
@@ -64,16 +65,16 @@ func (p *htmlPage) leadsUp(link *anchor) bool {
 	return strings.HasPrefix(p.Folder.Path, folder) || strings.HasPrefix(p.titlePath, folder)
 }
 
-// navigates records a link that sorts the index or leads to its parent.
+// navigates records a sort link or a link to the parent folder.
 func (p *htmlPage) navigates(link *anchor, kind rank) {
 	p.raise(link.list, kind)
 	p.navigable = true
-	if link.list != nil { // the entries follow
+	if link.list != nil { // the entries come after this link
 		p.needed = max(p.needed, link.closings+1)
 	}
 }
 
-// raise adds a rank to that of a list, which may be nil.
+// raise adds a rank bit to l, which may be nil.
 func (p *htmlPage) raise(l *list, to rank) {
 	if l != nil {
 		l.rank |= to
@@ -81,7 +82,8 @@ func (p *htmlPage) raise(l *list, to rank) {
 	}
 }
 
-// decideLinks decides about the undecided links. It fails if one stands for an entry that cannot be listed.
+// decideLinks emits the buffered links that represent entries. It fails if such a link points outside the listed
+// folder.
 func (p *htmlPage) decideLinks() error {
 	for _, l := range p.undecided {
 		if !p.standsForEntry(l) {
@@ -99,7 +101,7 @@ func (p *htmlPage) decideLinks() error {
 	return nil
 }
 
-// standsForEntry tells the rows of an index from the links of its header, footer and README.
+// standsForEntry reports whether a link is an index entry, as opposed to a link in the page's header, footer or README.
 func (p *htmlPage) standsForEntry(link *anchor) bool {
 	switch {
 	case p.isApache && p.bestRank&rankEntries != 0: // Apache has all entries in one list
@@ -116,10 +118,10 @@ func (p *htmlPage) standsForEntry(link *anchor) bool {
 	return !link.inSentence && patterns().clock.MatchString(link.details)
 }
 
-// mayBeFolder reports whether an entry with neither a final slash nor an exact size may be a folder.
+// mayBeFolder reports whether an entry without a trailing slash or an exact size may be a folder.
 func (p *htmlPage) mayBeFolder(link *anchor) bool {
 	_, _, _, isNexus := splitNexus(p.Folder)
-	if p.isApache || p.isCaddy || p.isIIS || p.isPython || isNexus { // they link to every folder with a slash
+	if p.isApache || p.isCaddy || p.isIIS || p.isPython || isNexus { // these servers always end folder links with a slash
 		return false
 	}
 	details := strings.ReplaceAll(link.details, "\u00a0", " ")
@@ -129,8 +131,8 @@ func (p *htmlPage) mayBeFolder(link *anchor) bool {
 	return !webpage.HasFileExtension(link.entry.Path) && !patterns().size.MatchString(details)
 }
 
-// isBehindProxy reports whether a link leads into the listed folder as a server behind a reverse proxy
-// knows it: with another scheme or host, or with the path in the title of the page.
+// isBehindProxy reports whether a link points into the listed folder using the internal address of a server behind a
+// reverse proxy: a different scheme or host, or the path from the page title.
 func (p *htmlPage) isBehindProxy(link *anchor) bool {
 	if !link.showsName() {
 		return false

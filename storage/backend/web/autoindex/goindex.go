@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// The index of Go's http.FileServer has no title, so only its exact form tells it from other pages. It
-// is not read as HTML, because Go does not escape "&" in the target of a link.
+// Index pages from Go's http.FileServer have no title, so they are recognized by their exact markup. They are not
+// parsed as HTML, because Go does not escape "&" in link targets.
 const (
 	// goHead is missing in older versions of Go.
 	goHead   = "<!doctype html>\n<meta name=\"viewport\" content=\"width=device-width\">\n"
@@ -22,7 +22,7 @@ const (
 	goEnd    = "</pre>\n"
 )
 
-// goEscaper escapes a name as Go does in the text of a link.
+// goEscaper escapes a name the way http.FileServer does in link text.
 var goEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `"`, "&#34;", "'", "&#39;")
 
 // isGoIndex reports whether a page begins like the index of Go's http.FileServer.

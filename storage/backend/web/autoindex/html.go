@@ -22,20 +22,20 @@ import (
 )
 
 const (
-	// maxPreamble is how many bytes may precede the marker that identifies a page as an index.
+	// maxPreamble is the maximum number of bytes before the marker that identifies a page as an index.
 	maxPreamble = 2 << 20
-	// maxGap is how many bytes may follow each other without an entry.
+	// maxGap is the maximum number of consecutive bytes without an entry.
 	maxGap = 16 << 20
-	// maxDetails is how many bytes of the text after a link are searched for its time and size.
+	// maxDetails is the number of bytes after a link that are searched for its time and size.
 	maxDetails = 256
-	// maxLists is how many lists may be open. Lists beyond it count as part of the list around them.
+	// maxLists is the maximum nesting depth of lists. Deeper lists are treated as part of the enclosing list.
 	maxLists = 64
 )
 
-// htmlPage is the state of the parser of an HTML index.
+// htmlPage holds the parser state for an HTML index.
 type htmlPage struct {
 	Source
-	// add receives each entry with the target of its link.
+	// add is called with each entry and its link target.
 	add func(entry backend.Info, target *url.URL) error
 	// base is the URL that links are relative to. titlePath is the path in the title, with a final
 	// slash, or "".
@@ -43,13 +43,13 @@ type htmlPage struct {
 	titlePath string
 	// next is the first link to the next page, and nextByQuery is the first that changes only the query.
 	next, nextByQuery string
-	// isIndex is set if the page has the title, the sort links or the template of an index. The other
-	// fields are set if the page has the markup of that server.
+	// isIndex is set if the page's title, sort links or template identify it as an index. The other fields record which
+	// server's markup was recognized.
 	isIndex, isCaddy, isApache, isIIS, isPython bool
-	// plainTokens is how many tokens of plainApacheStart have just been read.
+	// plainTokens is the number of consecutive plainApacheStart tokens matched so far.
 	plainTokens int
-	// hasHTMLTag is set if the page opens an html element, hasText if it has text outside of headings,
-	// and showsNames if the link of an entry has the name in its text.
+	// hasHTMLTag is set if the page has an <html> tag, hasText if it has text outside of headings, and showsNames if
+	// some entry's link text contains its name.
 	hasHTMLTag, hasText, showsNames bool
 	// gap is how many bytes were read since the last entry.
 	gap int
@@ -58,8 +58,9 @@ type htmlPage struct {
 	// navigable is set if the page links to its parent or has sort links.
 	navigable, hasScript bool
 	count                int
-	// closings counts the closing html tags, and needed is how many a whole page has at least. The server
-	// may insert a header file before the entries, and that file may be a whole HTML document.
+	// closings counts the </html> tags seen, and needed is the minimum number for a complete page. There can be
+	// several, because the server may insert a header file before the entries, and that file may be a full HTML
+	// document.
 	closings, needed int
 
 	// lists holds the open lists. bestRank is the highest rank of any list so far.
@@ -67,12 +68,12 @@ type htmlPage struct {
 	bestRank rank
 	// inHeading, inLink and inStyle record which element the current text belongs to.
 	inHeading, inLink, inStyle bool
-	// afterWord is set if the text so far ends in a word. rowHasEntry is set if the current row of a list
-	// has a link into the folder.
+	// afterWord is set if the text so far ends in a word. rowHasEntry is set if the current list row has a link to a
+	// child of the folder.
 	afterWord, rowHasEntry bool
-	// link is the most recent link, or nil if its row has ended.
+	// link is the most recent link, or nil after the end of its row.
 	link *anchor
-	// undecided holds the links that may stand for entries, and undecidedSize is their size in bytes.
+	// undecided buffers the links that may be entries, and undecidedSize is their size in bytes.
 	undecided     []*anchor
 	undecidedSize int
 }
@@ -109,7 +110,7 @@ func (p *htmlPage) parse(r io.Reader) error {
 	return unknownPage()
 }
 
-// end checks the page after the tokenizer stopped with err, in the middle of a tag if inTag is set.
+// end validates the page after the tokenizer stops with err. inTag indicates that it stopped in the middle of a tag.
 func (p *htmlPage) end(err error, inTag bool) error {
 	switch {
 	case !errors.Is(err, io.EOF) && !errors.Is(err, html.ErrBufferExceeded):
@@ -129,7 +130,8 @@ func (p *htmlPage) end(err error, inTag bool) error {
 	if p.AnyTitle && !p.hasHTMLTag {
 		whole = len(p.lists) == 0
 	}
-	// A server that fails after the header of a page may still end the response properly.
+	// Require an entry or navigation link, because a server that fails after writing the page header may still end the
+	// response cleanly.
 	mayLackTags := p.Delimited && !inTag && (p.count > 0 || p.navigable)
 	isEmpty := p.count == 0 && (p.navigable || !p.hasText)
 	_, _, _, isNexus := splitNexus(p.Folder)
@@ -204,7 +206,7 @@ func (p *htmlPage) startTag(tag html.Token) error {
 	return nil
 }
 
-// describe takes the size or the time of an entry from the attributes that Caddy and rclone write.
+// describe sets an entry's size or time from the HTML attributes that Caddy and rclone write.
 func describe(entry *backend.Info, tag html.Token) {
 	for _, name := range []string{"data-order", "data-size"} {
 		if size, err := strconv.ParseInt(attribute(tag, name), 10, 64); err == nil && size >= 0 {
@@ -219,7 +221,7 @@ func describe(entry *backend.Info, tag html.Token) {
 	}
 }
 
-// isInline reports whether an element only changes the look of words in a sentence.
+// isInline reports whether tag is an inline text formatting element.
 func isInline(tag atom.Atom) bool {
 	return slices.Contains([]atom.Atom{atom.B, atom.I, atom.Em, atom.Strong, atom.Code, atom.Tt}, tag)
 }
@@ -277,7 +279,7 @@ func (p *htmlPage) text(text string) {
 		return
 	}
 	p.lastText = text
-	if p.link != nil && !p.isIIS { // IIS describes an entry before its link
+	if p.link != nil && !p.isIIS { // IIS puts an entry's details before its link
 		p.link.details += text[:min(len(text), maxDetails-len(p.link.details))]
 	}
 	if trimmed != "" {
@@ -327,7 +329,7 @@ func (p *htmlPage) startLink(href string) error {
 	return err
 }
 
-// resolve sets the fields of a link that follow from its target.
+// resolve parses a link's href and sets the fields derived from it.
 func (p *htmlPage) resolve(link *anchor) {
 	target, err := p.base.Parse(link.href)
 	if err != nil {
@@ -351,8 +353,8 @@ func (p *htmlPage) linkNext(href string) {
 	p.next = cmp.Or(p.next, href)
 }
 
-// nextPage returns the link to the next page, or "". Apache writes a single page, but inserts header
-// and README files, which may link to their next chapter.
+// nextPage returns the link to the next page, or "". For Apache, only links that change just the query count: Apache
+// writes a single page, but inserts header and README files that may have their own "next" links.
 func (p *htmlPage) nextPage() string {
 	if p.isApache {
 		return p.nextByQuery
@@ -364,7 +366,7 @@ func (p *htmlPage) nextPage() string {
 var columns = lazyregexp.New(`^\s*(\d\d-\w{3}-\d{4} \d\d:\d\d|\d{4}-(?:\d\d|\w{3})-\d\d \d\d:\d\d)(?::\d\d)?\s+` +
 	`(?:(\d+)(\S| [KMGTPkmgtp]i?[Bb]?\b)?)?`)
 
-// flush ends the current link.
+// flush finishes and classifies the current link.
 func (p *htmlPage) flush() error {
 	link := p.link
 	p.link = nil
@@ -374,7 +376,7 @@ func (p *htmlPage) flush() error {
 	return p.classify(link)
 }
 
-// emit adds the entry of a link.
+// emit reports a link as a folder entry.
 func (p *htmlPage) emit(link *anchor) error {
 	entry := link.entry
 	entry.Dir = entry.Dir || slices.Contains(link.labels, entry.Path+"/")

@@ -19,19 +19,20 @@ import (
 type jsonEntry struct {
 	Name jsonName
 	Size *int64
-	// Fields of nginx.
+	// nginx fields.
 	Type, MTime string
-	// Fields of Caddy.
+	// Caddy fields.
 	URL     string
 	IsDir   *bool     `json:"is_dir"`
 	ModTime time.Time `json:"mod_time"`
 }
 
-// jsonName is a string that keeps the bytes that are not UTF-8. nginx sends them as they are, and package
-// json would replace them.
+// jsonName is a JSON string that preserves invalid UTF-8. nginx sends such bytes unchanged, and package json would
+// replace them.
 type jsonName string
 
-// UnmarshalJSON decodes the text between such bytes, which are never part of an escape sequence.
+// UnmarshalJSON copies invalid UTF-8 bytes and decodes the text between them. Such bytes are never part of an escape
+// sequence.
 func (n *jsonName) UnmarshalJSON(quoted []byte) error {
 	if utf8.Valid(quoted) {
 		return json.Unmarshal(quoted, (*string)(n))

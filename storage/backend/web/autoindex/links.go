@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// maxLabels is how many pieces of a link's text are kept, and maxLabel is the size of each in bytes.
+	// maxLabels limits the number of text fragments kept per link, and maxLabel limits the size of each in bytes.
 	maxLabels = 8
 	maxLabel  = 1 << 10
 )
 
-// anchor is a link of an HTML page. Successive links with the same target, such as an icon and a name,
-// are one anchor.
+// anchor is a link on an HTML page. Consecutive links with the same target, such as an icon and a name, are merged into
+// one anchor.
 type anchor struct {
 	href string
 	// target is nil if href is malformed.
@@ -30,20 +30,20 @@ type anchor struct {
 	// labels are the pieces of the link's text. details is the text that follows the link in its row.
 	labels  []string
 	details string
-	// list is the innermost list around the link, or nil.
+	// list is the innermost list containing the link, or nil.
 	list *list
-	// inSentence is set if the link follows a word. secondary is set if the link follows the entry of
-	// its row, as a description does. inHeading is set for a link in a heading.
+	// inSentence is set if the link follows a word. secondary is set if the link comes after its row's entry, as in a
+	// description. inHeading is set for a link in a heading.
 	inSentence, secondary, inHeading bool
-	// closings is how many closing html tags precede the link.
+	// closings is the number of </html> tags before the link.
 	closings int
 }
 
-// list is an element of a kind in which servers list entries. Headers and READMEs have lists too.
+// list is a <pre>, <table> or <ul> element, which may hold the folder's entries or be part of a header or README.
 type list struct{ rank rank }
 
-// rank says how certain it is that a list has the entries of the folder. Ranks are bits, so that
-// a list with several kinds of links outranks the menu of a header, which may link to the parent too.
+// rank scores how likely a list is to hold the folder's entries. It is a bit set, so a list with several kinds of links
+// outranks a header menu, which may also link to the parent.
 type rank int
 
 const (
@@ -52,11 +52,11 @@ const (
 	rankEntries rank = 1
 	// rankParent is for a list with a link to the parent folder.
 	rankParent rank = 2
-	// rankSortable is for a list with links that sort.
+	// rankSortable is for a list with sort links.
 	rankSortable rank = 4
 )
 
-// patterns recognizes the texts and queries of links.
+// patterns holds the regular expressions for link texts and queries.
 var patterns = sync.OnceValue(func() (p struct{ fileName, parent, next, arrow, sort, word, clock, size, folderMark *regexp.Regexp }) {
 	p.fileName = regexp.MustCompile(`^[^/@]*[^/@.\s](\.\w*[A-Za-z]\w*|/)$`)
 	p.parent = regexp.MustCompile(`(?i)^\W*(parent( directory| folder)?|(go )?up)\W*$|^\.\./?$`)
@@ -93,8 +93,7 @@ func (a *anchor) showsName() bool {
 	})
 }
 
-// showsFileName reports whether the link's text looks like the name of a file or folder, and not like
-// that of a host.
+// showsFileName reports whether the link's text looks like a file or folder name rather than a host name.
 func (a *anchor) showsFileName() bool {
 	return slices.ContainsFunc(a.labels, func(label string) bool {
 		isHost := a.target != nil && strings.Contains(strings.ToLower(a.target.Host), strings.ToLower(strings.TrimSuffix(label, "/")))
@@ -102,12 +101,12 @@ func (a *anchor) showsFileName() bool {
 	})
 }
 
-// isUnescaped reports whether the link is a name that does not work as a URL, such as "100%" or "a:b".
+// isUnescaped reports whether the href is an unescaped file name that does not work as a URL, such as "100%" or "a:b".
 func (a *anchor) isUnescaped() bool {
 	return a.text() == a.href && (a.target == nil || a.target.Opaque != "")
 }
 
-// isNextPage reports whether the link's text says that it leads to the page after the given page.
+// isNextPage reports whether the link's text identifies it as a link to the next page.
 func (a *anchor) isNextPage(page Source) bool {
 	if a.target == nil || isDisabled(a.href) || a.showsName() {
 		return false
@@ -120,7 +119,7 @@ func (a *anchor) isNextPage(page Source) bool {
 	return patterns().next.MatchString(text) && strings.HasPrefix(a.target.Path, page.Folder.Path) && strings.ContainsAny(a.href, "0123456789")
 }
 
-// isDisabled reports whether a link leads nowhere, as the link "Next" on the last page may.
+// isDisabled reports whether href is a placeholder, as in the "Next" link on the last page.
 func isDisabled(href string) bool {
 	return href == "" || strings.HasPrefix(href, "#") || strings.HasPrefix(href, "javascript:")
 }

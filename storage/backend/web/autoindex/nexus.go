@@ -8,25 +8,26 @@ import (
 	"godwit/storage/backend"
 )
 
-// Sonatype Nexus has the index pages of a repository below nexusPages, and its files below nexusFiles.
-// Both follow the context path of the installation.
+// Sonatype Nexus serves a repository's index pages under nexusPages and its files under nexusFiles. Both paths are
+// relative to the installation's context path.
 const (
 	nexusPages = "/service/rest/repository/browse/"
 	nexusFiles = "/repository/"
 )
 
-// splitNexus splits the URL of something in the index of a Nexus repository. The results are escaped.
+// splitNexus splits a URL in a Nexus repository index into context path, repository and path. The results are
+// URL-escaped.
 func splitNexus(u *url.URL) (context, repository, path string, ok bool) {
 	context, rest, _ := strings.Cut(u.EscapedPath(), nexusPages)
 	repository, path, ok = strings.Cut(rest, "/")
 	return context, repository, path, ok
 }
 
-// MayBeNexus reports whether it is worth parsing a URL for [NexusFile].
+// MayBeNexus is a quick check for whether rawURL may be a Nexus index URL that [NexusFile] can convert.
 func MayBeNexus(rawURL string) bool { return strings.Contains(rawURL, nexusPages) }
 
-// NexusFile returns the URL at which Nexus usually has a file that its index shows at u. It returns ""
-// if u is not that of a file in such an index. [FindNexusFile] finds the files that are elsewhere.
+// NexusFile returns the usual download URL for the file at u in a Nexus index, or "" if u is not a file in such an
+// index. Use [FindNexusFile] for files that are served from a different path.
 func NexusFile(u *url.URL) string {
 	_, _, path, _ := splitNexus(u)
 	if path == "" || strings.HasSuffix(path, "/") {
@@ -35,15 +36,15 @@ func NexusFile(u *url.URL) string {
 	return nexusURL(u, path)
 }
 
-// nexusURL returns the URL of an escaped path in the repository to which the index at u belongs.
+// nexusURL returns the download URL for an escaped path in the same repository as the index URL u.
 func nexusURL(u *url.URL, path string) string {
 	context, repository, _, _ := splitNexus(u)
 	return u.Scheme + "://" + u.Host + context + nexusFiles + repository + "/" + path
 }
 
-// nexusTarget returns the URL of the file that a link in the index of a Nexus folder leads to, or "" if
-// the link does not lead into the folder's repository. The result is on the server of the folder, because
-// Nexus behind a proxy may not know its own address.
+// nexusTarget returns the download URL for a link in a Nexus folder index, or "" if the link does not point to a file
+// in the folder's repository. The result uses the folder's host, because Nexus behind a proxy may not know its public
+// address.
 func nexusTarget(folder, target *url.URL) string {
 	_, repository, _, ok := splitNexus(folder)
 	if !ok || target == nil {
@@ -56,9 +57,8 @@ func nexusTarget(folder, target *url.URL) string {
 	return nexusURL(folder, path)
 }
 
-// FindNexusFile returns the URL that the index of a Nexus folder links a name to, or "" if the index has
-// no such file. The folders in the index of npm packages and Maven snapshots differ from those in the
-// paths of their files.
+// FindNexusFile looks up name in a Nexus folder index and returns its download URL, or "" if there is no such file.
+// This is needed for npm packages and Maven snapshots, whose index folders differ from their download paths.
 func FindNexusFile(r io.Reader, page Source, name string) (found string, err error) {
 	p := &htmlPage{Source: page, base: page.URL}
 	p.add = func(entry backend.Info, target *url.URL) error {

@@ -12,10 +12,10 @@ import (
 	"godwit/internal/network"
 )
 
-// pythonTitle begins the title of Python's http.server.
+// pythonTitle is the title prefix of index pages from Python's http.server.
 const pythonTitle = "Directory listing for /"
 
-// templates matches the markup of servers whose titles alone would not tell an index from other pages.
+// templates matches the markup of servers whose index pages cannot be recognized by their title alone.
 var templates = sync.OnceValue(func() (t struct{ iis, iisSize, artifactory *regexp.Regexp }) {
 	t.iis = regexp.MustCompile(`(?i)<title>\S+ - (/[^<]*)</title>\s*</head>\s*<body>\s*<h1>\S+ - /[^<]*</h1>\s*<hr>\s*<pre>`)
 	t.iisSize = regexp.MustCompile(`\d[:.]\d\d(?:\D*\s)(\d+) $`)
@@ -35,8 +35,8 @@ func (p *htmlPage) recognize(start []byte) {
 	}
 }
 
-// iisSize returns the size at the end of the text before a link. The time in that text is of no use,
-// because the order of day and month depends on the language of the server.
+// iisSize parses the size at the end of the text before a link. The time in that text is ignored, because the order of
+// day and month depends on the server's locale.
 func iisSize(text string) (int64, bool) {
 	m := templates().iisSize.FindStringSubmatch(text[max(len(text)-maxDetails, 0):])
 	if m == nil {
@@ -45,11 +45,11 @@ func iisSize(text string) (int64, bool) {
 	return network.ParseNumber(m[1])
 }
 
-// plainApacheStart holds the starts of the tokens with which Apache begins a list without FancyIndexing.
-// Each name follows a space.
+// plainApacheStart holds the prefixes of the tokens that begin an Apache index without FancyIndexing. Apache puts a
+// space before each name.
 var plainApacheStart = []string{"<ul>", "<li>", `<a href="`, " "}
 
-// watchForApache identifies Apache in the styles that have no sort links. raw is the token as it was sent.
+// watchForApache detects the Apache index styles that have no sort links. raw is the token's source text.
 func (p *htmlPage) watchForApache(token html.Token, raw string) {
 	if !strings.HasPrefix(raw, plainApacheStart[p.plainTokens]) {
 		p.plainTokens = 0
@@ -70,8 +70,8 @@ func (p *htmlPage) watchForApache(token html.Token, raw string) {
 	}
 }
 
-// foundApache records that Apache has written the page. Its links are relative to the folder, whatever
-// base element a header file has.
+// foundApache records that Apache generated the page. Its links are relative to the folder, even if a header file has a
+// <base> element.
 func (p *htmlPage) foundApache() {
 	p.isApache = true
 	p.base = p.URL

@@ -13,7 +13,7 @@ import (
 
 const (
 	blobTypeHeader = "X-Ms-Blob-Type"
-	// maxBlob is the most bytes that Azure accepts in one request.
+	// maxBlob is the maximum number of bytes that Azure accepts in one request.
 	maxBlob = 5000 << 20
 )
 
@@ -35,13 +35,13 @@ func prepareBlob(d *upload.Upload, header http.Header) *upload.Failure {
 	return nil
 }
 
-// explainBlob adds Azure's code and the remedy to the refusal of an upload to a SAS URL.
+// explainBlob adds Azure's error code and a hint to the error for a rejected upload to a SAS URL.
 func explainBlob(d *upload.Upload, reply *Reply, e *errcode.Error) {
 	signed, ok := sasurl.Parse(d.URL)
 	if !ok || e.Code.Retryable() {
 		return
 	}
-	if _, code := s3Result(reply.Body); code != "" { // the errors of both services have one form
+	if _, code := s3Result(reply.Body); code != "" { // Azure and S3 use the same error format
 		e.Message += ": " + code
 	}
 	switch {

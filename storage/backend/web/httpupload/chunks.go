@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// defaultChunk is how many bytes one request appends, unless the user or the server asks for a
-	// different size.
+	// defaultChunk is the number of bytes appended per request, unless the user or the server specifies a different
+	// size.
 	defaultChunk = 32 << 20
 	// leastChunk is the smallest size to which chunks shrink when a server rejects requests that
 	// are within its announced limit. Proxies accept this size in their default configuration.
@@ -26,7 +26,7 @@ type chunkResult struct {
 	Complete bool
 }
 
-// chunker adds bytes to one resource, in order, by requests of bounded size.
+// chunker uploads content to one resource in sequential chunks of limited size.
 type chunker struct {
 	// Total is the final size of the resource. Size is the maximum size of one request, and Least
 	// is the minimum size of every request except the last.

@@ -16,17 +16,17 @@ type Client struct{ sender *Sender }
 // New returns a Client that reaches servers through routes.
 func New(routes *network.Routes) *Client { return &Client{NewSender(routes)} }
 
-// protocol is one way to upload. It holds no state: everything is in the
-// Upload. A nil Failure is success.
+// protocol is an upload protocol. Implementations are stateless; all state is in the Upload. A nil Failure means
+// success.
 type protocol interface {
 	// open creates the session, if the protocol uses sessions.
 	open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure)
 	// find queries how much of Upload.Session the server has.
 	find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure)
-	// send sends the content starting at offset from, or the parts that the session lacks.
+	// send sends the content starting at offset from, or the parts missing from the session.
 	send(ctx context.Context, c *Client, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure)
-	// discard asks the server to forget the upload at url. An upload that is gone or cannot be
-	// deleted is not a failure.
+	// discard deletes the upload at url. It is not a failure if the upload is already gone or the server does not
+	// support deletion.
 	discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure
 }
 
@@ -67,8 +67,8 @@ func (c *Client) FindSession(ctx context.Context, d *upload.Upload) (upload.Foun
 	return found, conceal(d, f)
 }
 
-// Send sends the content starting at offset from, or the parts that the session lacks, and returns
-// the server's last response.
+// Send sends the content starting at offset from, or the parts missing from the session, and returns the server's last
+// response.
 func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	impl, f := protocolOf(d.Session.Protocol)
 	if f != nil {
@@ -87,7 +87,7 @@ func conceal(d *upload.Upload, f *upload.Failure) *upload.Failure {
 	return f
 }
 
-// Discard asks the server to forget an upload that is not wanted any more.
+// Discard deletes an abandoned upload from the server.
 func (c *Client) Discard(ctx context.Context, d *upload.Upload, url string) *errcode.Error {
 	impl, f := protocolOf(d.Session.Protocol)
 	if f == nil {

@@ -20,13 +20,13 @@ import (
 // is not read again, even if net/http keeps calling Read.
 type sending struct {
 	mu   sync.Mutex
-	body io.ReadCloser // nil: there is none, or it is closed
+	body io.ReadCloser // nil if there is no body or after Close
 	// size is the length of the body, and left is the number of unread bytes.
 	left, size int64
 	err        *errcode.Error
 }
 
-// Read implements io.Reader. It ends after the announced length even if the content is longer.
+// Read implements io.Reader. It returns io.EOF after the declared length, even if the content is longer.
 func (s *sending) Read(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

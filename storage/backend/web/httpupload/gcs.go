@@ -17,19 +17,19 @@ const (
 	// is a multiple of gcsUnit.
 	gcsChunk = 32 << 20
 	gcsUnit  = 256 << 10
-	// gcsLife is how long a session is kept.
+	// gcsLife is the lifetime of an upload session.
 	gcsLife = 7 * 24 * time.Hour
 	// statusCanceled is the status that the service returns for a deleted session.
 	statusCanceled = 499
 )
 
-// gcs is the resumable upload of Google Cloud Storage. The upload's URL is the one that creates a
-// session: a JSON API URL or a signed XML API URL.
+// gcs implements Google Cloud Storage resumable uploads. The upload's URL is used to create the session, and is either
+// a JSON API URL or a signed XML API URL.
 type gcs struct{}
 
 func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure) {
 	header := http.Header{
-		"X-Goog-Resumable":        {"start"}, // signed URLs have it among what is signed
+		"X-Goog-Resumable":        {"start"}, // signed URLs include this header in the signature
 		"X-Upload-Content-Length": {strconv.FormatInt(d.Size, 10)},
 	}
 	if kind := mediaType(d); kind != "" {
@@ -40,7 +40,7 @@ func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 		URL:              d.URL,
 		Header:           header,
 		NoIdempotencyKey: true,
-		Body:             d.Body(ctx, 0, 0), // so that a Content-Type is sent, if it is signed
+		Body:             d.Body(ctx, 0, 0), // makes the request send Content-Type, which may be signed
 	})
 	if f != nil {
 		return upload.Opened{}, f
@@ -160,8 +160,8 @@ func (c *Client) erase(ctx context.Context, d *upload.Upload, m Message) *upload
 	return unerased(r)
 }
 
-// unerased returns a failure unless the response shows that the resource is gone or that the server
-// does not support deleting it.
+// unerased returns a failure unless the response to a delete shows that the resource is gone or that the server does
+// not support deletion.
 func unerased(r *Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusNotFound, http.StatusGone, http.StatusMethodNotAllowed, http.StatusNotImplemented, statusCanceled:

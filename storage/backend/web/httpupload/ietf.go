@@ -26,7 +26,7 @@ type ietf struct{}
 const (
 	interopVersion = "8"
 	partialUpload  = "application/partial-upload"
-	// statusResumption is Upload Resumption Supported.
+	// statusResumption is the HTTP status 104 Upload Resumption Supported.
 	statusResumption = 104
 )
 
@@ -108,7 +108,7 @@ func (p ietf) create(ctx context.Context, c *Client, d *upload.Upload) (upload.O
 		if e := said.limit.refuses(d.Size); e != nil {
 			e.Op = "send"
 			f = &upload.Failure{Err: e, Answer: answerIfAny(r)}
-			_ = p.discard(ctx, c, d, opened.URL) // it expires otherwise
+			_ = p.discard(ctx, c, d, opened.URL) // if this fails, the upload expires
 		}
 	}
 	return opened, f
@@ -175,9 +175,8 @@ func (s *resumption) understood(r *Reply) bool {
 	return said || len(s.locations) > 0
 }
 
-// completedEarly interprets a response that comes from the target resource itself, meaning that the
-// upload is already over. On success, no content needs to be sent, and the Location header points
-// to the result.
+// completedEarly handles a response from the target resource itself, which indicates that the upload is already
+// finished. On success, no content needs to be sent, and the Location header points to the result.
 func completedEarly(r *Reply) (upload.Opened, *upload.Failure) {
 	if !r.Accepted() {
 		return upload.Opened{}, r.Refused()
@@ -249,7 +248,7 @@ func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64,
 	}
 	report := &reporting{p: p, after: at, most: at + n}
 	if d.Outgoing.DigestHeaders {
-		report.end() // what has a digest counts whole or not at all
+		report.end() // no partial progress: a chunk with a digest is all or nothing
 	}
 	r, f := c.sender.Deliver(ctx, d, Message{
 		Method:           http.MethodPatch,
@@ -271,21 +270,20 @@ func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64,
 	return appended(r, at, n, last)
 }
 
-// ietfCompleted interprets the response of the target resource, which may not need the rest of the
-// content. A resource that refuses the content will refuse it again, so the upload cannot be
-// resumed.
+// ietfCompleted handles the final response from the target resource, which may arrive before all content is sent. If
+// the resource rejected the content, it would do so again, so the upload cannot be resumed.
 func ietfCompleted(ctx context.Context, c *Client, d *upload.Upload, r *Reply, end int64) (chunkResult, *upload.Failure) {
 	if r.Accepted() {
 		return chunkResult{Offset: end, Answer: r.Located(), Complete: true}, nil
 	}
 	f := r.Refused()
-	// The completed upload must not be found later and mistaken for a success.
+	// Delete the upload so that a later attempt does not find it completed and mistake it for a success.
 	_ = c.erase(ctx, d, Message{Method: http.MethodDelete, URL: d.Session.URL, Header: ietfHeader()})
 	f.Lost = f.Err.Code.Class() == errcode.Transient
 	return chunkResult{}, f
 }
 
-// appended interprets a response from the upload resource.
+// appended handles the upload resource's response to an append request.
 func appended(r *Reply, at, n int64, last bool) (chunkResult, *upload.Failure) {
 	offset, told := fieldInteger(r.Header, "Upload-Offset")
 	switch {
@@ -308,11 +306,10 @@ func appended(r *Reply, at, n int64, last bool) (chunkResult, *upload.Failure) {
 	return got, nil
 }
 
-// reporting forwards the progress from the informational responses to one request, until the
-// request has ended.
+// reporting forwards progress from a request's informational responses until the request finishes.
 type reporting struct {
 	p           upload.Progress
-	mu          sync.Mutex // guards what follows
+	mu          sync.Mutex // guards the fields below
 	after, most int64
 }
 

@@ -16,8 +16,7 @@ import (
 
 // Sender sends the requests of uploads. It is safe for concurrent use.
 type Sender struct {
-	// OneLogin means that a password that the server refuses for one folder is treated as refused
-	// for all its folders.
+	// OneLogin treats a password that the server rejects for one folder as rejected for all folders on that server.
 	OneLogin bool
 
 	routes *network.Routes
@@ -40,20 +39,18 @@ type Message struct {
 	Size        int64
 	ContentType string
 	Expect      bool
-	// URLFromUser means that the user has specified the request's URL, so its origin may differ from the
-	// upload's.
+	// URLFromUser indicates that the user specified the request's URL, so its origin may differ from the upload's.
 	URLFromUser bool
 	// Fresh requests a new connection. If an idle connection were reused, the server might close it
 	// at that moment, and the outcome of the request would be unknown.
 	Fresh bool
-	// Partial means that a 308 without a Location is not a redirect, but reports how much of the
-	// content the server has.
+	// Partial treats a 308 without a Location as a progress report rather than a redirect.
 	Partial bool
-	// Once means that the request must not be sent twice. Many servers respond with 301 or 302
-	// after executing it, so these redirects are not followed.
+	// Once marks a request that must not be sent twice. Many servers respond with 301 or 302 after executing such a
+	// request, so these redirects are not followed.
 	Once bool
-	// StillSafe, if not nil, allows repeating such a request after a 403 and a pause. It reports whether what was
-	// checked before the request still holds.
+	// StillSafe, if not nil, allows a Once request to be retried after a 403 and a backoff. It reports whether the
+	// conditions checked before the request still hold.
 	StillSafe func() bool
 	// NoIdempotencyKey omits the Idempotency-Key, because the request is one of several that must not share
 	// a key.
@@ -100,7 +97,7 @@ func (c *Sender) follow(ctx context.Context, d *upload.Upload, m Message, home, 
 		sent = sent || r.sent
 		r.sent = sent
 		if r.Status == http.StatusExpectationFailed && m.Expect {
-			m.Expect = false // somebody on the way does not know it (RFC 9110, section 10.1.1)
+			m.Expect = false // the server or a proxy does not support Expect (RFC 9110, section 10.1.1)
 			continue
 		}
 		if m.final(r) {
@@ -147,7 +144,7 @@ func (m *Message) endpoints(d *upload.Upload) (home, target *url.URL, e *errcode
 	return home, target, nil
 }
 
-// send sends a request, and repeats it after a 403 that may be due to the load.
+// send sends a request and retries it after a 403 that may be caused by throttling.
 func (c *Sender) send(ctx context.Context, d *upload.Upload, m Message, home, target *url.URL) (r *Reply, f *upload.Failure) {
 	if m.Once && m.StillSafe == nil {
 		return c.sendWithLogin(ctx, d, m, home, target)
@@ -168,7 +165,8 @@ func (c *Sender) send(ctx context.Context, d *upload.Upload, m Message, home, ta
 	return r, f
 }
 
-// sendWithLogin repeats a request for authentication challenges, after which it was not executed.
+// sendWithLogin sends a request and resends it as needed to answer authentication challenges. This is safe, because a
+// challenged request was not executed.
 func (c *Sender) sendWithLogin(ctx context.Context, d *upload.Upload, m Message, home, target *url.URL) (*Reply, *upload.Failure) {
 	var auth network.Auth
 	r, f := c.once(ctx, d, m, home, target, &auth)

@@ -11,8 +11,7 @@ import (
 	"godwit/transfer/outgoing"
 )
 
-// parts sends the parts of an upload that the server does not have, several at
-// a time, in any order.
+// parts uploads the parts that the server is missing, concurrently and in any order.
 type parts struct {
 	d *upload.Upload
 	// own is the protocol's default number of concurrent parts. inFlight limits the total size of
@@ -22,10 +21,10 @@ type parts struct {
 	// send sends one part and records the server's identifier for it.
 	send func(*outgoing.SessionPart) *upload.Failure
 
-	mu            sync.Mutex // guards what follows
+	mu            sync.Mutex // guards the fields below
 	missing, have []outgoing.SessionPart
-	failure       *upload.Failure // the first
-	active        int             // workers
+	failure       *upload.Failure // first failure
+	active        int             // number of running workers
 
 	running sync.WaitGroup
 }
@@ -48,13 +47,13 @@ func newParts(d *upload.Upload, own int, inFlight int64, send func(*outgoing.Ses
 	return p
 }
 
-// workers returns how many parts should currently be sent at a time.
+// workers returns the current limit on concurrent part uploads.
 func (p *parts) workers() int {
 	return max(1, min(p.d.AtATime(p.own), int(p.inFlight/p.d.Session.PartSize)))
 }
 
-// run sends parts until none are left or one fails. After a failure the parts in flight are
-// finished, so that their bytes are not lost. Run returns all parts, in order.
+// run sends parts until none are left or one fails. After a failure it lets the parts in flight finish, so that their
+// progress is not lost. It returns all uploaded parts, in order.
 func (p *parts) run(ctx context.Context, sent func(outgoing.SessionPart)) ([]outgoing.SessionPart, *upload.Failure) {
 	p.start(ctx, sent)
 	p.running.Wait()
@@ -109,8 +108,8 @@ func (p *parts) work(ctx context.Context, sent func(outgoing.SessionPart)) {
 	}
 }
 
-// next returns the next part to send. It returns none after a failure, or if there are too many
-// workers.
+// next returns the next part to send. It reports false if the worker should exit: no parts are left, the upload failed
+// or is stopping, or there are too many workers.
 func (p *parts) next() (part outgoing.SessionPart, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -127,7 +126,7 @@ func (p *parts) next() (part outgoing.SessionPart, ok bool) {
 	return part, false
 }
 
-// done records the result of a part, and reports whether the server has the part.
+// done records the result of sending a part and reports whether it succeeded.
 func (p *parts) done(part outgoing.SessionPart, f *upload.Failure) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -43,7 +43,7 @@ func (c *Client) Probe(ctx context.Context, d *upload.Upload) (upload.Choice, *u
 // options is a server's response to OPTIONS.
 type options struct {
 	url *url.URL
-	// header is empty if the server gave no usable response. In that case refused holds the reason.
+	// header is empty if there was no usable response, in which case refused holds the reason.
 	header  http.Header
 	refused string
 }
@@ -65,9 +65,8 @@ func (c *Client) options(ctx context.Context, d *upload.Upload) (options, *uploa
 	return options{refused: fmt.Sprintf("server responded to OPTIONS with %d", r.Status)}, nil
 }
 
-// answeredOtherwise reports whether code means that the server responded, but with an unusable
-// redirect or a malformed response. Few servers are built to handle OPTIONS, so such a response
-// implies nothing about other requests.
+// answeredOtherwise reports whether code indicates an unusable redirect or a malformed response. Few servers handle
+// OPTIONS properly, so such a response implies nothing about other requests.
 func answeredOtherwise(code errcode.Code) bool {
 	switch code {
 	case errcode.RedirectMany, errcode.RedirectBad, errcode.RedirectScheme, errcode.RedirectBody,
@@ -77,7 +76,7 @@ func answeredOtherwise(code errcode.Code) bool {
 	return false
 }
 
-// oneRequest chooses to send everything in one request.
+// oneRequest returns a Choice that uploads the whole content in one request.
 func oneRequest(method, why string) upload.Choice {
 	method = cmp.Or(method, http.MethodPut)
 	protocol := outgoing.ProtocolPost
@@ -90,7 +89,8 @@ func oneRequest(method, why string) upload.Choice {
 	}
 }
 
-// resumes chooses resumable uploads if the server offers them for the content.
+// resumes selects the IETF resumable protocol if the server supports it for this upload, and a single request
+// otherwise.
 func (o *options) resumes(d *upload.Upload) upload.Choice {
 	limit, ok := limitOf(o.header)
 	switch {

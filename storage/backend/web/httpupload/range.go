@@ -41,7 +41,7 @@ func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Fou
 	return found, nil
 }
 
-// lengthOf returns the length that a response to HEAD reports.
+// lengthOf returns the Content-Length of a HEAD response.
 func lengthOf(r *Reply) (int64, bool) {
 	if (r.Status != http.StatusOK && r.Status != http.StatusNoContent) || r.Header.Get("Content-Encoding") != "" {
 		return 0, false
@@ -55,7 +55,7 @@ func (p ranged) send(ctx context.Context, c *Client, d *upload.Upload, from int6
 	}
 	size := chunkSize(d, rangeChunk)
 	if from >= d.Size {
-		from = max(d.Size-size, 0) // its answer is wanted
+		from = max(d.Size-size, 0) // resend the last chunk to get the final response
 	}
 	for at := from; ; {
 		end := min(at+size, d.Size)
@@ -137,8 +137,8 @@ func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *Re
 	return last.Answer(), nil
 }
 
-// checkBeginning compares the first n bytes of a resumed upload with the source, if the server sends
-// them. A server that has lost the partial file creates a new one that begins with zeros.
+// checkBeginning downloads the first n bytes of a resumed upload, if the server allows it, and compares them with the
+// source. A server that lost the partial file creates a new one that starts with zeros.
 func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n int64) *upload.Failure {
 	r, f := c.sender.Deliver(ctx, d, Message{
 		Method: http.MethodGet,
@@ -186,9 +186,8 @@ func Received(h http.Header) (n int64, ok bool) {
 	return n + 1, true
 }
 
-// misplaced returns the failure for a response that reports an unexpected offset. The argument has
-// is the reported offset, and before is the previous offset. misplaced returns nil if the offset
-// has advanced but is still less than size.
+// misplaced returns a failure unless the offset reported by the server (has) is greater than the previous offset
+// (before) and less than size.
 func misplaced(r *Reply, before, has, size int64) *upload.Failure {
 	if has > before && has < size {
 		return nil

@@ -16,11 +16,11 @@ import (
 	"godwit/transfer/place"
 )
 
-// MaxAnswer is how many bytes of the response body of an upload are kept.
+// MaxAnswer is the maximum number of bytes kept from an upload's response body.
 const MaxAnswer = 64 << 10
 
-// answerTimeout is how long the whole response to an upload may take. Some services begin the
-// response before they have assembled the parts of an object.
+// answerTimeout is the timeout for reading an upload's whole response. Some services start responding before they
+// assemble the object's parts.
 const answerTimeout = 15 * time.Minute
 
 // Reply is a complete response to one request of an upload.
@@ -31,21 +31,21 @@ type Reply struct {
 	Body   []byte
 	// size is the length of the whole body, or content.UnknownSize.
 	size int64
-	// Broken means that the response body is incomplete. sent means that some content was sent
-	// before the response arrived. Left is the number of bytes that were not sent.
+	// Broken is set if the response body is incomplete. sent is set if some content was sent before the response
+	// arrived. Left is the number of unsent bytes.
 	Broken, sent bool
 	Left         int64
-	// elsewhere means that URL has another origin than the upload.
+	// elsewhere is set if URL's origin differs from the upload's.
 	elsewhere bool
-	// exchange has ended.
+	// exchange is the finished exchange that produced this reply.
 	exchange *network.Exchange
 }
 
 // OK reports whether the status is 2xx.
 func (r *Reply) OK() bool { return r.Status >= 200 && r.Status < 300 }
 
-// Accepted reports whether the request was executed. A 303 means that too, and points to the result
-// (RFC 9110, section 15.4.4).
+// Accepted reports whether the request was executed: the status is 2xx, or a 303 that points to the result (RFC 9110,
+// section 15.4.4).
 func (r *Reply) Accepted() bool { return r.OK() || r.Status == http.StatusSeeOther }
 
 // whole returns the reply, or a failure if the server accepted the request before all content was
@@ -60,7 +60,7 @@ func (r *Reply) whole() (*Reply, *upload.Failure) {
 	return nil, r.Failed(errcode.UploadIncomplete, "server responded with %d while %d bytes were still unsent", r.Status, r.Left)
 }
 
-// Answer returns the part of a reply that users see.
+// Answer returns the user-visible part of the reply.
 func (r *Reply) Answer() *upload.Answer {
 	return &upload.Answer{Redacted: network.RedactedResponse(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
 }
@@ -86,15 +86,15 @@ func (r *Reply) Failed(code errcode.Code, format string, args ...any) *upload.Fa
 	return &upload.Failure{Err: e, Sent: r.sent, Answer: r.Answer()}
 }
 
-// Forgotten returns the failure for a response that reports that the upload does not exist.
+// Forgotten returns the failure for a response indicating that the upload no longer exists.
 func (r *Reply) Forgotten() *upload.Failure {
 	f := r.Failed(errcode.SessionLost, "upload no longer exists on the server (status %d)", r.Status)
 	f.Lost = true
 	return f
 }
 
-// Refused returns the failure for a reply that rejects the request. If the server broke down, it is
-// unknown whether the request was executed.
+// Refused returns the failure for an error response. After a server or gateway failure, the outcome of the request is
+// marked as unknown.
 func (r *Reply) Refused() *upload.Failure {
 	e := network.StatusError(r.Status, r.Header, time.Now())
 	switch r.Status {
@@ -120,8 +120,8 @@ func (r *Reply) Refused() *upload.Failure {
 	return f
 }
 
-// read reads the part of the response body that is kept. An incomplete body is not a failure,
-// because the status decides.
+// read reads up to MaxAnswer bytes of the response body. An incomplete body is not a failure, because the status
+// determines the outcome.
 func (r *Reply) read(x *network.Exchange, stall time.Duration) {
 	most := time.AfterFunc(answerTimeout, panics.Guard(x.Context, func() { x.Cancel(network.ErrStall) }))
 	defer most.Stop()

@@ -26,7 +26,7 @@ func (presigned) open(context.Context, *Client, *upload.Upload) (upload.Opened, 
 	return upload.Opened{}, nil
 }
 
-// find does not query the server, because only the record lists the parts that were sent.
+// find does not query the server, because only the transfer's record lists the parts that were sent.
 func (presigned) find(_ context.Context, _ *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
 	return upload.Found{Offset: d.Session.Offset}, nil
 }

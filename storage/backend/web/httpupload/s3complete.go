@@ -63,7 +63,7 @@ func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, pa
 		e := errcode.Errorf(errcode.Reset, "server response was truncated")
 		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Unknown: true, Sent: true, Answer: r.Answer()}
 	case root == "" && d.Outgoing.Presigned.ObjectURL != "":
-		// This response does not come from the S3 service.
+		// The response did not come from S3, so check that the object exists.
 		f = r.Failed(errcode.UploadProtocol, "invalid S3 response to the complete upload request")
 		if _, f = p.object(ctx, c, d, parts, f); f != nil {
 			return nil, f
@@ -82,7 +82,7 @@ func s3Result(body []byte) (root, code string) {
 	if xml.Unmarshal(body, &e) != nil {
 		return "", ""
 	}
-	// Only a code of the expected form is quoted in messages.
+	// Drop a code with an unexpected format, because codes are included in error messages.
 	if strings.Trim(e.Code, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz") != "" || len(e.Code) > 64 {
 		e.Code = ""
 	}
@@ -108,9 +108,8 @@ func failedLate(r *Reply, code string) *upload.Failure {
 	return f
 }
 
-// forgotten handles a response saying that the server does not know the upload. The reason may be
-// that an earlier attempt has completed the upload. sent reports whether this attempt has sent
-// parts.
+// forgotten handles an "upload not found" response, which may mean that an earlier attempt completed the upload. sent
+// indicates whether this attempt sent any parts.
 func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, sent bool, r *Reply) (*upload.Answer, *upload.Failure) {
 	e := &errcode.Error{
 		Code:    errcode.Status,
@@ -129,8 +128,8 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 	return nil, gone
 }
 
-// object checks whether the server has the object that the parts make up. If not, it returns the
-// failure that is passed as the argument otherwise.
+// object checks whether the server has the object assembled from parts. If not, it returns the failure given as
+// otherwise.
 func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts []outgoing.SessionPart, otherwise *upload.Failure) (*upload.Answer, *upload.Failure) {
 	object, f := c.sender.Deliver(ctx, d, Message{
 		Method:      http.MethodHead,

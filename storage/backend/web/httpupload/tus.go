@@ -32,7 +32,7 @@ const (
 	statusChecksum = 460
 )
 
-// tusHeader returns the headers of a request, built from pairs of names and values.
+// tusHeader builds tus request headers from name-value pairs.
 func tusHeader(pairs ...string) http.Header {
 	h := http.Header{"Tus-Resumable": {tusVersion}}
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -78,8 +78,8 @@ func commas(values []string) (all []string) {
 
 func (s *tusServer) has(extension string) bool { return slices.Contains(s.extensions, extension) }
 
-// askTus queries the capabilities of a server. If the server reports none, the upload is attempted
-// anyway, and the response to the creation request decides.
+// askTus queries a server's tus capabilities. If the server reports none, the upload is attempted anyway, and the
+// creation request shows whether tus is supported.
 func askTus(ctx context.Context, c *Client, d *upload.Upload) tusServer {
 	reply, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodOptions, URL: d.URL})
 	if f != nil || !reply.OK() {
@@ -88,7 +88,7 @@ func askTus(ctx context.Context, c *Client, d *upload.Upload) tusServer {
 	return tusServerOf(reply.Header)
 }
 
-// refuses returns an error if the upload is known to be impossible before anything is sent.
+// refuses returns an error if the server's advertised version or size limit rules out the upload.
 func (s *tusServer) refuses(d *upload.Upload) *errcode.Error {
 	switch {
 	case len(s.versions) > 0 && !slices.Contains(s.versions, tusVersion):
@@ -99,7 +99,7 @@ func (s *tusServer) refuses(d *upload.Upload) *errcode.Error {
 	return nil
 }
 
-// checksum is the algorithm to use, "" for none.
+// checksum returns the checksum algorithm to use, or "" for none.
 func (s *tusServer) checksum(d *upload.Upload) string {
 	if d.Outgoing.DigestHeaders && s.has("checksum") {
 		for _, name := range []string{"sha256", "sha1"} {
@@ -169,13 +169,11 @@ func tusMetadata(d *upload.Upload, h http.Header) http.Header {
 }
 
 func tusExpires(h http.Header) time.Time {
-	// An invalid date is ignored.
 	at, _ := http.ParseTime(h.Get("Upload-Expires"))
 	return at
 }
 
-// tusRefused returns the failure for a refused request that creates an upload, concatenates
-// uploads, or appends bytes.
+// tusRefused returns the failure for a rejected tus request.
 func tusRefused(r *Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPreconditionFailed:
@@ -193,11 +191,11 @@ func tusRefused(r *Reply) *upload.Failure {
 type tusUpload struct {
 	url        string
 	base, size int64
-	// override means that PATCH requests are sent as POST.
+	// override is set if PATCH requests must be sent as POST.
 	override bool
 }
 
-// found queries how many bytes an upload has. It also returns the response.
+// found queries the upload's current offset. It also returns the response.
 func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int64, *Reply, *upload.Failure) {
 	r, f := c.sender.Deliver(ctx, d, Message{Method: http.MethodHead, URL: u.url, Header: tusHeader()})
 	switch {
@@ -206,8 +204,8 @@ func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
 		return 0, nil, r.Forgotten()
 	case r.Status == http.StatusForbidden && r.Header.Get("Tus-Resumable") != "" && r.Header.Get("Retry-After") == "":
-		// A 403 from the tus server itself means that the upload is gone. Any other 403 concerns
-		// the credentials or the load.
+		// A 403 from the tus server itself means that the upload is gone. Any other 403 is caused by the credentials or
+		// by throttling.
 		return 0, nil, r.Forgotten()
 	case !r.OK():
 		return 0, nil, tusRefused(r)

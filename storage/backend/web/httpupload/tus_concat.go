@@ -18,8 +18,7 @@ import (
 )
 
 const (
-	// concatPart is the default size of a partial upload. concatPartMost is the size up to which it
-	// grows for large content.
+	// concatPart is the default size of a partial upload. For large files, the size grows up to concatPartMost.
 	concatPart     = 16 << 20
 	concatPartMost = 32 << 20
 	// concatParts is the maximum number of partial uploads. Their URLs go into one header, and many
@@ -51,7 +50,7 @@ type joining struct {
 	parts []outgoing.SessionPart // in order
 }
 
-// concatenate sends the parts that the session lacks, and then concatenates all parts.
+// concatenate sends the parts missing from the session and then concatenates all parts.
 func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	s := newParts(d, 1, concatInFlight, func(part *outgoing.SessionPart) *upload.Failure { return sendPartial(ctx, c, d, part) })
 	have, f := s.run(ctx, p.PartSent)
@@ -87,8 +86,8 @@ func sendPartial(ctx context.Context, c *Client, d *upload.Upload, part *outgoin
 	}
 }
 
-// discardPartial asks the server to forget a failed part, because no record refers to it. If that
-// request fails, the part is left to expire.
+// discardPartial deletes a failed partial upload, because no record refers to it. If the deletion fails, the upload is
+// left to expire.
 func discardPartial(ctx context.Context, c *Client, d *upload.Upload, url string, f *upload.Failure) *upload.Failure {
 	if f != nil && ctx.Err() == nil {
 		_ = tus{}.discard(ctx, c, d, url)
@@ -96,8 +95,8 @@ func discardPartial(ctx context.Context, c *Client, d *upload.Upload, url string
 	return f
 }
 
-// join requests the concatenation of all parts. If the response is lost, the request may be
-// repeated, because only the parts can show that it was executed.
+// join requests the concatenation of all parts. If the response is lost, the request may be repeated, because the final
+// upload's URL is unknown and only the parts can be queried.
 func (j *joining) join(ctx context.Context) (*upload.Answer, *upload.Failure) {
 	paths := make([]string, len(j.parts))
 	for i, part := range j.parts {
@@ -125,7 +124,7 @@ func (j *joining) join(ctx context.Context) (*upload.Answer, *upload.Failure) {
 	return j.joined(ctx, r)
 }
 
-// gone checks whether the server refuses the concatenation because it has forgotten a part.
+// gone returns a failure if the concatenation was rejected because a part no longer exists on the server.
 func (j *joining) gone(ctx context.Context, refused *upload.Failure) *upload.Failure {
 	if refused.Err.Code.Class() == errcode.Transient {
 		return nil
@@ -139,9 +138,9 @@ func (j *joining) gone(ctx context.Context, refused *upload.Failure) *upload.Fai
 	return nil
 }
 
-// joined waits until the server has concatenated the parts. The server may continue that work after
-// responding, and reports Upload-Offset when it is done. joined returns the response to the
-// concatenation request, with the URL of the final upload.
+// joined polls until the server finishes concatenating the parts. The server may continue after responding, and reports
+// Upload-Offset when it is done. joined returns the response to the concatenation request, with the URL of the final
+// upload.
 func (j *joining) joined(ctx context.Context, r *Reply) (*upload.Answer, *upload.Failure) {
 	at, e := resourceURL(j.d, r.URL, r.Header["Location"], func(url string) (int64, *upload.Failure) {
 		head, f := j.look(ctx, url)
@@ -170,7 +169,7 @@ func (j *joining) joined(ctx context.Context, r *Reply) (*upload.Answer, *upload
 		case f == nil && !network.IsTemporaryStatus(head.Status) && seen:
 			return nil, head.Failed(errcode.UploadIncomplete, "server failed to concatenate the parts (status %d)", head.Status)
 		case f == nil && !network.IsTemporaryStatus(head.Status):
-			return answer, nil // it was made, and is not shown, or lies elsewhere by now
+			return answer, nil // the upload was created, but is hidden or has been moved
 		}
 		if f = j.pause(ctx, backoff.Delay(joinPause, joinPauseMost, attempt), until); f != nil {
 			f.Answer = answer
@@ -204,7 +203,7 @@ func (j *joining) pause(ctx context.Context, pause time.Duration, until time.Tim
 	if j.d.Ending() {
 		return upload.Stopping()
 	}
-	_ = retry.Sleep(ctx, pause) // ctx is checked next
+	_ = retry.Sleep(ctx, pause) // ctx is checked below
 	if ctx.Err() == nil && time.Now().Before(until) {
 		return nil
 	}

@@ -10,8 +10,7 @@ import (
 	"godwit/transfer/outgoing"
 )
 
-// whole sends the whole content in one request, with PUT, POST or another method. Its progress
-// cannot be queried.
+// whole uploads the whole content in one request, with PUT, POST or another method. Its progress cannot be queried.
 type whole struct{}
 
 func (whole) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
