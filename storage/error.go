@@ -5,14 +5,12 @@ import (
 	"fmt"
 )
 
-// Kind classifies what went wrong, independent of the store. Each kind is an
-// error itself, to be used with errors.Is.
+// Kind classifies an error independently of the store. Each Kind is itself an error, for use with errors.Is.
 type Kind string
 
 func (k Kind) Error() string { return string(k) }
 
-// Kinds of errors. The methods of [RecordStore] name those that they return. The errors of folders and
-// of S3 have them as their cause.
+// Error kinds. Each [RecordStore] method documents the kinds that it returns. Folder and S3 errors wrap them.
 const (
 	// ErrNotFound means that the key or object definitely does not exist.
 	ErrNotFound Kind = "not found"
@@ -46,11 +44,11 @@ const (
 	ErrUnsupported Kind = "not supported"
 )
 
-// Error is how every store reports a failure.
+// Error is the error type returned by all stores.
 type Error struct {
 	// Op is the operation, for example "create" or "put part".
 	Op string
-	// Name is the key or object concerned; it never holds a secret.
+	// Name is the affected key or object. It never contains a secret.
 	Name string
 	Kind Kind
 	// Err is the cause, or nil.
@@ -70,7 +68,7 @@ func (e *Error) Is(target error) bool { return target == error(e.Kind) }
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// KindOf returns the kind of err, or "" when err is no storage error.
+// KindOf returns the kind of err, or "" if err is not a storage error.
 func KindOf(err error) Kind {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Kind

@@ -2,14 +2,14 @@ package storage
 
 import "strings"
 
-// The limits of a record key in bytes.
+// Maximum record key lengths in bytes.
 const (
 	MaxKeySegment = 255
 	MaxKey        = 900
 )
 
-// ValidKey reports whether key is valid for a record (see [RecordStore]). The segments "." and
-// ".." are refused, because file systems cannot store them.
+// ValidKey reports whether key is a valid record key (see [RecordStore]). The segments "." and ".." are rejected,
+// because file systems cannot store them.
 func ValidKey(key string) bool {
 	if key == "" || len(key) > MaxKey {
 		return false

@@ -7,21 +7,21 @@ type Priority int
 
 // The priorities, from highest to lowest. The zero value is PriorityNormal.
 const (
-	// PriorityLease is for leases and the record of owners. These requests never wait for others.
+	// PriorityLease is for leases and the ownership record. These requests never wait for others.
 	PriorityLease Priority = iota - 2
 	// PriorityHandover is for the requests that move a running transfer to another node. The
 	// transfer is stalled during several such requests in a row, so they skip the queue of
 	// PriorityNormal.
 	PriorityHandover
-	// PriorityNormal is for requests that a caller or a transfer waits for, such as claiming a
-	// transfer or recording its end.
+	// PriorityNormal is for requests that block a caller or a transfer, such as claiming a transfer or recording its
+	// result.
 	PriorityNormal
 	// PriorityCreate is for the first record of a transfer, so that a long list of new transfers
 	// does not delay the existing ones.
 	PriorityCreate
 	// PriorityProgress is for the progress of running transfers.
 	PriorityProgress
-	// PriorityBackground is for requests that nothing waits for, such as reading ended records.
+	// PriorityBackground is for requests that block nothing, such as reading the records of finished jobs.
 	PriorityBackground
 )
 
@@ -49,7 +49,7 @@ func WithPrecondition(ctx context.Context, check func() error) context.Context {
 	return context.WithValue(ctx, preconditionKey{}, check)
 }
 
-// CheckPrecondition returns the error of the precondition of ctx, nil if there is none.
+// CheckPrecondition evaluates ctx's precondition. It returns nil if there is none.
 func CheckPrecondition(ctx context.Context) error {
 	if check, ok := ctx.Value(preconditionKey{}).(func() error); ok {
 		return check()

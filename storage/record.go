@@ -2,13 +2,12 @@ package storage
 
 import "context"
 
-// Version is an opaque token for one written body of one key. Writes with different bodies never
-// share a version. An S3 ETag is only an MD5 of the body, so every body that godwit writes carries
-// a write id that makes it unique.
+// Version is an opaque token that identifies one revision of a record. Writes with different bodies never share a
+// version. An S3 ETag is only an MD5 of the body, so every body that godwit writes includes a unique write ID.
 type Version string
 
-// Unversioned stands for the version of a damaged record for which the store names none, such as a file that
-// was changed behind the back of an S3 gateway. Only Delete accepts it.
+// Unversioned is the version of a damaged record for which the store reports none, such as a file modified directly
+// underneath an S3 gateway. Only Delete accepts it.
 const Unversioned Version = "unversioned"
 
 // Record is a stored body, with the version that a caller must pass to replace it.
@@ -24,7 +23,7 @@ type Listed struct {
 	Version Version
 }
 
-// KeysOf returns the keys of a listing, and passes its error on.
+// KeysOf returns the keys of a listing, along with err.
 func KeysOf(listed []Listed, err error) ([]string, error) {
 	var keys []string
 	for _, l := range listed {
@@ -64,5 +63,5 @@ type RecordStore interface {
 	Delete(ctx context.Context, key string, old Version) error
 }
 
-// MaxRecordSize bounds one record body in bytes, written or read back.
+// MaxRecordSize is the maximum size of a record body in bytes, for both writes and reads.
 const MaxRecordSize = 4 << 20

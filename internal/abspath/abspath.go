@@ -21,7 +21,7 @@ func Of(path string) (string, error) {
 	return Join(current, path), nil
 }
 
-// Join follows a path from an absolute folder, or from the root if the path is absolute; see [Of].
+// Join resolves path relative to an absolute folder, or to the root if path is absolute; see [Of].
 func Join(folder, path string) string {
 	if filepath.IsAbs(path) {
 		folder = "/"

@@ -14,12 +14,12 @@ type (
 	queueKey     struct{}
 )
 
-// WithNamespace returns a context for work in the namespace ns, which must be a valid name.
+// WithNamespace returns a context that carries the namespace ns, which must be a valid name.
 func WithNamespace(ctx context.Context, ns string) context.Context {
 	return context.WithValue(ctx, namespaceKey{}, ns)
 }
 
-// Namespace returns the namespace of a context, and the default namespace if it has none.
+// Namespace returns the context's namespace, or the default namespace if none is set.
 func Namespace(ctx context.Context) string {
 	if ns, _ := ctx.Value(namespaceKey{}).(string); ns != "" {
 		return ns
@@ -27,21 +27,21 @@ func Namespace(ctx context.Context) string {
 	return namespace.Default
 }
 
-// Qualify returns the qualified form of a plain id in the namespace of a context.
+// Qualify qualifies a plain id with the context's namespace.
 func Qualify(ctx context.Context, id string) string { return namespace.Qualify(Namespace(ctx), id) }
 
-// WithName returns a context for a request of the named caller.
+// WithName returns a context that carries the caller's name.
 func WithName(ctx context.Context, name string) context.Context {
 	return context.WithValue(ctx, nameKey{}, name)
 }
 
-// Name returns the name of the caller of a context, and "" if the caller has none.
+// Name returns the caller's name, or "" if none is set.
 func Name(ctx context.Context) string {
 	name, _ := ctx.Value(nameKey{}).(string)
 	return name
 }
 
-// WithUser returns a context for a request of a caller who has the given user name.
+// WithUser returns a context that carries the caller's user name.
 func WithUser(ctx context.Context, user string) context.Context {
 	return context.WithValue(ctx, userKey{}, user)
 }

@@ -10,13 +10,13 @@ import (
 const (
 	// queueDelay is the increase in round-trip time that indicates a queue. It exceeds the 40 ms of a delayed ACK.
 	queueDelay = 60 * time.Millisecond
-	// maxDetour is how much longer than the nearest host's a round trip can be because of distance alone. It reveals the
-	// queue to a host whose connections were all opened while the link was full.
+	// maxDetour is the most that distance alone can add to the nearest host's round-trip time. It is used to detect
+	// queuing for a host whose connections were all opened while the link was congested.
 	maxDetour = 350 * time.Millisecond
-	// nearestMemory is how long a host counts as the nearest after it was last seen behind a queue.
+	// nearestMemory is how long a host is remembered as the nearest after it last showed queuing delay.
 	nearestMemory = 5 * time.Minute
-	// A request needs settleTrips round trips, and at least minSettleTime, until its traffic shows in the statistics.
-	// dialSettleTime applies while the round-trip time is unknown, or a dial may be waiting in a queue.
+	// A request's traffic shows in the statistics after settleTrips round trips, and at least minSettleTime.
+	// dialSettleTime is the minimum while the round-trip time is unknown or a dial may be delayed by queuing.
 	settleTrips    = 8
 	minSettleTime  = 500 * time.Millisecond
 	dialSettleTime = 2 * time.Second
@@ -26,7 +26,7 @@ const (
 
 // Sample summarizes the traffic since the previous sample.
 type Sample struct {
-	// Bytes is the amount of data delivered, and Queued the part of it on connections that wait in a queue.
+	// Bytes is the amount of data delivered. Queued is the portion on connections with queuing delay.
 	Bytes, Queued float64
 	// Losses counts the connections that lost packets.
 	Losses float64
@@ -41,8 +41,8 @@ func (s Sample) times(factor float64) Sample {
 	return Sample{Bytes: s.Bytes * factor, Queued: s.Queued * factor, Losses: s.Losses * factor}
 }
 
-// Nearest holds, for each local IP address, the shortest round-trip time among the hosts that were recently seen behind a
-// queue. A host that never waits in one, such as a server on the LAN, says nothing about the congested link.
+// Nearest holds, for each local IP address, the shortest round-trip time among the hosts that recently showed queuing
+// delay. Hosts that never do, such as a LAN server, are ignored because they are not behind the congested link.
 type Nearest map[string]sighting
 
 type sighting struct {
@@ -50,7 +50,7 @@ type sighting struct {
 	seen time.Time
 }
 
-// record notes that a host whose shortest round trip is rtt is behind a queue.
+// record records queuing delay for a host whose minimum round-trip time is rtt.
 func (n Nearest) record(localIP string, rtt time.Duration, now time.Time) {
 	maps.DeleteFunc(n, func(_ string, s sighting) bool { return now.Sub(s.seen) > nearestMemory })
 	if s, ok := n[localIP]; !ok {
@@ -70,7 +70,8 @@ func (n Nearest) showsQueue(localIP string, rtt time.Duration, now time.Time) bo
 type Path struct {
 	sockets []*trackedSocket
 	dials   int
-	// baseline has the shortest round-trip time for each local IP address, since another address means another network.
+	// baseline holds the minimum round-trip time per local IP address, since each address may be on a different
+	// network.
 	baseline map[string]time.Duration
 	// rtt is the longest round-trip time in the last sample that had traffic.
 	rtt time.Duration
@@ -124,7 +125,7 @@ func (p *Path) Sample(nearest Nearest, now time.Time) (sample Sample) {
 	return sample
 }
 
-// isQueued updates the baselines, and reports whether a connection waits in a queue.
+// isQueued updates the baselines and reports whether a connection shows queuing delay.
 func (p *Path) isQueued(localIP string, stats Stats, nearest Nearest, now time.Time) bool {
 	base, ok := p.baseline[localIP]
 	if !ok || stats.MinRTT < base {
@@ -141,7 +142,7 @@ func (p *Path) isQueued(localIP string, stats Stats, nearest Nearest, now time.T
 // Sockets returns the number of tracked connections.
 func (p *Path) Sockets() int { return len(p.sockets) }
 
-// ResponseTime returns how much of the wait for a response the network can explain.
+// ResponseTime returns the part of a response's delay that is attributable to network latency.
 func (p *Path) ResponseTime() time.Duration { return responseTrips * p.rtt }
 
 // SettleTime returns how long a request must run before the samples show whether it congests the link.

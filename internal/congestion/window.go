@@ -8,11 +8,11 @@ import (
 const (
 	minRequests     = 2
 	initialHeadroom = 6
-	// bytesPerRequest is the throughput per second that justifies one request on a congested link.
+	// bytesPerRequest is the throughput, in bytes per second, needed for each concurrent request on a congested link.
 	bytesPerRequest = 64 << 10
-	// completionWeight is how many requests are justified by one completion per second.
+	// completionWeight is the number of concurrent requests allowed per completed request per second.
 	completionWeight = 0.25
-	// completionGrowth is the headroom that a completed request adds, which takes a window to 256 in two rounds.
+	// completionGrowth is the headroom added per completed request. It grows a window to 256 in two rounds.
 	completionGrowth = 5
 	// settledGrowth is the headroom that a settled request adds in each [Path.SettleTime].
 	settledGrowth = 2
@@ -26,11 +26,12 @@ const (
 	throughputDecay = time.Second
 	trafficDecay    = 3 * time.Second
 	headroomDecay   = 500 * time.Millisecond
-	// After congestion, growth takes recoveryFactor times as long as the congestion lasted to return to full speed, up
-	// to maxRecovery. A few chance losses therefore cost little.
+	// After congestion, growth returns to full speed over recoveryFactor times the congestion's duration, up to
+	// maxRecovery. A few random losses therefore cost little.
 	recoveryFactor = 10
 	maxRecovery    = 15 * time.Second
-	// maxSampleGap is how much time one sample can account for. Samples are rare while no request waits.
+	// maxSampleGap caps the elapsed time attributed to one sample, because samples are infrequent while no request is
+	// queued.
 	maxSampleGap = 250 * time.Millisecond
 	// idleReset is how long a window stays valid without samples.
 	idleReset = time.Minute
@@ -38,7 +39,7 @@ const (
 
 // Window is a limit on concurrent requests. It is not safe for concurrent use.
 type Window struct {
-	// earned is the number of requests justified by recent throughput and completions.
+	// earned is the part of the window that is derived from recent throughput and completions.
 	earned, headroom float64
 	recent           Sample
 	// strain is how close the link is to congestion, from 0 to 1. It slows growth.
@@ -54,7 +55,7 @@ type Load struct {
 	Requests int
 	// Settled is the sum of 1/[Path.SettleTime], in seconds, over the requests that are older than that time.
 	Settled float64
-	// Elsewhere means that any congestion in the sample is on a link that this window does not stand for.
+	// Elsewhere is set if any congestion in the sample is on a link that this window does not cover.
 	Elsewhere bool
 }
 
@@ -67,7 +68,7 @@ func (w *Window) Size() int { return minRequests + int(w.earned+w.headroom) }
 // Congested reports whether congestion has recently limited the window.
 func (w *Window) Congested() bool { return w.updated.Sub(w.congested) < trafficDecay }
 
-// Complete records the successful end of one of the given number of requests.
+// Complete records that a request succeeded. requests is the number of requests in progress.
 func (w *Window) Complete(requests int) {
 	w.grow(completionGrowth, requests)
 	w.earned += completionWeight
@@ -115,7 +116,7 @@ func (w *Window) grow(headroom float64, requests int) {
 	w.headroom += headroom * (1 - w.strain)
 }
 
-// severity returns the queuing or the loss in a sample that has traffic, relative to the level that means congestion.
+// severity returns a non-empty sample's queuing or loss, whichever is worse, relative to the congestion threshold.
 func (s Sample) severity() float64 {
 	const chanceLosses = 1
 	queuedShare := s.Queued / s.Bytes

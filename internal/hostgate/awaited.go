@@ -2,9 +2,8 @@ package hostgate
 
 import "slices"
 
-// HostIsAwaited reports whether any request to the host of p is currently waiting for the server. A request
-// that waits at the gate does not count, nor does one whose body is not being read. The request of p itself
-// may have ended.
+// HostIsAwaited reports whether any request to p's host is waiting for the server. Queued requests do not count, nor do
+// those whose body is not being read. It may be called after p's own request has finished.
 func (p *Pass) HostIsAwaited() bool {
 	if p == nil {
 		return false

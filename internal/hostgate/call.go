@@ -9,11 +9,10 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// Side says whether a request reads the source or writes the destination of a copy whose two ends are on the
-// same host.
+// Side identifies whether a request reads the source or writes the destination of a same-host copy.
 type Side int
 
-// The sides. Single is for all other requests.
+// Side values. Single is for requests that are not part of a same-host copy.
 const (
 	Single Side = iota
 	Source
@@ -23,16 +22,16 @@ const (
 
 // Call describes one call of a backend, which may send any number of requests.
 type Call struct {
-	// Host is the host of the requests that leave [Request.Host] empty.
+	// Host is the default for requests that leave [Request.Host] empty.
 	Host  hostlimit.Key
 	Login Login
 	Side  Side
-	// Writes is set if the call changes something.
+	// Writes is set if the call modifies data on the host.
 	Writes bool
-	// MaxBanWait is how long a ban may last before the requests fail without being sent, or 0 for the default.
+	// MaxBanWait is how long requests wait for a ban to end before failing without being sent, or 0 for the default.
 	MaxBanWait time.Duration
-	// Recheck, if not nil, is called after a request has waited, because what the caller checked before the
-	// wait, such as the lease of the node, may have changed. If Recheck fails, the request is not sent.
+	// Recheck, if not nil, is called after a request had to wait, to revalidate the caller's preconditions, such as the
+	// node's lease. If it fails, the request is not sent.
 	Recheck func(context.Context) error
 }
 
@@ -41,24 +40,23 @@ type call struct {
 	Call
 	gates *Gates
 	works []work
-	// latest is the request that was admitted last.
+	// latest is the most recently admitted request.
 	latest atomic.Pointer[Pass]
-	// outer is the call within which this call was made, or nil. For example, an upload opens its source
-	// while it already holds a connection to its destination.
+	// outer is the enclosing call, or nil. For example, an upload opens its source while it already holds a connection
+	// to its destination.
 	outer *call
-	// innerWaiting counts the queued requests of the calls that were made within this call. innerSince is
-	// when the last of those requests was queued.
+	// innerWaiting counts the queued requests of nested calls. innerSince is when the last of them was queued.
 	innerWaiting int
 	innerSince   time.Time
 }
 
-// work identifies a transfer, a sync or a remote that has limits of its own, which all its requests share.
+// work identifies a transfer, sync or remote that has its own limits, shared by all its requests.
 type work struct {
 	namespace, name string
 	limits          hostlimit.Limits
 }
 
-// keyAt returns the key of the gate for this work at a host. For the zero work that is the host.
+// keyAt returns the gate key for w at a host. If w is zero, it returns host.
 func (w work) keyAt(host hostlimit.Key) hostlimit.Key {
 	if w == (work{}) {
 		return host
@@ -68,7 +66,7 @@ func (w work) keyAt(host hostlimit.Key) hostlimit.Key {
 
 type callKey struct{}
 
-// Context returns a context whose requests pass the gates.
+// Context returns a context whose requests are subject to the host limits.
 func (gs *Gates) Context(ctx context.Context, c Call) context.Context {
 	outer := callOf(ctx)
 	if outer != nil && (outer.gates != gs || outer.latest.Load() == nil) {
@@ -96,7 +94,7 @@ func callOf(ctx context.Context) *call {
 
 func (c *call) usedGate(g *gate) bool { return c.latest.Load().gate == g }
 
-// Latest returns the pass of the last request that the call of ctx has sent, or nil.
+// Latest returns the pass of the last request sent by ctx's call, or nil.
 func Latest(ctx context.Context) *Pass {
 	if c := callOf(ctx); c != nil {
 		return c.latest.Load()
@@ -104,8 +102,8 @@ func Latest(ctx context.Context) *Pass {
 	return nil
 }
 
-// Nested returns the context for a request that a call sends while it keeps a response open. The gate then
-// knows that the open response waits for the new request, and does not let the two deadlock.
+// Nested returns the context for a request that a call sends while it keeps a response open. It records that the open
+// response depends on the new request, so that the gate can prevent a deadlock.
 func Nested(ctx context.Context) context.Context {
 	if Latest(ctx) == nil {
 		return ctx

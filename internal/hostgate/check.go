@@ -9,12 +9,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxCheckAge is how long a request may wait and still rely on an earlier check of its file.
+// maxCheckAge is how long a request may be queued before an earlier check of its file is considered stale.
 const maxCheckAge = 10 * time.Second
 
-// check is the check of a file on which the writes of a context depend.
+// check is a precondition on a file that a context's writes depend on.
 type check struct {
-	// ctx is the context of the caller, without the values that a backend adds for its request.
+	// ctx is the caller's context, without the values that a backend adds for its request.
 	ctx    context.Context
 	repeat func(context.Context) error
 	// used is set by the first write. After that, the check could mistake the caller's own file for a newer one.
@@ -32,12 +32,12 @@ func WithCheckedWrites(ctx context.Context, repeat func(context.Context) error) 
 	return context.WithValue(ctx, checkKey{}, &check{ctx: ctx, repeat: repeat})
 }
 
-// renew repeats the check for the admitted request of ctx. The check's requests are nested in it, so they skip the queue.
+// renew repeats the check for ctx's admitted request. The check's own requests are nested, so they skip the queue.
 func (c *check) renew(ctx context.Context) error {
 	if c.repeat == nil || c.repeat(Continue(c.ctx, ctx)) == nil {
 		return nil
 	}
-	// The next attempt begins with the same check, and handles its result.
+	// The next attempt repeats the check and handles its result.
 	stale := errcode.Errorf(errcode.Timeout, "request not sent: destination may have changed while the request was queued")
 	return cmp.Or[error](context.Cause(ctx), stale)
 }

@@ -10,32 +10,32 @@ import (
 	"godwit/internal/retry"
 )
 
-// Class says how a request waits at its gate.
+// Class determines how a request is scheduled at its gate.
 type Class int
 
-// The classes.
+// Request classes.
 const (
-	// Ordinary requests wait for their turn.
+	// Ordinary requests wait in queue order.
 	Ordinary Class = iota
-	// Ahead requests are optional, such as reading a folder ahead of a listing. While one runs and its login has
-	// [Request.Accepted] connections, further ones wait. Requests of other classes then wait briefly, to take
-	// over a connection instead of opening another.
+	// Ahead requests are optional, such as prefetching a folder for a listing. While one is running and its login has
+	// [Request.Accepted] connections, further ones wait. Requests of other classes then wait briefly to reuse a
+	// connection instead of opening another.
 	Ahead
-	// Extra requests only speed up work that already has a connection, such as a further range of a download.
-	// They fail immediately instead of waiting if their login is paused, if a stated or learned limit has no
-	// free connection, or if the link is congested.
+	// Extra requests only speed up a transfer that already has a connection, for example by fetching another range.
+	// They fail immediately instead of waiting if their login is paused, if a stated or learned limit has no free
+	// connection, or if the link is congested.
 	Extra
 	// Urgent requests go to the front of the queue. All limits still apply.
 	Urgent
-	// AfterCheck requests are urgent, and remove or replace a file which an earlier request has checked. The
-	// file may change while such a request waits. The request may therefore borrow one connection beyond any
-	// limit, and fails instead of waiting for a long pause.
+	// AfterCheck requests are urgent requests that remove or replace a previously checked file. Since the file may
+	// change while they wait, they may exceed any limit by one connection, and fail instead of waiting out a long
+	// pause.
 	AfterCheck
 )
 
 var errNoCapacity = errors.New("all connections to the host are in use")
 
-// classValue is the class of a context.
+// classValue is the context value that holds the class.
 type classValue struct {
 	class           Class
 	ended, declined atomic.Bool
@@ -43,14 +43,14 @@ type classValue struct {
 
 type classKey struct{}
 
-// WithClass returns a context whose requests have a class. If ctx has a class that is declared later, its
-// requests keep that one.
+// WithClass returns a context whose requests have the given class. If ctx already has a class with a greater value,
+// that class is kept.
 func WithClass(ctx context.Context, class Class) context.Context {
 	return context.WithValue(ctx, classKey{}, &classValue{class: max(class, classOf(ctx))})
 }
 
-// EndClass makes the later requests of a context from [WithClass] ordinary. It reports whether an [Extra]
-// request of the context has failed instead of waiting.
+// EndClass resets a context from [WithClass] to [Ordinary] for later requests. It reports whether one of the context's
+// [Extra] requests failed instead of waiting.
 func EndClass(ctx context.Context) (declined bool) {
 	v := classValueOf(ctx)
 	v.ended.Store(true)
@@ -84,24 +84,23 @@ func (p *Pass) declines() bool {
 		strict := l.Stated || (l == &p.login.limiter && p.login.learner.Throttled())
 		full := !l.hasCapacity(p) || len(l.holders)+l.waiting > l.Connections
 		if (paused || (strict && full)) && p.state == queued {
-			// A download holds the last connection that the limit allows, and asks for one more to fetch
-			// another range. If that request stayed in the queue, it would wait for a connection that the
-			// download itself holds, while the download may be waiting for that range. The request fails
-			// instead, and the download continues with the connections that it has.
-			// TestExtraRequestDoesNotWaitForAConnection shows this.
+			// Avoid a deadlock: a download that holds the last allowed connection may request another to fetch a second
+			// range. If queued, that request would wait for the download's own connection, while the download may be
+			// waiting for the range. Fail it instead, so that the download continues with the connections it has. See
+			// TestExtraRequestDoesNotWaitForAConnection.
 			return true
 		}
 	}
 	return false
 }
 
-// ForCleanup returns an [Urgent] context for removing what the work of ctx has left behind, even if ctx has
-// ended. The context has a timeout as from [WithTimeout], which does not count the time at a gate. Once ctx
-// has ended, the context ends after at most the same timeout, including the time at a gate.
+// ForCleanup returns an [Urgent] context for cleaning up after an operation, even if ctx is done. As with
+// [WithTimeout], time spent queued at a gate does not count toward the timeout. Once ctx is done, the returned context
+// expires within timeout, including any time spent queued.
 func ForCleanup(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	cleanup, cancel := WithTimeout(WithClass(context.WithoutCancel(ctx), Urgent), timeout)
 	stop := context.AfterFunc(ctx, panics.Guard(ctx, func() {
-		_ = retry.Sleep(cleanup, timeout) // an error means that the cleanup has ended
+		_ = retry.Sleep(cleanup, timeout) // an error means that the cleanup finished
 		cancel()
 	}))
 	return cleanup, func() {

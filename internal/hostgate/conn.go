@@ -20,14 +20,14 @@ type Conn struct {
 	// socket is nil during the dial.
 	socket   io.Closer
 	limiters []*limiter
-	// users counts requests and calls of Hold. used is when the last of them ended.
+	// users counts active requests and Hold calls. used is when the last of them finished.
 	users  int
 	used   time.Time
 	closed bool
 }
 
-// NewConn counts a connection that the request is about to open for itself. At a limit, the new connection
-// replaces an idle one.
+// NewConn registers a dedicated connection that the request is about to open. At the limit, it evicts an idle
+// connection.
 func (p *Pass) NewConn() *Conn {
 	if p == nil {
 		return nil
@@ -40,9 +40,9 @@ func (p *Pass) NewConn() *Conn {
 	return c
 }
 
-// AwaitConn is like [Pass.NewConn] for a connection pool of package net/http, but waits until the limits have
-// room for the connection. pool is any comparable value that identifies the pool. AwaitConn fails when the
-// request or ctx ends.
+// AwaitConn is like [Pass.NewConn] for a net/http connection pool, but blocks until the limits allow another
+// connection. pool is any comparable value that identifies the pool. AwaitConn fails if the request finishes or ctx is
+// done.
 func (p *Pass) AwaitConn(ctx context.Context, pool any) (*Conn, error) {
 	if p == nil {
 		return nil, nil
@@ -51,12 +51,10 @@ func (p *Pass) AwaitConn(ctx context.Context, pool any) (*Conn, error) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for p.state != left && ctx.Err() == nil {
-		// Package net/http starts a dial for a request, gives the request another connection that becomes
-		// free first, and completes the dial nevertheless. If each dial began at once, those unused
-		// connections would exceed the limit, and the server might refuse the user. A dial therefore waits
-		// while the limit is reached or its request has a connection. An idle connection of the same pool is
-		// not closed to make room, because the pool is about to hand it out.
-		// TestDialWaitsForItsOwnPoolAndReplacesAnother shows this.
+		// Package net/http completes a dial even if the request gets another connection first. If every dial started
+		// immediately, these unused connections would exceed the limit, and the server might reject the user. So wait
+		// while the limit is reached or the request already has a connection. Idle connections of the same pool are not
+		// evicted, because the pool is about to reuse them. See TestDialWaitsForItsOwnPoolAndReplacesAnother.
 		if (p.conn == nil || p.conn.closed) && p.evictIdle(pool) {
 			c := &Conn{all: all, pool: pool}
 			c.countFor(p.limiters)
@@ -73,7 +71,7 @@ func (p *Pass) AwaitConn(ctx context.Context, pool any) (*Conn, error) {
 	return nil, errEnded
 }
 
-// Use records that the request uses a connection until it leaves. It returns false if the connection is closed.
+// Use marks a connection as in use until the request leaves the gate. It returns false if the connection is closed.
 func (p *Pass) Use(c *Conn) bool {
 	if c == nil {
 		return true
@@ -84,8 +82,8 @@ func (p *Pass) Use(c *Conn) bool {
 	case c.closed:
 		return false
 	case p == nil || p.gate.all != c.all:
-		// The request has not passed these gates, so they will not learn when it ends. Stop counting the
-		// connection, or a gate could take it for idle and close it in the middle of the request.
+		// These gates did not admit the request, so they are not notified when it finishes. Stop tracking the
+		// connection, or a gate could close it as idle in the middle of the request.
 		c.countFor(nil)
 	case p.state == admitted:
 		p.use(c)
@@ -108,8 +106,8 @@ func (p *Pass) releaseConn() {
 	}
 }
 
-// evictIdle closes idle connections that do not belong to pool until one more connection fits into the limits
-// of the host and of the work. It reports whether one more fits. Learned limits are not applied here.
+// evictIdle closes idle connections outside pool until the host's and the job's limits allow one more connection, and
+// reports whether it succeeded. Learned limits are not applied here.
 func (p *Pass) evictIdle(pool any) bool {
 	for _, l := range p.limiters {
 		if l != &p.login.limiter && l.counts(p) && !l.closeIdle(l.allowedConns()-1, pool) {
@@ -119,8 +117,8 @@ func (p *Pass) evictIdle(pool any) bool {
 	return true
 }
 
-// Opened records that the dial has succeeded. The gate holds its lock when it closes socket, so socket.Close
-// must neither block nor call the gate.
+// Opened records a successful dial. The gate holds its lock when it closes socket, so socket.Close must neither block
+// nor call the gate.
 func (c *Conn) Opened(socket io.Closer) {
 	c.update(func() {
 		c.socket = socket
@@ -128,7 +126,7 @@ func (c *Conn) Opened(socket io.Closer) {
 	})
 }
 
-// Closed records that the connection was closed, or that its dial has failed. It may be called repeatedly.
+// Closed records that the connection was closed or its dial failed. It may be called repeatedly.
 func (c *Conn) Closed() { c.update(c.forget) }
 
 // Hold keeps the gate from closing a connection that has no request, until [Conn.Release] is called.
@@ -137,7 +135,7 @@ func (c *Conn) Hold() { c.update(func() { c.users++ }) }
 // Release undoes one call of [Conn.Hold].
 func (c *Conn) Release() { c.update(func() { c.users-- }) }
 
-// update makes a change under the lock, and then applies the limits.
+// update calls change with the lock held, and then enforces the limits.
 func (c *Conn) update(change func()) {
 	if c == nil {
 		return
@@ -181,8 +179,8 @@ func (l *limiter) allowedConns() int {
 	return max(l.Connections, len(l.holders))
 }
 
-// closeSurplus closes the idle connections beyond a stated limit. Under a default limit they stay open,
-// because the node's share of such a limit changes often, and each change would cost new connections.
+// closeSurplus closes idle connections that exceed a stated limit. Under a default limit they stay open, because the
+// node's share changes often and each change would force reconnects.
 func (l *limiter) closeSurplus() {
 	if l.Stated {
 		l.closeIdle(l.allowedConns(), nil)
@@ -190,9 +188,9 @@ func (l *limiter) closeSurplus() {
 	l.wakeDials()
 }
 
-// closeIdle closes idle connections until at most keep connections are open, and reports whether it has
-// succeeded. It skips the connections of the pool except. The connection that has been idle longest is closed
-// first, because a pool may be handing out its most recently used one at this moment.
+// closeIdle closes idle connections until at most keep are open, and reports whether it succeeded. It skips connections
+// of the pool except. The least recently used connection is closed first, because a pool may be about to reuse its most
+// recent one.
 func (l *limiter) closeIdle(keep int, except any) bool {
 	for len(l.conns) > keep {
 		idle := slices.DeleteFunc(slices.Clone(l.conns), func(c *Conn) bool {

@@ -10,68 +10,66 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// forbiddenPause is the minimum delay before a request is repeated after a 403. Two such delays last a
-// second, so that the second repetition comes after a limit per second has been reset.
+// forbiddenPause is the minimum delay before retrying a request after a 403. Two delays add up to a second, so the
+// second retry comes after a per-second rate limit has reset.
 const forbiddenPause = 500 * time.Millisecond
 
 var errMayBeThrottling = errors.New("status 403 may be caused by rate limiting")
 
-// Access says whether a request reads or writes. A login may be allowed to do only one of them.
+// Access distinguishes reads from writes. A login may be authorized for only one of them.
 type Access int
 
-// The kinds of access.
+// Access values.
 const (
 	Reading Access = iota
 	Writing
 	accesses
 )
 
-// permission is what a login has found out about one kind of access.
+// permission tracks how the host has responded to a login for one kind of access.
 type permission struct {
 	hostlimit.Denials
-	// granted is set once a request has succeeded.
+	// granted is set after the first successful request.
 	granted bool
 }
 
 type beforeGETKey struct{}
 
-// BeforeGET returns the context for a HEAD request whose caller sends GET if it fails. A 403 to such a request is no
-// sign of load, because a URL that is signed for GET refuses every HEAD. If that 403 counted, the success of the GET
-// would make it look like throttling. TestForbiddenHEADIsNoLoad shows this.
+// BeforeGET returns the context for a HEAD request whose caller falls back to GET. A 403 to such a request does not
+// indicate overload, because a URL signed for GET rejects every HEAD. If the 403 counted, the successful GET would make
+// it look like throttling. See TestForbiddenHEADIsNoLoad.
 func BeforeGET(ctx context.Context) context.Context {
 	return context.WithValue(ctx, beforeGETKey{}, true)
 }
 
-// RepeatForbidden calls send, and calls it again after a delay while it returns a 403 that may be due to the
-// load. Some servers respond with 403 instead of 429 when they get too many requests. RepeatForbidden also
-// repeats a read that was refused as a probe during a ban.
+// RepeatForbidden calls send, and retries it after a delay while it returns a 403 that may be caused by throttling.
+// Some servers respond with 403 instead of 429 when they get too many requests. It also retries a read that was
+// rejected as a probe during a ban.
 //
-// A request that may be repeated must have left the gate when send returns. If send returns a nil pass, its
-// result is final.
+// A retryable request must have left the gate when send returns. If send returns a nil pass, its result is final.
 func RepeatForbidden(ctx context.Context, access Access, send func() (_ *Pass, status int)) {
 	var last *Pass
 	repeats := -1
 	policy := retry.Policy{
 		Retries: retry.Forever, // mayRepeat sets the limit
 		Backoff: func(int) time.Duration {
-			// The hash of the subject is the jitter, so that requests that were refused together spread out.
+			// Use the subject's hash as jitter to spread out requests that were rejected together.
 			return forbiddenPause + time.Duration((last.subject()>>repeats)%uint64(forbiddenPause))
 		},
 	}
 	_ = retry.Do(ctx, policy, func() error { // send passes the result to the caller
 		if last != nil && !last.confirmGranted(access) {
-			// With a wrong password, many parallel requests all get 403, which looks like throttling.
-			// Repeating each of them would multiply the failed logins, and the server might lock the account.
-			// A request is therefore repeated only if another request of its login has succeeded by now. The
-			// case "wrong login" of TestForbiddenUnderLoadIsRepeated shows this.
+			// With a wrong password, many parallel requests all get 403, which looks like throttling. Retrying them
+			// would multiply the failed logins and might lock the account, so retry only if another request with this
+			// login has succeeded. See "wrong login" in TestForbiddenUnderLoadIsRepeated.
 			return nil
 		}
 		repeats++
 		var status int
 		last, status = send()
-		// During a ban, the gate sends one waiting request after another as a probe. If a refused probe
-		// counted as a failed attempt, files would use up their retries and fail although the ban ends a few
-		// minutes later. The read is queued again instead. TestBanGetsSingleProbes shows this.
+		// During a ban, the gate sends queued requests one at a time as probes. Requeue a rejected read instead of
+		// counting it as a failed attempt, or files would exhaust their retries during a ban that lasts only a few
+		// minutes. See TestBanGetsSingleProbes.
 		for last.isRefusedProbe(access, status) {
 			last, status = send()
 		}
@@ -82,8 +80,8 @@ func RepeatForbidden(ctx context.Context, access Access, send func() (_ *Pass, s
 	})
 }
 
-// confirmGranted reports whether any request of the login with this kind of access has succeeded. If none
-// has, it counts the 403 of p as final. It takes the lock.
+// confirmGranted reports whether the login has had a successful request with this kind of access. If not, it records
+// p's 403 as final. It takes the lock.
 func (p *Pass) confirmGranted(access Access) bool {
 	p.gate.all.mu.Lock()
 	defer p.gate.all.mu.Unlock()
@@ -94,17 +92,17 @@ func (p *Pass) confirmGranted(access Access) bool {
 	return known.granted
 }
 
-// mayRepeat records the status of a response, and reports whether it is a 403 after which the request should
-// be repeated. repeats is how often the request has been repeated so far. It takes the lock.
+// mayRepeat records a response's status and reports whether it is a retryable 403. repeats is the number of retries so
+// far. It takes the lock.
 func (p *Pass) mayRepeat(access Access, status, repeats int) bool {
 	p.gate.all.mu.Lock()
 	defer p.gate.all.mu.Unlock()
 	known := &p.login.permissions[access]
 	switch {
 	case status < http.StatusBadRequest, status == http.StatusNotFound:
-		// A 404 also shows that the login is accepted. An upload looks for files that do not exist yet, so all
-		// its reads can get 404. If those did not count, a later 403 that means "slow down" would look like a
-		// missing permission, and the file would fail.
+		// A 404 also shows that the login is accepted. An upload checks for files that do not exist yet, so all its
+		// reads may get 404. If these did not count, a later throttling 403 would look like a missing permission, and
+		// the file would fail.
 		known.granted = true
 		if repeats > 0 {
 			known.Denials = hostlimit.Denials{Lifted: true}

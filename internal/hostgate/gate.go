@@ -10,34 +10,32 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// checkInterval is how often a gate checks the requests that wait for a connection while none is released.
-// Such a request may become eligible for an overdraft in the meantime.
+// checkInterval is how often a gate rechecks queued requests while no connection is released, since they may become
+// eligible for an overdraft.
 const checkInterval = 100 * time.Millisecond
 
 // handoverTimeout is how long a request waits for the connection of an [Ahead] request before it opens a
 // connection of its own.
 const handoverTimeout = 2 * time.Second
 
-// gate is the gate of one host. Its methods need the lock of its Gates, unless they say otherwise.
+// gate limits the requests to one host. Unless noted otherwise, its methods require the Gates lock.
 type gate struct {
 	all *Gates
-	// key identifies the gate. It equals host, except in the gate of work with its own limits ([WithLimits]),
-	// where own has those limits. Such a gate only limits and counts. Its requests wait in the queue of the
-	// gate of the host.
+	// key identifies the gate. It equals host, except in the gate of a job with its own limits ([WithLimits]), which
+	// are stored in own. Such a gate has no queue of its own: its requests wait in the host's gate.
 	key, host    hostlimit.Key
 	own          hostlimit.Limits
 	defaultShare Share
 
-	// shared is the limiter for all requests of the gate. logins has a further limiter for each login.
+	// shared limits all of the gate's requests. logins holds an additional limiter per login.
 	shared limiter
 	logins map[Login]*login
 	// multiplexed counts the admitted requests that share a connection.
 	multiplexed int64
 	window      hostWindow
 
-	// queue has the waiting requests, sorted by rank as in weighted fair queuing, so that namespaces take
-	// turns. rank is the highest rank that was admitted. lastRank has the highest rank given to each
-	// namespace.
+	// queue holds the waiting requests, sorted by rank for weighted fair queuing across namespaces. rank is the highest
+	// rank admitted so far. lastRank holds the highest rank assigned to each namespace.
 	queue    []*Pass
 	rank     float64
 	lastRank map[string]float64
@@ -46,18 +44,18 @@ type gate struct {
 	refusals counter
 }
 
-// login is the state of one [Login] at one host. Its limiter has the limits that were learned from refusals.
+// login is the state of one [Login] at one host. Its limiter enforces the limits learned from rejected requests.
 type login struct {
 	limiter
 	learner     hostlimit.Learner
 	spacing     hostlimit.Spacing
 	pause       hostlimit.Pause
 	permissions [accesses]permission
-	// alarmed is when a response last lowered the limits or asked for a pause.
+	// alarmed is when a response last lowered the limits or requested a pause.
 	alarmed time.Time
-	// peak is the most connections that were in use at a time.
+	// peak is the highest number of concurrent connections so far.
 	peak int
-	// ahead has the admitted [Ahead] requests.
+	// ahead holds the admitted [Ahead] requests.
 	ahead []*Pass
 }
 
@@ -68,8 +66,8 @@ func (l *login) set(learner hostlimit.Learner) {
 	l.RequestRate = limits.RequestRate
 }
 
-// mayForget reports whether the state of the login can be dropped: the login is unused, no retry needs its
-// spacing, and its last pause is long over.
+// mayForget reports whether the login's state can be dropped: it is unused, no pending retry needs its request spacing,
+// and its last pause has long expired.
 func (l *login) mayForget(now time.Time) bool {
 	return l.isUnused(now) && !l.spacing.AwaitsRetry(now) && now.Sub(l.pause.Until()) > hostlimit.Memory
 }
@@ -133,9 +131,9 @@ func (g *gate) enqueue(p *Pass, weight int, now time.Time) {
 	p.rank = max(g.rank, g.lastRank[namespace]) + 1/float64(weight)
 	g.lastRank[namespace] = p.rank
 	if last := p.call.latest.Load(); last != nil && last.gate == g && p.call.Writes && last.served && !last.keptRank {
-		// An upload checks its name and then writes. At the back of a long queue, the write would follow the checks of
-		// all other files, and its own check would be stale. Only every other request keeps its rank, so that a long
-		// series of requests cannot starve the queue.
+		// An upload checks its destination and then writes. At the back of a long queue, the write would follow the
+		// checks of all other files, and its own check would be stale. Only every other request keeps its rank, so that
+		// a long series of requests cannot starve the queue.
 		p.rank = last.rank
 		p.keptRank = true
 	}
@@ -158,8 +156,8 @@ func (g *gate) dequeue(i int) {
 	g.queue = slices.Delete(g.queue, i, i+1)
 }
 
-// dispatch admits the requests that may begin, and sets the timer for the others. It follows each change
-// of the queue or of the holders.
+// dispatch admits the eligible requests and sets the timer for the rest. It must be called after every change to the
+// queue or the holders.
 func (g *gate) dispatch(now time.Time) {
 	g.all.window.sample(g.all, now)
 	g.scan(now)
@@ -167,7 +165,7 @@ func (g *gate) dispatch(now time.Time) {
 	g.all.checker.Step(g.all.recount)
 }
 
-// scan is the part of dispatch that concerns the queue of this gate.
+// scan is the part of dispatch that processes this gate's queue.
 func (g *gate) scan(now time.Time) {
 	next := now.Add(time.Hour)
 	for i := 0; i < len(g.queue); {
@@ -193,24 +191,22 @@ func (g *gate) scan(now time.Time) {
 	g.setTimer(next.Sub(now))
 }
 
-// due returns when a request may begin, or when the gate should check it again.
+// due returns when a request may start, or when it should be rechecked.
 func (g *gate) due(p *Pass, now time.Time) time.Time {
 	due := p.pausedUntil()
 	if due.After(now) {
 		return due
 	}
 	if p.login.waiting == 1 && len(p.login.holders) == 0 {
-		// A single file needs several requests in a row, and the server refuses a request that closely follows
-		// another. Every retry of the file then fails at the same step. The learner takes that for a broken
-		// file and lowers no rate, so the file would fail after its last retry. After such refusals, the gate
-		// therefore delays each request while the login has no other. Until then the delay is zero.
-		// TestOneFilePassesAServerWithoutABurst shows this.
+		// A file may need several requests in a row, and some servers reject a request that closely follows another.
+		// Every retry then fails at the same step, which the learner attributes to a broken file, so it does not lower
+		// the rate and the file runs out of retries. After such rejections, space out the login's requests while it has
+		// only one at a time. Until then the delay is zero. See TestOneFilePassesAServerWithoutABurst.
 		due = later(due, p.login.spacing.Next())
 	}
-	// A listing reads folders ahead on as many connections as the server is assumed to accept, and then a
-	// download arrives. If the download opened one more connection, the server might refuse it because of
-	// requests that were optional. The download therefore waits briefly for one of them to end.
-	// TestRequestWaitsBrieflyForASpareConnection shows this.
+	// Optional prefetch requests may be using all the connections that the server is assumed to accept. Opening another
+	// for a download could get it rejected, so wait briefly for one of them to finish. See
+	// TestRequestWaitsBrieflyForASpareConnection.
 	if p.login.awaitsHandover(p, now) {
 		return nextCheck(now)
 	}
@@ -276,10 +272,9 @@ func (g *gate) onTimer() {
 	now := time.Now()
 	for _, p := range g.queue {
 		if l := p.login; !l.hasCapacity(p) && now.Sub(l.changed) >= checkInterval {
-			// A login starts with few connections, and gets more as its requests are served. If the first
-			// requests take minutes, the others would wait that long although the server has refused nothing.
-			// The learner is therefore told that requests are stuck, and may raise the limit. The case
-			// "healthy, with long requests" of TestLearning shows this.
+			// A login starts with few connections and gains more as requests complete. If the first requests take
+			// minutes, the others would wait that long although the server rejected nothing. Report them as stuck, so
+			// that the learner can raise the limit. See "healthy, with long requests" in TestLearning.
 			l.changed = now
 			g.learn(l, hostlimit.Event{Outcome: hostlimit.Stuck, Now: now})
 		}
@@ -287,14 +282,14 @@ func (g *gate) onTimer() {
 	g.dispatch(now)
 }
 
-// learn updates the limits and the pause of a login after a response or another event.
+// learn updates a login's limits and pause after a response or another event.
 func (g *gate) learn(l *login, e hostlimit.Event) {
 	lowered := l.learner.Lowered
 	refused := e.Outcome == hostlimit.TooManyRequests || e.Outcome == hostlimit.Unavailable
 	brokenFile := refused && !l.pause.IsBan() && !l.learner.MayBeginBan(e)
 	l.set(hostlimit.Learn(l.learner, e))
-	// A bucket responds with 503 when one prefix gets too many requests. Unless that response has a
-	// Retry-After, it does not count toward a ban, which would also stop the work on all other prefixes.
+	// A bucket responds with 503 when one prefix gets too many requests. Without Retry-After, this does not count
+	// toward a ban, which would also block all other prefixes.
 	busyPrefix := g.host.IsBucket() && e.Outcome == hostlimit.Unavailable
 	if e.RetryAfter > 0 || (!busyPrefix && !brokenFile) {
 		l.pause.Observe(e)

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// sweepInterval is the minimum time between two searches for unused gates.
+// sweepInterval is the minimum time between scans for unused gates.
 const sweepInterval = 10 * time.Second
 
 // Share is the part of a host's limits that this node may use.
@@ -22,15 +22,15 @@ type Share struct {
 	Connections int
 	// RequestRate is per second, or 0 for no limit. Requests are evenly spaced.
 	RequestRate float64
-	// Stated means that Connections comes from a setting and not from a default. The gate enforces a stated
-	// limit more strictly.
+	// Stated is set if Connections was configured explicitly and is not a default. The gate enforces such a limit more
+	// strictly.
 	Stated bool
 }
 
-// Login names the credentials by which a host may count requests. It contains no secret.
+// Login identifies the credentials that a host may apply its limits to. It contains no secrets.
 type Login struct{ Namespace, Account string }
 
-// Gates has the gates of one node. It is safe for concurrent use, and none of its methods waits.
+// Gates holds a node's gates, one per host. It is safe for concurrent use, and its methods do not block.
 type Gates struct {
 	wanted chan struct{}
 	// inUse counts the admitted requests that have a connection of their own.
@@ -38,7 +38,7 @@ type Gates struct {
 
 	mu    sync.Mutex // guards the fields below, and all gates and passes
 	gates map[hostlimit.Key]*gate
-	// shares has the arguments of SetShare.
+	// shares holds the values passed to SetShare.
 	shares       map[hostlimit.Key]Share
 	defaultShare DefaultFunc
 	weight       func(namespace string) int
@@ -58,10 +58,10 @@ func New() *Gates {
 	}
 }
 
-// A DefaultFunc returns a share for the fields Host and Own of a [Usage].
+// A DefaultFunc returns the default share for a host, given the Host and Own fields of its [Usage].
 type DefaultFunc = func(host hostlimit.Key, own hostlimit.Limits) Share
 
-// wholeDefault is the share of a node that is alone and has no settings.
+// wholeDefault returns the share of a standalone node with default settings.
 func wholeDefault(host hostlimit.Key, own hostlimit.Limits) Share {
 	if own != (hostlimit.Limits{}) {
 		connections := cmp.Or(own.Connections, hostlimit.MaxConnections)
@@ -73,8 +73,8 @@ func wholeDefault(host hostlimit.Key, own hostlimit.Limits) Share {
 	return Share{Connections: hostlimit.ServerConnections}
 }
 
-// SetDefault sets the share of the hosts that have none from [Gates.SetShare]. The function is called, without
-// a lock, for the hosts that are in use and whenever another comes into use.
+// SetDefault sets the function that computes the share of hosts not covered by [Gates.SetShare]. It is called, without
+// a lock held, for each host in use and for each new host.
 func (gs *Gates) SetDefault(share DefaultFunc) {
 	gs.mu.Lock()
 	gs.defaultShare = share
@@ -118,8 +118,8 @@ func (gs *Gates) SetWeights(weight func(namespace string) int) {
 	gs.weight = weight
 }
 
-// Warn passes on what another node has found out about a login: the limits that it has learned, and how long
-// the host has asked it to pause. Warn does nothing if this node does not use the host.
+// Warn applies throttling information that another node reported for a login: its learned limits and the pause that the
+// host requested. It does nothing if this node does not use the host.
 func (gs *Gates) Warn(host hostlimit.Key, name Login, learned hostlimit.Limits, pause time.Duration) {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
@@ -129,8 +129,8 @@ func (gs *Gates) Warn(host hostlimit.Key, name Login, learned hostlimit.Limits, 
 	}
 }
 
-// Wanted returns a channel that receives when the node's shares may need an update: when a host comes into
-// use, when requests begin to queue, or when a response lowers limits or asks for a pause.
+// Wanted returns a channel that is signaled when the node's shares may need updating: when a host is first used, when
+// requests start to queue, or when a response lowers limits or requests a pause.
 func (gs *Gates) Wanted() <-chan struct{} { return gs.wanted }
 
 // InUse returns the number of connections that requests are using, to all hosts.
@@ -151,8 +151,8 @@ func (gs *Gates) weightOf(namespace string) int {
 	return max(weight(namespace), 1)
 }
 
-// gateFor returns the gate of a host if w is zero, and otherwise the gate of that work at the host. It
-// creates the gate if necessary. It takes the lock.
+// gateFor returns the gate for job w at a host, or the host's own gate if w is zero, creating it if necessary. It takes
+// the lock.
 func (gs *Gates) gateFor(host hostlimit.Key, w work) *gate {
 	key := w.keyAt(host)
 	now := time.Now()
@@ -178,7 +178,7 @@ func (gs *Gates) gateFor(host hostlimit.Key, w work) *gate {
 	})
 }
 
-// add returns g, or the gate that another request has added meanwhile. It takes the lock.
+// add registers and returns g, or returns the gate that another request added concurrently. It takes the lock.
 func (gs *Gates) add(g *gate) *gate {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
@@ -189,7 +189,7 @@ func (gs *Gates) add(g *gate) *gate {
 	return gs.gates[g.key]
 }
 
-// sweep forgets the hosts, logins and work that have sent nothing for a while.
+// sweep removes the state of hosts, logins and jobs that have been idle for a while.
 func (gs *Gates) sweep(now time.Time) {
 	if now.Sub(gs.swept) < sweepInterval {
 		return

@@ -10,8 +10,8 @@ import (
 // jobGap is how far apart two jobs must have been created to count as separate commands.
 const jobGap = 5 * time.Second
 
-// Job tells the congestion windows which work a request belongs to. The zero value stands for old work of default
-// priority. It is safe for concurrent use.
+// Job tells the congestion windows which job a request belongs to. The zero value is an old job with default priority.
+// It is safe for concurrent use.
 type Job struct{ origin atomic.Pointer[origin] }
 
 type origin struct {
@@ -19,7 +19,8 @@ type origin struct {
 	created  time.Time
 }
 
-// Set describes the job for its future requests. The default priority is 0, and a greater one is more important.
+// Set sets the job's priority and creation time for future requests. The default priority is 0; higher is more
+// important.
 func (j *Job) Set(priority int, created time.Time) { j.origin.Store(&origin{priority, created}) }
 
 type jobKey struct{}
@@ -36,9 +37,9 @@ func originOf(ctx context.Context) origin {
 	return origin{}
 }
 
-// mayOvertake reports whether a request may exceed the windows because other commands hold all places at its host.
-// Competitors of a lower priority do not matter. The others must have run for a time that doubles with each outstanding
-// loan of this kind, so that a stream of new jobs cannot defeat the windows.
+// mayOvertake reports whether a request may exceed the windows because other commands hold all slots at its host.
+// Lower-priority competitors are ignored. The others must have run for a time that doubles with each request already
+// admitted this way, so that a stream of new jobs cannot defeat the windows.
 func (w *nodeWindow) mayOvertake(p *Pass, now time.Time) bool {
 	youngest := time.Duration(math.MaxInt64)
 	for _, other := range p.gate.window.holders {

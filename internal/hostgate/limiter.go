@@ -16,8 +16,7 @@ const (
 	timerSlack = time.Millisecond
 )
 
-// limiter applies a limit on connections and a request rate to a set of requests: those of a host, of a
-// login, or of one piece of work.
+// limiter enforces a connection limit and a request rate for one host, login or job.
 type limiter struct {
 	Share
 	// holders are the admitted requests that count as a connection, oldest first. bySide counts them for each
@@ -31,8 +30,7 @@ type limiter struct {
 	dials chan struct{}
 	// copiesWithin is set if the last request belonged to a copy within the host.
 	copiesWithin bool
-	// lastTurn is the time from which the rate counts the interval to the next request. used is when a
-	// request was last admitted or released.
+	// lastTurn is the start of the current rate interval. used is when a request was last admitted or released.
 	lastTurn, used time.Time
 	// changed is when holders last changed.
 	changed time.Time
@@ -41,7 +39,7 @@ type limiter struct {
 	sent     hostlimit.Meter
 }
 
-// nextTurn returns when the rate allows another request.
+// nextTurn returns the earliest time at which the rate limit allows another request.
 func (l *limiter) nextTurn() time.Time {
 	if l.RequestRate == 0 {
 		return time.Time{}
@@ -59,10 +57,9 @@ func (l *limiter) hasCapacity(p *Pass) bool {
 		return l.Connections > 0
 	}
 	if side := p.call.Side; side != Single && l.bySide[side] >= max(l.Connections/2, 1) {
-		// Many files are copied within one host, and each copy opens its source before its destination. If
-		// the sources could take all connections, no destination would get one, and the copies would stall or
-		// have to exceed the limit. Each side therefore gets at most half of the connections.
-		// TestSourcesLeaveRoomForTheirDestinations shows this.
+		// Each same-host copy opens its source before its destination. If sources could take all connections, the
+		// copies would stall or have to exceed the limit, so each side gets at most half. See
+		// TestSourcesLeaveRoomForTheirDestinations.
 		return false
 	}
 	return len(l.holders) < l.Connections

@@ -5,43 +5,42 @@ import (
 	"time"
 )
 
-// An overdraft admits one request beyond a limit on connections. These are the times for which all holders of
-// connections must have been idle first. Writes get the overdraft before reads, because a write consumes the
-// bytes and frees the memory that other requests wait for.
+// An overdraft admits one request beyond a connection limit, once all connection holders have been idle for this long.
+// Writes get it before reads, because a write consumes the data and frees the memory that other requests are waiting
+// for.
 const (
 	writeOverdraftAfter = 2 * time.Second
 	readOverdraftAfter  = 5 * time.Second
 )
 
-// stalledAfter is how long all holders must have been idle before [Usage] reports the gate as stalled, so
-// that other nodes may get its connections. Two nodes may each hold the connections that the other needs. The
-// time is longer than the usual wait for a node's share of another host.
+// stalledAfter is how long all holders must be idle before [Usage] reports the gate as stalled, which lets other nodes
+// take its connections. This breaks deadlocks in which two nodes each hold connections that the other needs. It exceeds
+// the usual wait for a share of another host.
 const stalledAfter = time.Minute
 
-// loanAfter is how long the same requests must have held all connections before one more connection is lent.
+// loanAfter is how long the same requests must hold all connections before one extra connection is allowed.
 const loanAfter = 2 * time.Second
 
-// mayOverdraw reports whether a request may begin although a limiter has no room for it.
+// mayOverdraw reports whether a request may start even though the limiter is full.
 func (g *gate) mayOverdraw(l *limiter, p *Pass, now time.Time) bool {
 	if len(l.holders) == 0 {
-		// The limit is 0, for example while the node waits for its share of the host. No request of this
-		// limiter holds a connection, so there is no deadlock to end.
+		// The limit is 0, for example while the node waits for its share of the host. No request holds a connection, so
+		// there is no deadlock to break.
 		return false
 	}
 	isDefault := l == &g.shared && !l.Stated
 	mayBorrow := isDefault || p.class == AfterCheck
 	if mayBorrow && len(l.holders) <= l.Connections && now.Sub(l.heldSince()) >= loanAfter {
-		// Large downloads hold all connections for hours, and a short request arrives. Under a default limit
-		// it may borrow one connection, or a listing would wait for hours because of a limit that the user
-		// never set (TestDefaultLimitLendsOneConnection). The removal of a moved file may borrow one under
-		// any limit. The longer it waits after its check, the more likely it removes a newer file that was
-		// never copied (TestRemovalAfterACheckBorrowsOneConnection).
+		// Large downloads can hold all connections for hours. Under a default limit, allow one extra connection, so
+		// that a listing is not blocked by a limit the user never set (TestDefaultLimitLendsOneConnection). Deleting a
+		// moved file gets one under any limit: the longer it waits after its check, the more likely it is to delete a
+		// newer file that was never copied (TestRemovalAfterACheckBorrowsOneConnection).
 		return true
 	}
-	// A download holds the last connection, and nobody reads its body until an upload has taken its bytes or
-	// freed memory. That upload needs a connection too, so under a strict limit both would wait forever. If
-	// all holders have been waiting for this process and not for the server, one more request therefore
-	// begins. TestUnreadBodyCausesNoDeadlock and TestCopiesInOppositeDirectionsEnd show this.
+	// A download may hold the last connection while its body is blocked on an upload that must consume its data or free
+	// memory. The upload needs a connection too, so a strict limit would deadlock. Admit one more request if all
+	// holders are waiting for this process rather than for the server. See TestUnreadBodyCausesNoDeadlock and
+	// TestCopiesInOppositeDirectionsEnd.
 	return l.isIdleSince(now.Add(-p.overdraftAfter()))
 }
 
@@ -59,9 +58,9 @@ func (p *Pass) overdraftAfter() time.Duration {
 	outer := p.call.outer
 	switch {
 	case p.call.Side == Destination, outer != nil && outer.usedGate(p.gate):
-		// A file is copied within a host that allows one connection. One side of the copy holds that
-		// connection, and this request is the other side. The deadlock is certain, so a delay would only add
-		// seconds to each file. TestUploadOpensItsSourceOnTheSameHost shows this.
+		// This request is one side of a copy within a host that allows one connection, and the other side holds that
+		// connection. The deadlock is certain, so waiting would only add seconds to each file. See
+		// TestUploadOpensItsSourceOnTheSameHost.
 		return 0
 	case p.call.Writes, outer != nil:
 		return writeOverdraftAfter
@@ -69,8 +68,8 @@ func (p *Pass) overdraftAfter() time.Duration {
 	return readOverdraftAfter
 }
 
-// isIdleSince reports whether a request has been waiting for this process, and not for its server, since t.
-// That is the case while a request made within its call is queued, or while its body is not being read.
+// isIdleSince reports whether a request has been waiting for this process, rather than for its server, since t. This is
+// the case while a nested request is queued or its body is not being read.
 func (p *Pass) isIdleSince(t time.Time) bool {
 	if p.call.innerWaiting > 0 {
 		return !p.call.innerSince.After(t)

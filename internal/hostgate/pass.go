@@ -12,29 +12,28 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// Request describes a request to its gate.
+// Request describes a request that is waiting to be admitted.
 type Request struct {
-	// Host is the host of the request, or "" for the host of the [Call].
+	// Host is the request's host, or "" to use the [Call]'s host.
 	Host hostlimit.Key
-	// Subject names what is requested, such as a path. The gate uses it to distinguish one broken file, which
-	// is refused again and again, from a host that refuses many files.
+	// Subject identifies the requested resource, such as a path. The gate uses it to distinguish one broken file that
+	// is rejected repeatedly from a host that rejects many files.
 	Subject string
-	// Multiplexed means that the request shares a connection. Only stated limits count it as one.
+	// Multiplexed is set if the request shares a connection. It then counts only against stated limits.
 	Multiplexed bool
 	// Accepted is the number of connections that the server is assumed to accept. Only [Ahead] requests need it.
 	Accepted int
-	// Continues is nil, or a request that was ended with [Pass.Park] and whose connection this one takes
-	// over.
+	// Continues, if not nil, is a request suspended with [Pass.Park] whose connection this request takes over.
 	Continues *Pass
 }
 
-// Pass is the permission for one request. It is safe for concurrent use. The methods of a nil Pass do nothing.
+// Pass is a permit to send one request. It is safe for concurrent use. The methods of a nil Pass do nothing.
 type Pass struct {
 	request Request
 	call    *call
 	gate    *gate
 	login   *login
-	// limiters are all limiters that apply to the request: those of its work, of the host and of the login.
+	// limiters holds the job, host and login limiters that apply to the request.
 	limiters []*limiter
 	// conn is the connection in use, or nil.
 	conn *Conn
@@ -52,26 +51,26 @@ type Pass struct {
 	usesLink, skipped bool
 	loan              loan
 	origin            origin
-	// rank is the position in the queue. Lower ranks are admitted first. keptRank is set if the rank is that of the
-	// call's previous request.
+	// rank is the position in the queue. Lower ranks are admitted first. keptRank is set if the rank was inherited from
+	// the call's previous request.
 	rank     float64
 	keptRank bool
-	// isProbe is set if the request was sent during a ban, to find out whether the ban has ended.
+	// isProbe is set if the request was sent during a ban, to test whether the ban is over.
 	isProbe bool
-	// answered is the time of the response, or zero. served and retryAfter describe it.
+	// answered is when the response arrived, or zero. served and retryAfter describe the response.
 	answered   time.Time
 	served     bool
 	retryAfter time.Duration
-	// err is why the request has left the queue without being admitted.
+	// err is the reason the request was dequeued without being admitted.
 	err error
-	// ready is nil unless the request has had to wait.
+	// ready is nil unless the request had to wait.
 	ready          chan struct{}
 	arrived, began time.Time
-	// connsAtStart is how many connections the login had in use when the request was admitted, including that
-	// of the request. connsAtResponse is the same number at the time of the response.
+	// connsAtStart and connsAtResponse count the login's active connections, including this request's, at admission and
+	// at response time.
 	connsAtStart, connsAtResponse int
-	// unreadSince is when the last read of the body ended, as a duration after began. It is awaitsServer
-	// before the response and during a read.
+	// unreadSince is when the last body read returned, as an offset from began. It is awaitsServer before the response
+	// and during a read.
 	unreadSince atomic.Int64
 }
 
@@ -86,11 +85,11 @@ const (
 	left
 )
 
-// Enter waits until a request may be sent. The caller must call [Pass.Leave] when the request has ended. The
-// pass is nil if ctx has no gate.
+// Enter blocks until a request may be sent. The caller must call [Pass.Leave] when the request finishes. The pass is
+// nil if ctx has no gate.
 //
-// Enter fails if ctx ends, if [Call.Recheck] fails, or if the request has the class [Extra] and gets no
-// connection. It returns a transient *errcode.Error if the request cannot wait for the end of a pause.
+// Enter fails if ctx is done, if [Call.Recheck] fails, or if an [Extra] request gets no connection. It returns a
+// transient *errcode.Error if the request cannot wait out a pause.
 func Enter(ctx context.Context, r Request) (*Pass, error) {
 	c := callOf(ctx)
 	if c == nil {
@@ -115,8 +114,8 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 		p.limiters = append(p.limiters, &c.gates.gateFor(g.host, w).shared)
 	}
 	ready := g.join(p, c.gates.weightOf(c.Login.Namespace))
-	// The parked request leaves only after this request is at the front of the queue, so that no other
-	// request gets its connection.
+	// Release the parked request only after this one is at the front of the queue, so that no other request takes its
+	// connection.
 	parked.Leave()
 	if ready == nil {
 		if p.err != nil {
@@ -140,12 +139,12 @@ func Enter(ctx context.Context, r Request) (*Pass, error) {
 	return p, nil
 }
 
-// await waits until the request is admitted or refused, or until ctx ends. If the request directly follows a check, a
-// long wait ends with a repetition of that check.
+// await blocks until the request is admitted or rejected, or ctx is done. If the request directly follows a check and
+// had a long wait, await repeats the check.
 func (p *Pass) await(ctx context.Context, followsCheck bool) error {
-	// A request with a timeout of seconds can wait for minutes behind a low rate or a Retry-After. If its
-	// timers kept running, it would fail with a timeout and use up a retry without ever being sent. The
-	// timers of all enclosing contexts therefore stop during the wait. TestWaitingIsNoTimeout shows this.
+	// A request with a timeout of seconds can be queued for minutes by a low rate limit or a Retry-After. Suspend the
+	// timers of all enclosing contexts, or it would time out and use up a retry without being sent. See
+	// TestWaitingIsNoTimeout.
 	for t := timerOf(ctx); t != nil; t = t.outer {
 		t.suspend()
 		defer t.resume()
@@ -178,7 +177,7 @@ func (p *Pass) countInUse(change int64) {
 	}
 }
 
-// Waited returns how long the request has waited at the gate.
+// Waited returns how long the request was queued.
 func (p *Pass) Waited() time.Duration {
 	if p == nil {
 		return 0
@@ -186,12 +185,12 @@ func (p *Pass) Waited() time.Duration {
 	return p.began.Sub(p.arrived)
 }
 
-// Report tells the gate how the host has responded.
+// Report records the outcome of the request.
 func (p *Pass) Report(outcome hostlimit.Outcome) { p.report(hostlimit.Event{Outcome: outcome}) }
 
-// HalveConnections tells the gate that a request, which began at the given time, has probably failed because
-// the login had too many connections. A request that began before the limits were last lowered is ignored, so
-// that requests that fail together halve the limit only once.
+// HalveConnections reports that a request started at the given time probably failed because the login had too many
+// connections. Requests started before the limits were last lowered are ignored, so that simultaneous failures halve
+// the limit only once.
 func (p *Pass) HalveConnections(began time.Time) {
 	if p == nil || p.request.Multiplexed {
 		return
@@ -221,13 +220,13 @@ func (p *Pass) report(e hostlimit.Event) {
 	e.Now = time.Now()
 	e.InUse = len(p.login.holders)
 	p.connsAtResponse = e.InUse
-	// The load that the server saw is the larger of the two counts. After a refusal for too many connections,
-	// however, the count becomes the new limit. The count at the start may include other requests that have
-	// been refused since, and would make that limit too high.
+	// The larger of the two counts is the load that the server saw. After a "too many connections" error, however, the
+	// count becomes the new limit, and the initial count may be too high because it includes requests that were later
+	// rejected.
 	if e.Outcome != hostlimit.TooManyConnections {
 		e.InUse = max(e.InUse, p.connsAtStart)
 	}
-	// A bucket allows bursts, so the requests for a single file need no spacing there.
+	// Buckets allow bursts, so requests for a single file need no spacing.
 	if !g.host.IsBucket() {
 		p.login.spacing = p.login.spacing.After(e)
 	}
@@ -235,8 +234,8 @@ func (p *Pass) report(e hostlimit.Event) {
 	g.dispatch(e.Now)
 }
 
-// Park ends a request whose connection stays reserved for a later request; see [Request.Continues]. The
-// caller must still call [Pass.Leave].
+// Park finishes a request but reserves its connection for a later one; see [Request.Continues]. The caller must still
+// call [Pass.Leave].
 func (p *Pass) Park() {
 	if p == nil {
 		return
@@ -245,17 +244,16 @@ func (p *Pass) Park() {
 	p.gate.all.mu.Lock()
 	stated := slices.ContainsFunc(p.limiters, func(l *limiter) bool { return l.Stated })
 	p.gate.all.mu.Unlock()
-	// An SFTP file stays open between two of its ranges, so its connection stays in use. If the request left
-	// the gate in between, the next request in the queue would open one connection more than the user has
-	// allowed. Under a stated limit the parked request therefore keeps its place.
-	// TestParkedRequestPassesItsPlaceOn shows this. It also keeps a loan, which would otherwise go to one file after
-	// another while all of them continue.
+	// An SFTP file stays open between ranges, so its connection remains in use. Releasing the slot would let the next
+	// queued request exceed the user's connection limit, so keep it under a stated limit
+	// (TestParkedRequestPassesItsPlaceOn). Also keep a slot granted beyond a congestion window, which would otherwise
+	// go to one file after another while all of them continue.
 	if !stated && p.loan == (loan{}) {
 		p.Leave()
 	}
 }
 
-// Leave frees the connection of the request. It may be called repeatedly.
+// Leave releases the request's connection. It may be called repeatedly.
 func (p *Pass) Leave() {
 	if p == nil {
 		return

@@ -11,24 +11,24 @@ import (
 	"godwit/transfer/request"
 )
 
-// longBan is how long a ban must have lasted before the gate chooses its probes. A low rate limit also causes
-// runs of refusals, but shorter ones.
+// longBan is how long a ban must last before the gate prefers files that were never rejected as probes. A low rate
+// limit also causes runs of rejections, but shorter ones.
 const longBan = 5 * time.Second
 
-// pausedUntil returns when the pause of its login lets a request begin.
+// pausedUntil returns the earliest time at which the login's pause allows the request to start.
 func (p *Pass) pausedUntil() time.Time {
 	l := p.login
 	if l.pause.Lasted >= longBan && l.learner.WasRefused(p.subject()) {
-		// A few broken files that always get 503 can begin a ban at a healthy host. If their retries were the
-		// probes, every probe would fail and the good files would keep waiting. A request whose file was
-		// refused before is therefore due slightly later, so that another request becomes the probe.
+		// A few broken files that always get 503 can trigger a ban on a healthy host. If their retries were the probes,
+		// every probe would fail and good files would keep waiting. Delay previously rejected files slightly, so that
+		// another request becomes the probe.
 		return l.pause.Until().Add(time.Millisecond)
 	}
 	return l.pause.Until()
 }
 
-// waitsForBan reports whether the ban of the login is still short enough for the request to wait for its end;
-// see [Call.MaxBanWait].
+// waitsForBan reports whether the login's ban is still short enough for the request to wait it out; see
+// [Call.MaxBanWait].
 func (p *Pass) waitsForBan() bool {
 	return p.login.pause.Lasted < cmp.Or(p.call.MaxBanWait, hostlimit.MaxBanWait(request.DefaultRetries))
 }
@@ -39,16 +39,14 @@ func (p *Pass) pauseError(now time.Time) error {
 	if !pause.Until().After(now) {
 		return nil
 	}
-	// A move has checked that its source is unchanged and is about to remove it, but the host has asked for a
-	// long pause. Somebody may replace the file during the pause, and the delayed request would then remove a
-	// file that was never copied. The request fails instead, and the next attempt checks again.
-	// TestFirstNamedTimeHoldsItsLogin shows this.
+	// A move checks that its source is unchanged before deleting it. If the file were replaced during a long pause, the
+	// delayed request would delete a file that was never copied. Fail instead, so that the next attempt checks again.
+	// See TestFirstNamedTimeHoldsItsLogin.
 	staleCheck := (p.class == AfterCheck || p.check != nil) && pause.Until().Sub(p.arrived) > maxCheckAge
 	named := max(pause.Named().Sub(now), 0)
-	// Other requests always wait for a time that the host has named, but for a ban only up to a bound. A host
-	// that never recovers gets one probe in up to 90 s. Without the bound, each attempt of each file would
-	// wait for its own probe, and work with hundreds of files would take many hours to fail.
-	// TestEndlessBanEndsJobsAfterRetryFor shows this.
+	// Other requests always wait for a Retry-After time, but only up to a limit for a ban. Probes to a host that never
+	// recovers are up to 90s apart. Without the limit, every attempt would wait for its own probe, and a job with
+	// hundreds of files would take many hours to fail. See TestEndlessBanEndsJobsAfterRetryFor.
 	if !staleCheck && (named > 0 || p.waitsForBan()) {
 		return nil
 	}
@@ -64,8 +62,8 @@ func (p *Pass) pauseError(now time.Time) error {
 	}
 }
 
-// isRefusedProbe reports whether the request is a read that was refused as a probe, and may keep waiting for
-// the end of the ban. It takes the lock.
+// isRefusedProbe reports whether the request is a read that was rejected as a probe and may keep waiting for the ban to
+// end. It takes the lock.
 func (p *Pass) isRefusedProbe(access Access, status int) bool {
 	if p == nil || !p.isProbe || access != Reading {
 		return false

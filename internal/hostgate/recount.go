@@ -8,11 +8,11 @@ import (
 	"godwit/internal/invariants"
 )
 
-// recount compares the counters of all limiters with the requests that are queued and admitted. Only tests run it;
-// see package invariants. It needs the lock.
+// recount verifies all limiters' counters against the queued and admitted requests. Only tests run it; see package
+// invariants. The caller must hold the lock.
 func (gs *Gates) recount() (items int, err error) {
 	waiting := map[*limiter]int{}
-	// A request with a connection of its own is a holder of all its limiters, so those of the host stand for all.
+	// A non-multiplexed request is a holder in all its limiters, so it is enough to visit the host's holders.
 	exclusive := map[*limiter]int{}
 	var inUse int64
 	for _, g := range gs.gates {
@@ -64,7 +64,7 @@ func (w *nodeWindow) recount(gs *Gates) (err error) {
 	return errors.Join(err, invariants.Equal("requests in the node's window", w.requests, total))
 }
 
-// recount compares a limiter with the numbers of its requests that wait, and that have a connection of their own.
+// recount verifies a limiter's counters against the given numbers of queued and non-multiplexed requests.
 func (l *limiter) recount(waiting, exclusive map[*limiter]int) error {
 	var bySide [sides]int
 	holders := 0

@@ -10,9 +10,8 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// Respond reports an HTTP response to the gate. It wraps the body, so that the request leaves the gate when
-// the body ends or is closed, or when ctx ends. If retryAfter is not 0, no request of the same login begins
-// for that time.
+// Respond reports an HTTP response to the gate. It wraps the body so that the request is released when the body reaches
+// EOF or is closed, or when ctx is done. A nonzero retryAfter pauses all requests with the same login for that long.
 func (p *Pass) Respond(ctx context.Context, resp *http.Response, retryAfter time.Duration) {
 	if p == nil {
 		return
@@ -36,15 +35,15 @@ func outcomeOf(host hostlimit.Key, status int, retryAfter time.Duration) hostlim
 	case status == http.StatusServiceUnavailable:
 		return hostlimit.Unavailable
 	case status == http.StatusForbidden && !host.IsBucket():
-		// A bucket responds with 403 for each missing object if the login may not list it, so a 403 from a
-		// bucket is no sign of throttling.
+		// A bucket returns 403 for missing objects if the login lacks list permission, so its 403 does not indicate
+		// throttling.
 		return hostlimit.Forbidden
 	}
 	return hostlimit.Served
 }
 
-// Watch wraps a body, so that the gate knows since when the body has not been read. The body's reader may be
-// waiting at a gate itself, and the gate needs that time to detect the deadlock.
+// Watch wraps a body to track how long it has gone unread. The body's reader may itself be queued at a gate, and the
+// gate uses this time to detect the deadlock.
 func (p *Pass) Watch(body io.ReadCloser) io.ReadCloser {
 	if p == nil {
 		return body

@@ -15,9 +15,8 @@ type Timer struct {
 
 	mu    sync.Mutex
 	timer *time.Timer
-	// waiting counts the requests that wait at a gate. While it is 0, the timer fires at due. Otherwise the
-	// timer is suspended, and rest is the time that remains. armed means that the timer runs again after the
-	// wait.
+	// waiting counts the requests queued at a gate. While it is 0, the timer fires at due. Otherwise the timer is
+	// suspended and rest is the remaining time. armed is set if the timer should resume after the wait.
 	waiting int
 	due     time.Time
 	rest    time.Duration
@@ -31,14 +30,15 @@ func timerOf(ctx context.Context) *Timer {
 	return t
 }
 
-// AfterFunc is like [time.AfterFunc], and returns the context whose requests stop the clock.
+// AfterFunc is like [time.AfterFunc], but the timer is suspended while a request of the returned context is queued at a
+// gate.
 func AfterFunc(ctx context.Context, d time.Duration, f func()) (context.Context, *Timer) {
 	t := &Timer{outer: timerOf(ctx), due: time.Now().Add(d), timer: time.AfterFunc(d, panics.Guard(ctx, f))}
 	return context.WithValue(ctx, timerKey{}, t), t
 }
 
-// WithTimeout is like [context.WithTimeout], but does not count the time at a gate. A timeout shows in
-// [context.Cause], which is then [context.DeadlineExceeded].
+// WithTimeout is like [context.WithTimeout], but excludes time spent queued at a gate. On timeout, [context.Cause]
+// returns [context.DeadlineExceeded].
 func WithTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	ctx, timer := AfterFunc(ctx, d, func() { cancel(context.DeadlineExceeded) })
@@ -57,7 +57,7 @@ func (t *Timer) Reset(d time.Duration) {
 	t.start()
 }
 
-// Stop keeps the timer from firing.
+// Stop prevents the timer from firing.
 func (t *Timer) Stop() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

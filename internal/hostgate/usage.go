@@ -11,47 +11,46 @@ import (
 
 // Usage is the state of one gate.
 type Usage struct {
-	// For the gate of a host, Own is zero. For the gate of some work, Own has the limits of [WithLimits], and
-	// Host is the host followed by a space and a name that is the same on all nodes. Such a gate has no
-	// logins and no refusals.
+	// For a host's gate, Own is zero. For a job's gate, Own holds the limits from [WithLimits], and Host is the host
+	// followed by a space and a name that is the same on all nodes. A job's gate reports no logins or rejections.
 	Host  hostlimit.Key
 	Own   hostlimit.Limits
 	Share Share
-	// InUse counts the connections in use, and Waiting the requests at the gate.
+	// InUse counts the active connections, and Waiting the queued requests.
 	InUse, Waiting int
-	// Open counts each [Conn], idle or not.
+	// Open counts all open connections, including idle ones.
 	Open int
-	// Stalled means that all requests with a connection have been waiting for this node, and not for the
+	// Stalled is set if all requests that hold a connection have been waiting for this node, rather than for the
 	// server, for a minute.
 	Stalled bool
-	// Congested means that the network link cannot carry more requests to the host.
+	// Congested is set if the network link cannot carry more requests to the host.
 	Congested bool
-	// HeldBack is the last time that the host had no request in progress because other hosts filled the node's window.
+	// HeldBack is when the host last had no active request because other hosts filled the node's window.
 	HeldBack time.Time
-	// RequestRate is how many requests per second have recently begun.
+	// RequestRate is the recent number of requests started per second.
 	RequestRate float64
-	// Refusals counts the refused requests of the last minute.
+	// Refusals counts the requests rejected in the last minute.
 	Refusals int
-	// The totals count from when the host came into use.
+	// The totals are cumulative since the host was first used.
 	TotalRequests, TotalRefusals int64
 	Logins                       []LoginUsage
 }
 
-// IsWorkOf reports whether the gate is that of some work that a namespace has at a host.
+// IsWorkOf reports whether the gate belongs to one of the namespace's jobs at the host.
 func (u Usage) IsWorkOf(namespace string, host hostlimit.Key) bool {
 	return strings.HasPrefix(string(u.Host), string(host)+" "+namespace+"/")
 }
 
-// LoginUsage is the part of one login in a [Usage].
+// LoginUsage is the per-login part of a [Usage].
 type LoginUsage struct {
 	Login
 	InUse, Waiting int
-	// Learned is zero unless refusals have lowered the limits.
+	// Learned is zero unless rejections lowered the limits.
 	Learned hostlimit.Limits
-	// Alarmed is when a response to this node last lowered the limits or asked for a pause.
+	// Alarmed is when a response to this node last lowered the limits or requested a pause.
 	Alarmed time.Time
-	// PausedUntil is zero unless a pause delays the requests. Asked is the latest time until which the host
-	// has asked this node to wait, as with Retry-After.
+	// PausedUntil is zero unless requests are paused. Asked is the latest time until which the host told this node to
+	// wait, for example with Retry-After.
 	PausedUntil, Asked time.Time
 }
 

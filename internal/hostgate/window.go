@@ -15,19 +15,20 @@ const (
 	// system call, so the interval is also at least socketInterval for each socket.
 	sampleInterval = checkInterval / 2
 	socketInterval = time.Millisecond
-	// unreadAfter is how long a body must have been unread before its request stops counting against the windows.
+	// unreadAfter is how long a body must go unread before its request stops counting against the windows.
 	unreadAfter = time.Second
-	// unansweredAfter is the same for a read that has no response yet, because its server is slow or dead.
+	// unansweredAfter is how long a read may wait for a slow or dead server's response before it stops counting against
+	// the windows.
 	unansweredAfter = 3 * time.Second
-	// waitingRoomGrowth is how many places a small response of a slow server adds to [hostWindow.waitingRoom].
+	// waitingRoomGrowth is how much [hostWindow.waitingRoom] grows with each small response from a slow server.
 	waitingRoomGrowth = 2
-	// strainMemory is how long a host counts as strained after a loss or a delay.
+	// strainMemory is how long a host is considered congested after packet loss or queuing delay.
 	strainMemory = 3 * time.Second
-	// windowLoanAfter is how long the same requests must have filled the node's window before it grants a loan. The time
-	// doubles with each outstanding loan.
+	// windowLoanAfter is how long the same requests must fill the node's window before it grants a loan (an extra
+	// slot). The time doubles with each outstanding loan.
 	windowLoanAfter = 5 * time.Second
-	// largeFileAfter is the age from which requests count as large files, and loans are granted more readily. Medium
-	// files on a slow link end sooner, and more loans would only delay them.
+	// largeFileAfter is the age at which a request counts as a large file, which makes extra slots easier to get.
+	// Medium files on a slow link finish sooner, and extra requests would only delay them.
 	largeFileAfter = 30 * time.Second
 )
 
@@ -35,15 +36,15 @@ const (
 type nodeWindow struct {
 	congestion.Window
 	nearest congestion.Nearest
-	// requests is the sum of [hostWindow.requests] over all hosts. loans counts the requests that were admitted
-	// beyond the window, except for the overtakers; see [nodeWindow.mayOvertake].
+	// requests is the sum of [hostWindow.requests] over all hosts. loans counts the requests admitted beyond the
+	// window, except those admitted by [nodeWindow.mayOvertake], which are counted in overtakers.
 	requests, loans, overtakers int
-	// waiting has the gates that wait for room in the window, in order of arrival. turn is the gate that may admit one
-	// request ahead of them, or nil.
+	// waiting holds the gates that are waiting for capacity in the window, in arrival order. turn is the gate that may
+	// admit one request ahead of them, or nil.
 	waiting []*gate
 	turn    *gate
-	// moved is when a request last took room in the window, or a long one ended. Requests that skip the window do not
-	// count. lent is the time of the last loan.
+	// moved is when a request last took a slot in the window, or a long one finished. Requests that bypass the window
+	// do not count. lent is the time of the last loan.
 	moved, lent time.Time
 	nextSample  time.Time
 }
@@ -59,17 +60,17 @@ type hostWindow struct {
 	waitingRoom int
 	// inLine is set while the gate is in [nodeWindow.waiting].
 	inLine bool
-	// strained is when a connection last lost a packet or waited in a queue. heldBack is [Usage.HeldBack].
+	// strained is when a connection last had packet loss or queuing delay. heldBack is [Usage.HeldBack].
 	strained, heldBack time.Time
 }
 
-// loan records which windows have lent a place to a request, or that the request has overtaken other jobs.
+// loan records which windows granted a request an extra slot, or that the request overtook other jobs.
 type loan struct{ fromHost, fromNode, overtakes bool }
 
 type lookupKey struct{}
 
-// ForLookup returns a context whose requests only list or describe files. In the congestion windows, they do not compete
-// with downloads.
+// ForLookup returns a context for list and stat requests, which do not compete with downloads in the congestion
+// windows.
 func ForLookup(ctx context.Context) context.Context { return context.WithValue(ctx, lookupKey{}, true) }
 
 // EnableWindow limits concurrent requests to what the network link carries. Call it before the first request.
@@ -121,13 +122,13 @@ func (w *nodeWindow) sample(gs *Gates, now time.Time) {
 		}
 	}
 	w.nextSample = now.Add(max(sampleInterval, time.Duration(sockets)*socketInterval))
-	// If only one host is strained, the bottleneck may be at its end. Its own window then limits it.
+	// If only one host shows congestion, the bottleneck may be at its end, so leave it to that host's window.
 	w.Update(now, total, congestion.Load{Requests: w.requests, Settled: settled, Elsewhere: strainedHosts < 2})
 }
 
-// loadOf determines which requests of a host use the link, and returns their load. It reports the part of
-// Settled that is due to multiplexed requests separately. Those may only be waiting for a login, so they make room for
-// other hosts, but not for more of their kind.
+// loadOf determines which of a host's requests use the link and returns their load. Multiplexed requests' share of
+// Settled is returned separately: they may only be waiting for a login, so they grow the node's window but not the
+// host's.
 func (w *nodeWindow) loadOf(h *hostWindow, now time.Time) (load congestion.Load, multiplexed float64) {
 	settleTime := h.path.SettleTime()
 	room := h.waitingRoom
@@ -164,8 +165,8 @@ func (w *nodeWindow) setUsesLink(p *Pass, usesLink bool) {
 	p.gate.window.requests += change
 }
 
-// allows reports whether the windows have room for a request. If only the node's window is in the way, the gate joins
-// the line for it.
+// allows reports whether the windows have capacity for a request. If only the node's window is full, the gate is queued
+// for it.
 func (w *nodeWindow) allows(p *Pass, now time.Time) bool {
 	p.skipped = p.skipsWindow()
 	if w == nil || p.skipped {
@@ -188,8 +189,8 @@ func (w *nodeWindow) allows(p *Pass, now time.Time) bool {
 		p.loan = loan{fromHost: exceedsHost}
 		return true
 	}
-	// Large files can fill the window for hours, which must not block all other requests. A request with competitors
-	// gets only the first loan, or queues of large files would take them all.
+	// Large files can fill the window for hours and must not block all other requests. A request with competitors may
+	// take only the first extra slot, or queues of large files would take them all.
 	if w.mayLend(now) && (!competes || (w.loans == 0 && p.mayBorrow(now))) {
 		p.loan = loan{fromHost: competes, fromNode: true}
 		return true
@@ -213,13 +214,13 @@ func (p *Pass) skipsWindow() bool {
 }
 
 // competesWith reports whether two requests to a host have the same login and kind. A request without a competitor may
-// exceed a window, so that a listing waits for neither uploads nor downloads, nor one namespace for another.
+// exceed a window, so that listings do not wait for transfers and namespaces do not wait for each other.
 func (p *Pass) competesWith(other *Pass) bool {
 	return p.login == other.login && p.call.Writes == other.call.Writes && p.isLookup == other.isLookup
 }
 
-// mayBorrow reports whether a request may exceed a window although it has competitors. They must all be long requests,
-// and none may have a loan, so that a queue of large files adds only one.
+// mayBorrow reports whether a request may exceed a window despite having competitors. They must all be long-running,
+// and none may hold an extra slot, so that a queue of large files adds only one request.
 func (p *Pass) mayBorrow(now time.Time) bool {
 	for _, other := range slices.Backward(p.gate.window.holders) {
 		isRecent := !other.skipped && now.Sub(other.began) < largeFileAfter
@@ -232,14 +233,16 @@ func (p *Pass) mayBorrow(now time.Time) bool {
 
 func (w *nodeWindow) hasRoom() bool { return w.requests < w.Size() }
 
-// mayLend reports whether the window is stuck. If large files fill it, a returned loan is available again at once.
+// mayLend reports whether the window has been full and unchanged for long enough to grant an extra slot. If large files
+// fill it, a released extra slot can be reused immediately.
 func (w *nodeWindow) mayLend(now time.Time) bool {
 	stuck := now.Sub(w.moved)
 	isDue := stuck >= largeFileAfter || now.Sub(w.lent)>>w.loans >= windowLoanAfter
 	return !w.hasRoom() && isDue && stuck>>w.loans >= windowLoanAfter
 }
 
-// serve gives the room in the node's window to the waiting gates, starting with the one that has the fewest requests.
+// serve distributes the node window's free capacity to the waiting gates, starting with the one that has the fewest
+// requests.
 func (w *nodeWindow) serve(now time.Time) {
 	for w != nil && len(w.waiting) > 0 && w.hasRoom() {
 		g := slices.MinFunc(w.waiting, func(a, b *gate) int { return cmp.Compare(a.window.requests, b.window.requests) })
@@ -286,7 +289,7 @@ func (w *nodeWindow) release(p *Pass, now time.Time) {
 	if p.loan.fromNode {
 		w.loans--
 	}
-	// If the loan of a long request were passed on at once, an overfull window would never drain.
+	// If a long request's extra slot were reassigned immediately, an overfull window would never drain.
 	if !p.skipped && now.Sub(p.began) >= windowLoanAfter {
 		w.moved = now
 	}
@@ -294,8 +297,8 @@ func (w *nodeWindow) release(p *Pass, now time.Time) {
 	h.holders = slices.DeleteFunc(h.holders, func(other *Pass) bool { return other == p })
 }
 
-// resizeWaitingRoom learns from a request that was served. Reads that wait for a slow server and then end within a few
-// round trips hardly use the link, so more of them do no harm even if another program fills it.
+// resizeWaitingRoom adjusts waitingRoom after a successful request. Reads that wait for a slow server and then finish
+// within a few round trips barely use the link, so more of them are harmless even if another program saturates it.
 func (h *hostWindow) resizeWaitingRoom(p *Pass, now time.Time) {
 	switch {
 	case p.call.Writes:

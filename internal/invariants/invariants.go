@@ -9,22 +9,21 @@ import (
 	"sync/atomic"
 )
 
-// Report receives the error of a recount. While it is nil, nothing is recounted. Only tests set it.
+// Report receives invariant violations. Checks are disabled while it is nil. Only tests set it.
 var Report atomic.Pointer[func(error)]
 
-// A structure with up to small items is recounted after every step. A larger one leaves out steps, so that a step
-// costs about itemsPerStep items. Otherwise a test with many items would take quadratic time. A wrong count stays
-// wrong, so the next recount finds it.
+// A structure with at most small items is checked after every step. Larger ones skip steps, for an amortized cost of
+// about itemsPerStep items, so that big tests do not take quadratic time. A wrong count persists, so the next check
+// finds it.
 const (
 	small        = 32
 	itemsPerStep = 4
 )
 
-// Checker decides after which steps a structure is recounted. The lock of that structure guards it. The zero value is
-// ready to use.
+// Checker decides when a structure is checked. It is guarded by the structure's lock. The zero value is ready to use.
 type Checker struct{ skip int }
 
-// Step calls recount if that is due. recount returns how many items it has visited, and what it has found wrong.
+// Step calls recount if a check is due. recount returns the number of items it visited and any inconsistency.
 func (c *Checker) Step(recount func() (items int, err error)) {
 	report := Report.Load()
 	if report == nil {
@@ -43,7 +42,7 @@ func (c *Checker) Step(recount func() (items int, err error)) {
 	}
 }
 
-// Equal returns an error if the value that a structure has kept differs from the recounted one.
+// Equal returns an error if a cached value differs from the recomputed one.
 func Equal[V comparable](what string, kept, recounted V) error {
 	if kept == recounted {
 		return nil

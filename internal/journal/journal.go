@@ -20,7 +20,7 @@ const maxAge = 30 * 24 * time.Hour
 // The file is named KEY.RANDOM.ID, where KEY is a hash of the arguments and ID is the ID passed to the call.
 type Journal struct {
 	Dir           string           // folder for the files; if empty, interrupted calls are tracked in memory
-	IsInterrupted func(error) bool // reports whether a call failed without learning its result
+	IsInterrupted func(error) bool // reports whether a failed call's outcome is unknown
 	memory        sync.Map
 }
 
@@ -45,7 +45,7 @@ func (j *Journal) Run(arguments any, newID func() string, call func(id string) e
 	defer unlock(entry)
 	err = call(strings.SplitN(filepath.Base(entry.Name()), ".", 3)[2])
 	if !j.IsInterrupted(err) {
-		_ = os.Remove(entry.Name()) // an error would make the caller repeat a call that has succeeded
+		_ = os.Remove(entry.Name()) // returning an error would make the caller repeat a successful call
 	}
 	return err
 }
@@ -66,12 +66,13 @@ func (j *Journal) claim(key string, newID func() string) (*os.File, error) {
 				_ = os.Remove(path) // the next call tries again
 			}
 			if strings.HasPrefix(e.Name(), key) && strings.Count(e.Name(), ".") >= 2 {
-				if entry, _ := lock(path, 0); entry != nil { // otherwise its call is running, or has just ended
+				if entry, _ := lock(path, 0); entry != nil { // nil if its call is running or just finished
 					return entry, nil
 				}
 			}
 		}
-		// An equal call may take the new file before it is locked. It then has that ID, so the next file needs another.
+		// A concurrent identical call may claim the new file, and its ID, before it is locked here, so each attempt
+		// needs a new ID.
 		name := key + "." + rand.Text() + "." + newID()
 		if entry, err := lock(filepath.Join(j.Dir, name), os.O_CREATE); entry != nil || err != nil {
 			return entry, err

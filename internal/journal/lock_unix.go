@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// lock opens and locks a file. It returns neither a file nor an error if another call has the lock, or has removed the file.
+// lock opens and locks a file. It returns nil, nil if another call holds the lock or removed the file.
 func lock(path string, flag int) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|flag, 0o600)
 	if err != nil {
@@ -26,7 +26,7 @@ func lock(path string, flag int) (*os.File, error) {
 	return nil, err
 }
 
-// unlock releases the lock before it closes the file, because a child process that is being started shares both.
+// unlock releases the lock explicitly before closing the file, because a newly forked child process shares both.
 func unlock(f *os.File) {
 	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN)
 	_ = f.Close() // nothing was written

@@ -12,16 +12,16 @@ import (
 	"godwit/transfer/place"
 )
 
-// ChecksumFile is the content of a file such as SHA256SUMS.
+// ChecksumFile is a parsed checksum file, such as SHA256SUMS.
 type ChecksumFile struct {
-	// byName has the lines by the last segment of their paths, "" for lines without a path.
+	// byName indexes the lines by base name, or "" for lines without a path.
 	byName map[string][]checksumLine
-	// byEnd has the lines with common names by each longer end of their paths, such as "b/x" and "a/b/x". Otherwise
-	// Find would compare each download with all lines, if each folder has a file of the same name.
+	// byEnd indexes lines with common base names by each longer path suffix, such as "b/x" and "a/b/x". Without it,
+	// Find would scan all lines for each download when every folder has a file with the same name.
 	byEnd map[string][]checksumLine
 }
 
-// commonName is the number of lines from which a name is common.
+// commonName is the number of lines that must share a base name for it to count as common.
 const commonName = 16
 
 type checksumLine struct {
@@ -39,7 +39,7 @@ var powerShellRow = lazyregexp.New(`^"?(MD5|SHA\d{1,3})["\s,;]+([[:xdigit:]]{16,
 // powerShellItem matches the same three values as Format-List prints them.
 var powerShellItem = lazyregexp.New(`Algorithm +: (\w+)\s+Hash +: (\w+)\s+Path +: `)
 
-// maxUnpackedChecksums bounds a compressed file of checksums after decompression, in bytes.
+// maxUnpackedChecksums is the maximum decompressed size of a checksum file, in bytes.
 const maxUnpackedChecksums = 256 << 20
 
 // ParseChecksumFile reads the output of sha256sum and similar programs, of BSD systems, OpenSSL and
@@ -87,7 +87,7 @@ func (f ChecksumFile) addEnds(lines []checksumLine) {
 	}
 }
 
-// closest returns the lines that may share the most folders with a path.
+// closest returns the candidate lines for the longest path suffix match.
 func (f ChecksumFile) closest(wanted string) []checksumLine {
 	for end := wanted; strings.Contains(end, "/"); _, end, _ = strings.Cut(end, "/") {
 		if lines := f.byEnd[end]; lines != nil {
@@ -110,7 +110,7 @@ func (f ChecksumFile) addPowerShellRow(cells []string) error {
 	return nil
 }
 
-// addManifestLine adds the words of "DIST NAME SIZE ALGORITHM HEX ALGORITHM HEX".
+// addManifestLine adds a line of the form "DIST NAME SIZE ALGORITHM HEX ALGORITHM HEX".
 func (f ChecksumFile) addManifestLine(words []string) {
 	for i := 3; i+1 < len(words); i += 2 {
 		if sum, err := readDigest(strings.ToLower(words[i]), words[i+1]); err == nil {
@@ -119,8 +119,7 @@ func (f ChecksumFile) addManifestLine(words []string) {
 	}
 }
 
-// splitChecksumLine returns the parts of a line with one checksum, which are "" if they are missing. section is the
-// algorithm of a line that names none.
+// splitChecksumLine splits a line that has one checksum. Missing parts are "". section is the default algorithm.
 func splitChecksumLine(line, section string) (algorithm, digits, name string) {
 	line, escaped := strings.CutPrefix(line, `\`)
 	algorithm = section

@@ -11,14 +11,15 @@ func (b *builder) isURLColumn(label string) bool {
 	return label != "" && strings.EqualFold(label, b.options.URLColumn)
 }
 
-// isChosen reports whether a field has a URL of [Options.URLColumn].
+// isChosen reports whether a field is in [Options.URLColumn] and has a value.
 func isChosen(f field) bool { return f.chosen && !isMissing(f.value) }
 
-// narrow removes the URLs that are not in the chosen column from a row, and the fields that describe their files.
-// The chosen file would otherwise be checked against the checksum of another, or be fetched from its mirror.
-// chosen is the first field of that column.
+// narrow removes URLs outside the chosen column from a row, along with the fields that describe them. Otherwise the
+// chosen file would be verified against another file's checksum or fetched from its mirror. chosen is the first field
+// in that column.
 func (b *builder) narrow(fields []field, chosen field) []field {
-	// Fields such as "md5" do not say which file they describe. That is the one that comes first without the option.
+	// Fields such as "md5" do not say which file they describe. Assume it is the file that would come first without
+	// [Options.URLColumn].
 	main := chosen
 	isAmbiguous := func(f field) bool { return f.role == roleMirror || (f.subject == "" && f.role != roleOther) }
 	if slices.ContainsFunc(fields, func(f field) bool { return !f.chosen && isAmbiguous(f) }) {
@@ -56,8 +57,8 @@ func (b *builder) narrow(fields []field, chosen field) []field {
 	})
 }
 
-// isSameFile reports whether the chosen field is another way to the file of the field main. In GitHub's list of a
-// release, "url" leads to a description of the file that "name" and "digest" belong to.
+// isSameFile reports whether the fields chosen and main refer to the same file. For example, in a GitHub release, "url"
+// points to the metadata of the file that "name" and "digest" describe.
 func isSameFile(chosen, main field, fields []field) bool {
 	if main.chosen || chosen.alternative {
 		return true
@@ -68,8 +69,8 @@ func isSameFile(chosen, main field, fields []field) bool {
 	})
 }
 
-// isSavedList reports whether lines without a heading have only URLs and their mirrors, as [Format] writes them. A
-// command that retries such a list still has the option that chose these URLs.
+// isSavedList reports whether a list without a header row contains only URLs and mirrors, as written by [Format]. A
+// command that retries such a list still passes the original URL column option.
 func (p *lineParser) isSavedList(lines []string) bool {
 	if len(p.columns) > 0 || strings.Trim(p.options.URLColumn, "0123456789") == "" { // a number means a position
 		return false

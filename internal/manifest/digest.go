@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// algorithmsBySize are the supported algorithms by the size of a digest in bytes.
+// algorithmsBySize maps digest sizes in bytes to the supported algorithms.
 var algorithmsBySize = map[int]string{16: "md5", 20: "sha1", 32: "sha256", 48: "sha384", 64: "sha512"}
 
 func isSupported(algorithm string) bool {
@@ -23,7 +23,7 @@ func isSupported(algorithm string) bool {
 	return false
 }
 
-// isMissing reports whether a value is one of the ways in which tables say "no value".
+// isMissing reports whether a value is a common placeholder for an empty cell, such as "n/a".
 func isMissing(value string) bool {
 	return len(value) <= 4 && slices.Contains([]string{"", "-", ".", "na", "n/a", "#n/a", "nan", "null", "none", `\n`}, strings.ToLower(value))
 }
@@ -42,10 +42,10 @@ func cutPrefix(value string) (algorithm, digits string) {
 	return "", value
 }
 
-// lastPrefix is the last argument and result of algorithmOfPrefix. The values in a list tend to begin alike.
+// lastPrefix caches the last argument and result of algorithmOfPrefix, since values in a list tend to share a prefix.
 var lastPrefix atomic.Pointer[[2]string]
 
-// algorithmOfPrefix returns the algorithm that a whole text names, or "".
+// algorithmOfPrefix returns the algorithm if prefix consists only of its name, and "" otherwise.
 func algorithmOfPrefix(prefix string) string {
 	if last := lastPrefix.Load(); last != nil && last[0] == prefix {
 		return last[1]
@@ -58,7 +58,7 @@ func algorithmOfPrefix(prefix string) string {
 	return name
 }
 
-// base64Algorithm returns the algorithm whose digests have the length of a padded Base64 text, or "".
+// base64Algorithm infers the algorithm from the length of a padded Base64 digest. It returns "" if none matches.
 func base64Algorithm(text string) string {
 	if !strings.HasSuffix(text, "=") {
 		return ""
@@ -73,13 +73,13 @@ func base64Algorithm(text string) string {
 const (
 	hexDigits    = "0123456789abcdefABCDEF"
 	alphanumeric = hexDigits + "ghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ"
-	// shortestDigest is the least number of characters of a damaged digest. An MD5 has 32.
+	// shortestDigest is the minimum length of a value that is treated as a truncated digest. An MD5 has 32 characters.
 	shortestDigest = 30
 )
 
-// LooksLikeDigest reports whether a value is meant as a digest, even if it is truncated or mistyped.
+// LooksLikeDigest reports whether a value appears to be a digest, even a truncated or mistyped one.
 func LooksLikeDigest(value string) bool {
-	if onServer(value) { // only quicker
+	if onServer(value) { // fast path
 		return false
 	}
 	if algorithm, digits := cutPrefix(value); algorithm != "" {
@@ -110,10 +110,10 @@ func isBlobName(value string) bool {
 	return isSupported(name) && algorithmsBySize[len(digits)/2] == name && strings.Trim(digits, hexDigits) == ""
 }
 
-// errUnsupported says that a value names an algorithm that cannot be computed.
+// errUnsupported is returned for an unsupported digest algorithm.
 var errUnsupported = errors.New("algorithm must be sha256, sha512, sha384, sha1 or md5")
 
-// readDigest reads one digest. algorithm comes from the name of the field, or is "".
+// readDigest parses one digest. algorithm comes from the field name and may be "".
 func readDigest(algorithm, value string) (content.Checksum, error) {
 	if own, digits := cutPrefix(value); own != "" {
 		algorithm = own
@@ -138,7 +138,7 @@ func readDigest(algorithm, value string) (content.Checksum, error) {
 	return sum, nil
 }
 
-// splitDigests splits a value that has several digests, as Subresource Integrity allows.
+// splitDigests splits a value that contains several digests, as in Subresource Integrity.
 func splitDigests(value string) []string {
 	values := strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(" ,;", r) })
 	if len(values) < 2 || slices.ContainsFunc(values, func(v string) bool { return !LooksLikeDigest(v) || len(v) < 8 }) {
@@ -187,8 +187,8 @@ func (b *builder) warnIfDigest(f field) {
 	}
 }
 
-// FragmentChecksums returns the digest in the fragment of a web URL, as package indexes write it:
-// "#sha256=HEX". It fails with checksum.invalid.
+// FragmentChecksums returns the digest in a web URL's fragment, in the "#sha256=HEX" form that package indexes use. It
+// fails with checksum.invalid if the digest is malformed.
 func FragmentChecksums(url string) (content.Checksums, *errcode.Error) {
 	_, fragment, _ := strings.Cut(url, "#")
 	for parameter := range strings.SplitSeq(fragment, "&") {

@@ -57,7 +57,7 @@ func looksLikeHTML(text []byte) bool {
 	return bytes.HasPrefix(head, []byte("<!doctype html")) || bytes.HasPrefix(head, []byte("<html"))
 }
 
-// withoutComments returns a text without the comment lines and the code fence around a document.
+// withoutComments strips the leading comment lines and the code fence around a document.
 func withoutComments(text []byte) []byte {
 	for {
 		line, rest, _ := bytes.Cut(bytes.TrimSpace(text), []byte("\n"))
@@ -68,20 +68,19 @@ func withoutComments(text []byte) []byte {
 	}
 }
 
-// listMembers are the names under which an object may have the array of its files, in order of
-// preference.
+// listMembers are the JSON keys that may hold the array of files, in order of preference.
 var listMembers = []string{"files", "urls", "items", "entries"}
 
-// ckanURLs is the field with the files of a data set in the API of CKAN. "result.url" beside it is a home page.
+// ckanURLs is the field that lists a data set's files in the CKAN API. The sibling "result.url" is a home page.
 const ckanURLs = "result.resources.url"
 
-// parseJSON reads an array of URLs or objects, which may also be a member of an object, or objects
-// that follow each other, as in JSON Lines.
+// parseJSON parses an array of URLs or objects, optionally wrapped in an object, or a sequence of objects as in JSON
+// Lines.
 func (b *builder) parseJSON(whole []byte) error {
 	text := withoutComments(whole)
 	list, err := splitDocuments(text)
 	unit := "entry"
-	damaged := err != nil && (looksLikeJSONLines(text) || beginsWithObjects(text)) // as by Python, which writes NaN
+	damaged := err != nil && (looksLikeJSONLines(text) || beginsWithObjects(text)) // for example, Python writes NaN
 	var algorithm []field
 	switch {
 	case damaged:
@@ -115,7 +114,7 @@ func (b *builder) parseJSON(whole []byte) error {
 	return nil
 }
 
-// entryMembers returns the members of an entry, which may be a mere URL.
+// entryMembers returns an entry's members. A bare string is treated as a "url" member.
 func entryMembers(entry []byte) []jsonMember {
 	switch entry[0] {
 	case '"':
@@ -126,7 +125,7 @@ func entryMembers(entry []byte) []jsonMember {
 	return nil
 }
 
-// looksLikeJSONLines reports whether a text has several lines, of which the first or the second has the form of an object.
+// looksLikeJSONLines reports whether text has several lines and the first or second looks like a JSON object.
 func looksLikeJSONLines(text []byte) bool {
 	lines := bytes.SplitN(text, []byte("\n"), 3)
 	return len(lines) > 1 && text[0] == '{' && slices.ContainsFunc(lines[:2], func(line []byte) bool {
@@ -134,8 +133,8 @@ func looksLikeJSONLines(text []byte) bool {
 	})
 }
 
-// beginsWithObjects reports whether at least half of the first lines of a text are JSON objects. It recognizes JSON Lines
-// below a line of a log, or below the cut line of a split file.
+// beginsWithObjects reports whether at least half of the first lines are JSON objects. This recognizes JSON Lines that
+// start with a log line, or with the partial line of a split file.
 func beginsWithObjects(text []byte) bool {
 	const sample = 20
 	var objects, others int
@@ -157,7 +156,7 @@ func isBlankOrComment(line []byte) bool {
 	return len(line) == 0 || line[0] == '#'
 }
 
-// splitDocuments returns the JSON values that follow each other in a text, or the first syntax error.
+// splitDocuments returns the consecutive JSON values in text, or the first syntax error.
 func splitDocuments(text []byte) (documents [][]byte, err error) {
 	for document := range valuesOf(text) {
 		if !json.Valid(document) {
@@ -168,7 +167,7 @@ func splitDocuments(text []byte) (documents [][]byte, err error) {
 	return documents, nil
 }
 
-// findList returns the entries of the only document, and the fields that name the algorithm for all of them.
+// findList returns the entries of a single JSON document, and any fields that specify the algorithm for all of them.
 func (b *builder) findList(document []byte) (list [][]byte, algorithm []field, err error) {
 	if document[0] == '[' {
 		return slices.Collect(elementsOf(document)), nil, nil
@@ -198,14 +197,15 @@ func (b *builder) findList(document []byte) (list [][]byte, algorithm []field, e
 	fields := b.flatten(members)
 	if slices.ContainsFunc(fields, func(f field) bool { return f.label == ckanURLs && isSource(f.value) }) {
 		b.options.URLColumn = ckanURLs
-		clear(b.names) // they have been read without that choice
+		clear(b.names) // cached before URLColumn was set
 	} else {
 		err = b.checkOnlyEntry(fields, bytes.Contains(document, []byte("\n")))
 	}
 	return [][]byte{document}, nil, err
 }
 
-// readOuter returns the fields beside the list that name an algorithm, and warns of checksums and of further lists.
+// readOuter returns the list's sibling fields that specify an algorithm, and warns about ignored checksums and other
+// lists.
 func (b *builder) readOuter(members []jsonMember) (algorithm []field) {
 	for _, f := range b.flatten(members) {
 		switch {
@@ -221,8 +221,8 @@ func (b *builder) readOuter(members []jsonMember) (algorithm []field) {
 	return algorithm
 }
 
-// checkOnlyEntry returns an error unless a document without a list can be taken for an entry. A release in the API of
-// GitHub cannot: its "url" leads to a description, and its files are in an array.
+// checkOnlyEntry returns an error unless a document without a list can be treated as a single entry. A GitHub release
+// cannot: its "url" points to metadata, and its files are in an array.
 func (b *builder) checkOnlyEntry(fields []field, indented bool) error {
 	nested := ""
 	for _, f := range fields {
@@ -242,15 +242,16 @@ func (b *builder) checkOnlyEntry(fields []field, indented bool) error {
 }
 
 const (
-	// maxLabel bounds the path of a JSON member in bytes. Longer paths keep their end.
+	// maxLabel is the maximum length of a JSON member path in bytes. Longer paths are truncated at the front.
 	maxLabel = 200
-	// maxDepth bounds the levels of an entry that are read, because each level scans its text again.
+	// maxDepth limits the nesting depth that is parsed, because each level rescans its text.
 	maxDepth = 100
-	// maxNumbers is the number of fields from which on the numbers in arrays are data, whatever their name.
+	// maxNumbers is the field count at or above which numbers in arrays are ignored, regardless of their key.
 	maxNumbers = 1 << 16
 )
 
-// flatten returns a field for each text and number in an object that may concern a download, labeled with its path.
+// flatten returns a field, labeled with its path, for each string and number in an object that may be relevant to a
+// download.
 func (b *builder) flatten(members []jsonMember) (fields []field) {
 	var objects int32
 	var walk func(f field, value []byte, depth int)
@@ -285,7 +286,7 @@ func (b *builder) flatten(members []jsonMember) (fields []field) {
 	return fields
 }
 
-// labeled returns a field as the JSON member with a path.
+// labeled returns f marked as the JSON member at path.
 func (b *builder) labeled(f field, path string) field {
 	f.label = path[max(0, len(path)-maxLabel):]
 	f.fieldName = b.nameOf(f.label)

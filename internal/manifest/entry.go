@@ -13,10 +13,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// field is a cell of a line, or a value of a JSON entry.
+// field is a table cell or a value in a JSON entry.
 type field struct {
 	fieldName
-	// label is the name of the column or the path of the member, "" for a column without a name.
+	// label is the column name or JSON member path, or "" for an unnamed column.
 	label, value string
 	// column is the position of a cell, or of a value in a JSON array, counted from 1.
 	column int
@@ -39,10 +39,10 @@ func (f field) String() string {
 	return fmt.Sprintf("column %.60q", f.label)
 }
 
-// isPlainURL reports whether the field's name marks it as the URL of the entry.
+// isPlainURL reports whether the field's name marks it as the entry's URL.
 func (f field) isPlainURL() bool { return f.role == roleURL && f.subject == "" }
 
-// isBeside reports whether two fields may describe the same file, which those of two objects in an array do not.
+// isBeside reports whether two fields may describe the same file. Fields in different objects of an array cannot.
 func (f field) isBeside(other field) bool {
 	return strings.HasPrefix(f.item, other.item) || strings.HasPrefix(other.item, f.item)
 }
@@ -56,8 +56,8 @@ type file struct {
 	entries []Entry
 }
 
-// add adds the entries of a line or JSON object. Tables of archives may have several files in a row,
-// each with its own columns.
+// add adds the entries from a line or JSON object. Tables from data archives may list several files per row, each with
+// its own columns.
 func (b *builder) add(n int, fields []field) error {
 	b.handOver()
 	chosen := slices.IndexFunc(fields, isChosen)
@@ -76,7 +76,7 @@ func (b *builder) add(n int, fields []field) error {
 	if err != nil {
 		return err
 	}
-	// An unsupported digest is handled after the other digests are known.
+	// Handle unsupported digests last, once the others are known.
 	for _, late := range []bool{false, true} {
 		for i, f := range fields {
 			_, isFile := slices.BinarySearchFunc(files, i, func(x file, i int) int { return x.source - i })
@@ -94,8 +94,8 @@ func (b *builder) add(n int, fields []field) error {
 	return nil
 }
 
-// hasNoFiles reports whether a row of an archive's table describes a record that has no files: its
-// columns such as "fastq_ftp" and "fastq_md5" are all empty.
+// hasNoFiles reports whether a row from a data archive lists no files, because columns such as "fastq_ftp" and
+// "fastq_md5" are all empty.
 func hasNoFiles(fields []field) bool {
 	return slices.ContainsFunc(fields, func(f field) bool { return f.role == roleURL }) && !slices.ContainsFunc(fields, func(f field) bool {
 		return f.member || f.isPlainURL() || (strings.Contains(f.value, "/") && !isMissing(f.value)) || (f.role != roleOther && !isMissing(f.value))
@@ -110,7 +110,7 @@ func hasUnsupportedPrefix(f field) bool {
 	return algorithm != "" && !isSupported(algorithm)
 }
 
-// nameAlgorithms assigns to digest fields the algorithm that another field names.
+// nameAlgorithms applies the algorithm from a field such as "checksum_type" to the matching digest fields.
 func nameAlgorithms(fields []field) {
 	for _, naming := range fields {
 		if naming.role != roleAlgorithm {
@@ -155,9 +155,9 @@ func (b *builder) findFiles(n int, fields []field) ([]file, error) {
 	return files, nil
 }
 
-// isFurtherURL reports whether a source is a mirror of the first one. The values of one JSON array are different
-// files, unless they end in the same name, as in the lists of build tools. Two URLs of one server also need a
-// common checksum, and those of two servers must not have checksums, names or sizes of their own.
+// isFurtherURL reports whether f is a mirror of first. URLs in one JSON array are separate files unless they have the
+// same file name, as in the lists of build tools. In addition, URLs on the same server must share a checksum, and URLs
+// on different servers must not have their own checksums, names or sizes.
 func isFurtherURL(f, first field, fields []field) bool {
 	if !f.member || f.label != first.label {
 		return isMirror(f, first)
@@ -186,7 +186,7 @@ func (b *builder) findSources(fields []field) []int {
 	return withSiblings(fields, slices.IndexFunc(fields, isChosen))
 }
 
-// withSiblings returns the index i, and those of the later values of the same JSON member or chosen column.
+// withSiblings returns i and the indexes of later values in the same JSON member or chosen column.
 func withSiblings(fields []field, i int) []int {
 	found := []int{i}
 	for n := i + 1; n < len(fields); n++ {
@@ -236,8 +236,8 @@ func isHostPath(f field) bool {
 	return found && strings.Contains(strings.Trim(host, "."), ".") && strings.HasSuffix(strings.ToLower(f.label), "ftp")
 }
 
-// splitSources returns the URLs of a field. A URL may itself contain semicolons, so they separate
-// URLs only if the field has no scheme, if it is the chosen column, or if a digest field has the same number of values.
+// splitSources returns the URLs in a field. Since a URL may contain semicolons, they are treated as separators only if
+// the field has no scheme, is the chosen column, or has as many values as a digest field.
 func splitSources(f field, fields []field) []string {
 	sources := strings.Split(f.value, ";")
 	if isHostPath(f) {
@@ -254,8 +254,8 @@ func splitSources(f field, fields []field) []string {
 	return []string{f.value}
 }
 
-// hasURLAfterQuery reports whether a source may be two URLs that a semicolon joins. A server would ignore the second
-// one as an unknown part of the query, and send the first file.
+// hasURLAfterQuery reports whether source may be two URLs joined by a semicolon. A server would ignore the second as an
+// unknown query parameter and send the first file.
 func hasURLAfterQuery(source string) bool {
 	_, query, _ := strings.Cut(source, "?")
 	_, rest, found := strings.Cut(query, ";")
@@ -293,8 +293,7 @@ func isMirror(f, source field) bool {
 	return f.role == roleURL && strings.Trim(f.subject, "0123456789") == "" && place.FileName(f.value) == place.FileName(source.value)
 }
 
-// use applies a field to the file that it describes. It warns about an unused field that the author
-// may expect to apply.
+// use applies a field to the file that it describes, or warns if a relevant-looking field is unused.
 func (b *builder) use(files []file, fields []field, f field) error {
 	entries := entriesOf(files, fields, f)
 	switch {
@@ -304,7 +303,7 @@ func (b *builder) use(files []file, fields []field, f field) error {
 			e = &entries[0]
 		}
 		e.Mirrors = append(e.Mirrors, f.value)
-		// In GitHub's list of a folder, "url" leads to a description with the name of the file.
+		// In a GitHub folder listing, "url" has the file's name but points to its metadata.
 		if f.role == roleURL && promisesFile(f.label) && !promisesFile(fields[files[0].source].label) && b.options.URLColumn == "" {
 			b.warn("%s is used only as a mirror; to download its URLs, pass --url-column %.60q", f, f.label)
 		}
@@ -325,7 +324,8 @@ func (b *builder) use(files []file, fields []field, f field) error {
 	return nil
 }
 
-// isUnusedURL reports whether a field that is neither a source nor a mirror has a URL that may have been meant as one.
+// isUnusedURL reports whether a field that is neither a source nor a mirror has a URL that was possibly intended as
+// one.
 func (f field) isUnusedURL() bool {
 	switch f.role {
 	case roleDigest, roleOption:
@@ -340,7 +340,7 @@ func (b *builder) warnOfURLs(f field) {
 	b.warn("ignoring URLs in %s; select the URLs to download with --url-column, or rename the column to \"mirror\"", f)
 }
 
-// entriesOf returns the entries that a field describes, or nil if that is not clear.
+// entriesOf returns the entries that a field describes, or nil if that is ambiguous.
 func entriesOf(files []file, fields []field, f field) []Entry {
 	if f.subject == "" && !slices.ContainsFunc(files, func(x file) bool { return x.subject == "" }) {
 		if len(files) == 1 || (f.role == roleDigest && !f.member && fields[files[0].source].column == f.column-1) {
@@ -366,7 +366,7 @@ func entriesOf(files []file, fields []field, f field) []Entry {
 	return found.entries
 }
 
-// describe applies a field with digests or sizes, which has a value for each entry.
+// describe applies a digest or size field, which has one value per entry.
 func (b *builder) describe(entries []Entry, f field) error {
 	values := []string{f.value}
 	if len(entries) > 1 && !isMissing(f.value) {

@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// Escaping keeps a value of a document from adding cells or lines to a list.
+// Escaping prevents a value from injecting cells or lines into a list.
 var (
 	cellEscaper   = strings.NewReplacer("\t", "%09", "\n", "%0A", "\r", "%0D")
 	optionEscaper = strings.NewReplacer("\n", "%0A", "\r", "%0D")
 )
 
-// Format returns lines that [Parse] reads as the entry. They have the secrets of its URLs and headers.
+// Format returns the entry as text that [Parse] accepts. Secrets in URLs and headers are not redacted.
 func Format(e Entry) string {
 	var b strings.Builder
 	b.WriteString(cellEscaper.Replace(e.URL))

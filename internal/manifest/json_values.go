@@ -22,7 +22,7 @@ type valueScanner struct {
 	last byte
 }
 
-// end returns the position after the value, or -1 if the value continues in the next part.
+// end returns the offset after the value, or -1 if the value continues in the next chunk.
 func (s *valueScanner) end(part []byte) int {
 	for i, c := range part {
 		switch {
@@ -32,7 +32,7 @@ func (s *valueScanner) end(part []byte) int {
 		case s.quoted:
 			s.escaped = c == '\\'
 			s.quoted = c != '"' && c != '\n'
-		case c == '{' && s.last == '}': // a cut line of JSON Lines would otherwise swallow all later lines
+		case c == '{' && s.last == '}': // keeps a truncated JSON Lines record from consuming all later lines
 			return i
 		case s.depth == 0 && s.last != 0 && (c == ',' || c == ']' || c == '}' || c <= ' '): // a number or a word
 			return i
@@ -98,6 +98,6 @@ func textOf(value []byte) string {
 		return string(bytes.Trim(value, `"`))
 	}
 	var text string
-	_ = json.Unmarshal(value, &text) // it is valid
+	_ = json.Unmarshal(value, &text) // value is valid JSON
 	return text
 }

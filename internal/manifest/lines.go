@@ -20,23 +20,23 @@ import (
 // lineParser reads a list that has one download per line.
 type lineParser struct {
 	*builder
-	// separator separates the cells of a line.
+	// separator is the cell delimiter.
 	separator rune
-	// columns are the cells of the heading, empty without a heading.
+	// columns holds the header row's cells, if there is one.
 	columns []string
-	// row is the line of the last row, to which options apply.
+	// row is the line number of the last row, which option lines apply to.
 	row int
-	// session is set if aria2 has saved the list.
+	// session is set if the list is an aria2 session file.
 	session bool
-	// hiddenRow is the first line that is a comment, but looks like a row.
+	// hiddenRow is the number of the first comment line that looks like a row.
 	hiddenRow int
-	// hasLabels is set if a row of a list without a heading has a cell before its URL.
+	// hasLabels is set if the list has no header and some row has a cell before its URL.
 	hasLabels bool
 }
 
 func (b *builder) parseLines(text []byte) error {
 	p := lineParser{builder: b, separator: '\t'}
-	// Each line is a string of its own, which is freed with its row. Otherwise one entry would keep the whole text.
+	// Copy each line into its own string, so that one entry does not keep the whole text in memory.
 	lines := make([]string, 0, bytes.Count(text, []byte("\n"))+1)
 	for line := range bytes.SplitSeq(text, []byte("\n")) {
 		lines = append(lines, string(line))
@@ -67,7 +67,7 @@ func (b *builder) parseLines(text []byte) error {
 	return nil
 }
 
-// clearSignature empties the lines that PGP has put around a signed list, which would be taken for paths.
+// clearSignature blanks the PGP armor around a signed list, which would otherwise be parsed as paths.
 func clearSignature(lines []string) {
 	if lines[0] == "-----BEGIN PGP SIGNED MESSAGE-----" {
 		clear(lines[:slices.Index(lines, "")+1])
@@ -77,8 +77,8 @@ func clearSignature(lines []string) {
 	}
 }
 
-// rejectRow rejects the current row because of line n. If that line is an option, the entries of the row are removed,
-// because they would be downloaded without their checksum or under the wrong name.
+// rejectRow rejects the current row because of an error on line n. If that line is an option, the row's entries are
+// removed, because they would be downloaded without their checksum or under the wrong name.
 func (p *lineParser) rejectRow(n int, read []string, err error) error {
 	for p.rowIsValid() {
 		p.Entries = p.Entries[:len(p.Entries)-1]
@@ -95,8 +95,7 @@ func (p *lineParser) rowIsValid() bool {
 // maxRowLines is how many lines are searched for the end of a quoted cell.
 const maxRowLines = 100
 
-// rowLength returns the number of lines of the first row, which is in line n. A quoted cell of a table may have line
-// breaks.
+// rowLength returns how many lines the row starting at line n spans. Quoted table cells may contain line breaks.
 func (p *lineParser) rowLength(n int, lines []string) int {
 	if len(p.columns) < 2 || len(lines[0]) > maxEntry || !strings.Contains(lines[0], `"`) || isRemark(lines[0]) {
 		return 1
@@ -118,7 +117,7 @@ func (p *lineParser) rowLength(n int, lines []string) int {
 		return len(cells) >= len(p.columns) && p.hasURL(cells)
 	}
 	if p.hasURL(p.split(lines[0])) && slices.ContainsFunc(lines[1:length], isRow) {
-		if p.separator == '\t' { // most programs write such tables without quoting, so the quotes belong to the text
+		if p.separator == '\t' { // TSV is usually unquoted, so the quotes are literal
 			return 1
 		}
 		p.warn("quoted cell starting on line %d contains lines that look like rows; they are not downloaded", n)
@@ -126,7 +125,7 @@ func (p *lineParser) rowLength(n int, lines []string) int {
 	return length
 }
 
-// split returns the cells of a row. In a table with tabs, a stray quote does not swallow the cells after it.
+// split returns a row's cells. In a tab-separated table, a stray quote does not consume the following cells.
 func (p *lineParser) split(text string) []string {
 	cells := splitCells(text, p.separator)
 	if p.separator != '\t' || len(cells) >= len(p.columns) {
@@ -139,7 +138,7 @@ func (p *lineParser) split(text string) []string {
 	return cells
 }
 
-// hasURL reports whether cells have a URL in a column from which the table's files may come.
+// hasURL reports whether a row has a URL in a column that can be a download source.
 func (p *lineParser) hasURL(cells []string) bool {
 	hasURLColumn := slices.ContainsFunc(p.columns, func(label string) bool { return p.nameOf(label).role == roleURL })
 	for i, cell := range cells[:min(len(cells), len(p.columns))] {
@@ -152,13 +151,13 @@ func (p *lineParser) hasURL(cells []string) bool {
 	return false
 }
 
-// isRemark reports whether a text begins with # and a space.
+// isRemark reports whether text starts with one or more # followed by a space.
 func isRemark(text string) bool {
 	return strings.HasPrefix(text, "#") && strings.HasPrefix(strings.TrimLeft(text, "#"), " ")
 }
 
-// isRowWithHash reports whether line n is a row whose first cell begins with #, as an order number or "#N/A" does.
-// If a user may as well have disabled the row, it remains a comment, with a warning.
+// isRowWithHash reports whether line n is a row whose first cell starts with #, such as an order number or "#N/A". If
+// the user may have commented the row out, it is treated as a comment, with a warning.
 func (p *lineParser) isRowWithHash(n int, text string) bool {
 	if len(p.columns) == 0 && beginsWithLabel(text) {
 		p.hiddenRow = cmp.Or(p.hiddenRow, n)
@@ -178,15 +177,14 @@ func (p *lineParser) isRowWithHash(n int, text string) bool {
 	return true
 }
 
-// beginsWithLabel reports whether the first URL of a line is a cell of its own, and follows a cell with text.
+// beginsWithLabel reports whether a line's first URL starts a cell and follows a non-empty cell.
 func beginsWithLabel(text string) bool {
 	before, _, found := strings.Cut(text, "://")
 	i := strings.LastIndexAny(before, "\t,;")
 	return found && i >= 0 && strings.Trim(before[:i], "#\t ") != "" && isSource(strings.TrimPrefix(text[i+1:], `"`))
 }
 
-// isBlank reports whether a character is trimmed from a text. That applies to white space,
-// including the kinds used in web pages, and to zero-width characters.
+// isBlank reports whether r should be trimmed: any Unicode white space or a zero-width character.
 func isBlank(r rune) bool {
 	return unicode.IsSpace(r) || strings.ContainsRune("\u200B\u2060\uFEFF", r)
 }
@@ -216,11 +214,12 @@ func (p *lineParser) line(n int, text string) error {
 	return p.option(trimmed)
 }
 
-// maxCells bounds the cells of a row, each of which takes about 100 bytes of memory.
+// maxCells limits the number of cells per row. Each takes about 100 bytes of memory.
 const maxCells = 1 << 20
 
-// joinedCells matches a line that is probably a row such as URL,NAME. It cannot be split, because /a.js,b.js is a
-// valid URL too. It has a second URL, a name after an extension, or a name with an extension after a query.
+// joinedCells matches a line that is probably a row such as URL,NAME: the separator is followed by a second URL,
+// follows a file extension, or is in the query and precedes a file name. Such a line cannot be split safely, because
+// /a.js,b.js is also a valid URL.
 var joinedCells = sync.OnceValue(func() *regexp.Regexp {
 	const extension = `\.[[:alpha:]][[:alnum:]]{0,6}`
 	return regexp.MustCompile(`^[^?]*[,;] ?"?\w+://|^[^?]*` + extension + `[,;][^=?]*$|\?.*[,;][^=&]*` + extension + `"?$`)
@@ -249,8 +248,8 @@ func (p *lineParser) addRow(n int, text string) error {
 	return p.add(n, p.fields(cells))
 }
 
-// checksumFields returns the fields of a line of a file such as SHA256SUMS, whose paths are relative to the base. It
-// returns nil for any other line.
+// checksumFields parses a line in SHA256SUMS format, whose path is relative to the base URL. It returns nil for any
+// other line.
 func (p *lineParser) checksumFields(text string) []field {
 	if p.base == nil || len(p.columns) > 0 || !strings.Contains(text, " ") || strings.Contains(text, "\t") || strings.Contains(text, "://") {
 		return nil
@@ -269,8 +268,8 @@ func (p *lineParser) checksumFields(text string) []field {
 	}
 }
 
-// checkGuessedName warns if the word after a URL and a space may be the rest of the URL. In "/pub/Reports /a.pdf", the
-// word would even be an absolute path, so such a path must begin with a folder that exists.
+// checkGuessedName warns if a space-separated file name may really be part of the URL. In "/pub/Reports /a.pdf" it
+// would even be an absolute path, so an absolute name must start with an existing folder.
 func (p *lineParser) checkGuessedName(source, name string) error {
 	if !strings.Contains(source, "?") && strings.Contains(place.FileName(source), ".") {
 		return nil
@@ -289,11 +288,11 @@ func (p *lineParser) isRemote(name string) bool {
 	return p.options.IsRemote != nil && p.options.IsRemote(name)
 }
 
-// startsWithURL reports whether a text begins with a URL, after quotes and list marks.
+// startsWithURL reports whether text starts with a URL, ignoring quotes and bullets.
 func startsWithURL(text string) bool { return isSource(strings.TrimLeft(text, `"'<“‘-*• `)) }
 
-// findHeading reads the last line that names columns before the first download, and returns the
-// number of lines up to and including it. Lines above the heading are a title.
+// findHeading parses the last header row before the first download, and returns the number of lines up to and including
+// it. Lines above the header are treated as a title.
 func (p *lineParser) findHeading(lines []string) (skip int) {
 	for i, line := range lines[:min(len(lines), maxTitleLines)] {
 		trimmed := strings.TrimFunc(line, isBlank)
@@ -313,8 +312,8 @@ func (p *lineParser) findHeading(lines []string) (skip int) {
 	return skip
 }
 
-// commentedHeading reads a heading that begins with #, as in the indexes of many archives. The
-// heading is used only if the next row has the same number of tab-separated cells.
+// commentedHeading parses a header row that starts with #, as in many archive indexes. It is used only if the next row
+// has the same number of tab-separated cells.
 func (p *lineParser) commentedHeading(comment, row string) bool {
 	names, isComment := strings.CutPrefix(comment, "#")
 	cells := splitCells(strings.TrimLeft(names, "# "), '\t')
@@ -325,9 +324,9 @@ func (p *lineParser) commentedHeading(comment, row string) bool {
 }
 
 const (
-	// maxTitleLines is how many lines are searched for a heading.
+	// maxTitleLines is how many lines are searched for a header row.
 	maxTitleLines = 1000
-	// maxHeading bounds a heading in bytes, because its cells are examined many times.
+	// maxHeading limits the size of a header row in bytes, because its cells are examined many times.
 	maxHeading = 4 << 20
 )
 
@@ -341,7 +340,7 @@ func hasAddress(line string) bool {
 
 const separators = "\t,;|"
 
-// heading reads the column names from a line, and reports whether the line is a heading.
+// heading parses column names from a line and reports whether it is a header row.
 func (p *lineParser) heading(text string) bool {
 	if separator, found := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), "sep="); found && len(separator) == 1 {
 		p.separator = rune(separator[0])
@@ -407,8 +406,8 @@ func unquote(s string) string {
 	return s
 }
 
-// cells splits a line into cells. URLs may contain commas and semicolons, so these count as
-// separators only if the heading or a quote shows that they are. Guessed means that a space has separated two cells.
+// cells splits a line into cells. URLs may contain commas and semicolons, so these are separators only if the header
+// row or quoting shows that they are. guessed is true if the line was split at a space.
 func (p *lineParser) cells(text string) (cells []string, guessed bool) {
 	if len(p.columns) < 2 && strings.HasPrefix(text, `"`) && !strings.Contains(text, "\t") {
 		for _, separator := range ",;" {
@@ -427,8 +426,8 @@ func (p *lineParser) cells(text string) (cells []string, guessed bool) {
 	return p.split(text), false
 }
 
-// areCells reports whether a space separates two cells: a URL and a digest in either order, or a URL and a name.
-// Only the URL of a web server may have a name, because other URLs can contain spaces.
+// areCells reports whether two space-separated words are separate cells: a URL and a digest in either order, or a URL
+// and a name. Only web URLs may be followed by a name, because other URLs can contain spaces.
 func areCells(words []string) bool {
 	if slices.ContainsFunc(words, onServer) && slices.ContainsFunc(words, LooksLikeDigest) {
 		return true
@@ -436,7 +435,7 @@ func areCells(words []string) bool {
 	return isWeb(words[0]) && !isSource(words[1]) && !strings.HasPrefix(words[1], "#")
 }
 
-// fields names the cells of a line by the heading or, where there is none, by their values.
+// fields assigns roles to a row's cells from the header row or, without one, from their values.
 func (p *lineParser) fields(cells []string) []field {
 	fields := make([]field, len(cells))
 	for i, cell := range cells {
@@ -504,7 +503,7 @@ func (p *lineParser) option(text string) error {
 		if !p.session {
 			return fmt.Errorf("unknown option %.40q; use out, dir, checksum, size, header, referer or user-agent", key)
 		}
-		p.warn("ignoring aria2 option %.40q", key) // aria2 saves each option that it was given
+		p.warn("ignoring aria2 option %.40q", key) // aria2 saves all its options in a session file
 	}
 	return nil
 }

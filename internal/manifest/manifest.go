@@ -16,23 +16,23 @@ import (
 	"godwit/transfer/place"
 )
 
-// Entry is one download of a list. Missing texts are "".
+// Entry is one download in a list. Absent string fields are "".
 type Entry struct {
-	// Line is where the entry begins, counted from 1; in a document, the number of the entry.
+	// Line is the 1-based line number where the entry starts, or its position in a JSON or XML document.
 	Line int
 	// URL and Mirrors have the same content.
 	URL     string
 	Mirrors []string
-	// Dest is the name or location of the result, Dir the folder that it is relative to.
+	// Dest is the destination name or path, relative to the folder Dir.
 	Dest, Dir string
-	// Checksums are all digests that the list has for the content.
+	// Checksums holds all digests listed for the file.
 	Checksums content.Checksums
 	Headers   []string
 	// Size is in bytes, 0 if it is not known.
 	Size int64
 }
 
-// List is the content of a list.
+// List is a parsed download list.
 type List struct {
 	Entries []Entry
 	// Warnings has one message for each field that is ignored although the list's author may expect
@@ -40,45 +40,44 @@ type List struct {
 	Warnings []string
 	// Metalink reports whether the list is a Metalink document.
 	Metalink bool
-	// Invalid has the lines that were skipped because of [Options.SkipInvalid].
+	// Invalid holds the lines skipped because of [Options.SkipInvalid].
 	Invalid []InvalidLine
 }
 
-// InvalidLine is an entry that cannot be read. Err names the line with the mistake.
+// InvalidLine is an entry that cannot be parsed. Err includes the offending line's number.
 type InvalidLine struct {
 	Line int
 	Err  error
-	// Text is the entry with its options, as the list has it.
+	// Text is the entry's original text, including its options.
 	Text string
 }
 
-// Options say how a list is read.
+// Options configures list parsing.
 type Options struct {
 	// Base is the URL that relative URLs are resolved against, "" for none.
 	Base string
-	// MaxBytes bounds the text that [Read] reads, and that of a compressed list.
+	// MaxBytes limits the size of the text that [Read] accepts, and of a list after decompression.
 	MaxBytes int64
-	// URLColumn is the only column or JSON member whose URLs are downloaded, in any case. If it is "", the names
-	// and values decide.
+	// URLColumn is the case-insensitive name of the only column or JSON member to download from. If it is "", the
+	// column is inferred from names and values.
 	URLColumn string
-	// SkipInvalid continues after a line or a JSON entry that cannot be read.
+	// SkipInvalid skips lines and JSON entries that cannot be parsed, instead of failing.
 	SkipInvalid bool
 	// IsRemote, if not nil, reports whether a destination has the form REMOTE:PATH.
 	IsRemote func(name string) bool
 	// IsFolder, if not nil, reports whether a local folder exists.
 	IsFolder func(path string) bool
-	// Take, if not nil, receives the first entries of a long list in parts, so that they need not be in memory
-	// together. [Parse] then returns only the rest. Take may change a part, but must not keep it.
+	// Take, if not nil, receives a long list's entries in batches to limit memory use. [Parse] then returns only the
+	// remainder. Take may modify a batch but must not retain it.
 	Take func(part List)
 }
 
-// Parse reads a list in UTF-8 or UTF-16, which may be compressed with gzip. Documents are recognized
-// by their beginning; everything else is read line by line. A line has a URL and, after tabs, a
-// destination, checksums or mirrors; indented lines below it are options in the syntax of aria2.
-// Tables have a heading or quotes, and may then use commas or semicolons. Empty lines are skipped, and so
-// are lines that begin with #, unless they are rows of a table.
+// Parse parses a list in UTF-8 or UTF-16, optionally compressed with gzip. JSON and XML are detected from the start of
+// the text; anything else is parsed line by line. A line has a URL followed by an optional tab-separated destination,
+// checksums or mirrors. Indented lines below it are options in aria2 syntax. Tables with a header row or quotes may
+// also use commas or semicolons. Empty lines are skipped, as are lines that start with #, unless they are table rows.
 //
-// Errors name the line and the field, but no value except a checksum. An error in a checksum is an
+// Errors identify the line and field but contain no values other than checksums. A checksum error is an
 // [errcode.Error].
 func Parse(saved []byte, o Options) (List, error) {
 	text, err := decode(saved, o)
@@ -120,7 +119,7 @@ func Parse(saved []byte, o Options) (List, error) {
 
 func isCompressed(saved []byte) bool { return bytes.HasPrefix(saved, []byte("\x1f\x8b")) }
 
-// decode returns the text of a saved list.
+// decode decompresses a list if necessary and converts it to UTF-8.
 func decode(saved []byte, o Options) (_ []byte, err error) {
 	if isCompressed(saved) {
 		if saved, err = Read(bytes.NewReader(saved), 0, o, func() error { return nil }); err != nil {
@@ -140,18 +139,19 @@ type builder struct {
 	// unreadableSize is set if a size in the list is not a plain number of bytes. The other sizes
 	// may then not be in bytes either.
 	unreadableSize bool
-	// hasSizes is set if an entry has a size, which is not final until the end of the list.
+	// hasSizes is set if any entry has a size. Sizes are not final until the whole list is parsed.
 	hasSizes bool
-	// hasSkipped is set after a row without files, and hasChosen after one with a URL in [Options.URLColumn].
+	// hasSkipped is set once a row without files is seen, and hasChosen once a row has a URL in [Options.URLColumn].
 	hasSkipped, hasChosen bool
-	// baseHasName is set until a relative URL has replaced the last segment of the base.
+	// baseHasName is set if the base URL does not end in a slash. It is cleared after the first warning about that.
 	baseHasName bool
 }
 
-// partSize is the number of entries that [Options.Take] receives at a time, at least.
+// partSize is the minimum batch size for [Options.Take].
 const partSize = 1024
 
-// handOver passes the entries to [Options.Take] if they are enough. They must not get further options.
+// handOver passes the entries to [Options.Take] once there is a full batch. No more options may be applied to them
+// afterwards.
 func (b *builder) handOver() {
 	if b.options.Take != nil && len(b.Entries) >= partSize && !b.hasSizes {
 		b.options.Take(List{Entries: b.Entries})
@@ -176,7 +176,7 @@ func (b *builder) warn(format string, args ...any) {
 	}
 }
 
-// reject records the error of an entry if such entries are skipped, and otherwise returns it.
+// reject records an entry's error if [Options.SkipInvalid] is set, and otherwise returns it.
 func (b *builder) reject(line int, text string, err error) error {
 	if !b.options.SkipInvalid {
 		return err
@@ -188,7 +188,7 @@ func (b *builder) reject(line int, text string, err error) error {
 	return nil
 }
 
-// locate prefixes an error with the line or entry that it concerns.
+// locate prefixes an error with its line or entry number.
 func locate(err error, unit string, n int) error {
 	if coded, ok := errors.AsType[*errcode.Error](err); ok {
 		return errcode.Errorf(coded.Code, "%s %d: %s", unit, n, coded.Message)
@@ -196,11 +196,11 @@ func locate(err error, unit string, n int) error {
 	return fmt.Errorf("%s %d: %w", unit, n, err)
 }
 
-// isSource reports whether a text is a URL that any list may name.
+// isSource reports whether s is a network URL, which any list may use as a source.
 func isSource(s string) bool { return place.SchemeOf(s).OverNetwork() }
 
-// onServer reports whether a text is the URL of a file on a server.
+// onServer reports whether s is the URL of a file on a server.
 func onServer(s string) bool { return place.SchemeOf(s).HasHost() }
 
-// isWeb reports whether a text is the URL of a web server.
+// isWeb reports whether s is the URL of a web server.
 func isWeb(s string) bool { return place.SchemeOf(s).TakesHTTPOptions() }

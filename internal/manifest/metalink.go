@@ -83,9 +83,9 @@ func (b *builder) parseMetalink(text []byte) error {
 	return nil
 }
 
-// bestURLs returns as many URLs as a download can have, the best first. FTP comes after HTTP, which
-// can use several connections and distinguishes versions. SFTP is omitted, because a document must
-// not control where the user's SSH keys are used.
+// bestURLs returns the file's URLs in order of preference, up to the mirror limit. FTP ranks below HTTP, which supports
+// multiple connections and detects changed files. SFTP is omitted, because a document must not control where the user's
+// SSH keys are used.
 func (f *metalinkFile) bestURLs() []string {
 	all := slices.Concat(f.URLs, f.URLs3)
 	slices.SortStableFunc(all, func(a, b metalinkURL) int {

@@ -8,7 +8,7 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// role is the meaning of a field for a download.
+// role is the purpose of a field in a download entry.
 type role uint8
 
 const (
@@ -25,7 +25,7 @@ const (
 	roleOption
 )
 
-// fieldName is the meaning of the name of a column or JSON member.
+// fieldName is a parsed column or JSON member name.
 type fieldName struct {
 	// subject is the rest of the name, which identifies the file, such as "fastq" in "FASTQ_MD5".
 	// It is "" in names such as "md5sum" and "file_md5".
@@ -33,12 +33,12 @@ type fieldName struct {
 	// algorithm is the digest algorithm in the name, "" for none. It may be unsupported.
 	algorithm string
 	role      role
-	// chosen marks [Options.URLColumn]. alternative is set if its name promises the main file of a row, as
-	// "mirror" and "download_url" do.
+	// chosen marks [Options.URLColumn]. alternative is set if its name suggests the row's main file, such as "mirror"
+	// or "download_url".
 	chosen, alternative bool
 }
 
-// The words of names, in lower case.
+// Keywords that are recognized in field names, in lower case.
 var (
 	urlNames    = []string{"source", "download", "address"}
 	destNames   = []string{"name", "file", "file name", "dest", "destination", "out", "output", "path", "target"}
@@ -83,7 +83,7 @@ func splitWords(label string) string {
 	return joinedWords().ReplaceAllString(strings.Join(strings.Fields(b.String()), " "), "$1 $2")
 }
 
-// cutAlgorithm returns the algorithm that words name, "" for none, and the other words.
+// cutAlgorithm extracts the algorithm name from words, or "" if there is none, and returns the remaining words.
 func cutAlgorithm(words string) (algorithm, rest string) {
 	at := algorithmName().FindStringIndex(words)
 	if at == nil {
@@ -107,10 +107,10 @@ func (b *builder) nameOf(label string) fieldName {
 	return name
 }
 
-// promisesFile reports whether a name such as "download_url" says that its URL leads to the file itself.
+// promisesFile reports whether a label such as "download_url" suggests a direct link to the file.
 func promisesFile(label string) bool { return strings.Contains(strings.ToLower(label), "download") }
 
-// parseName returns the meaning of the name of a column or the path of a JSON member.
+// parseName interprets a column name or JSON member path.
 func parseName(label string) fieldName {
 	text := splitWords(label)
 	algorithm, rest := cutAlgorithm(text)

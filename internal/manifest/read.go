@@ -19,14 +19,15 @@ import (
 const (
 	// maxEntry bounds a line, or an entry of a document, in bytes.
 	maxEntry = 16 << 20
-	// maxXMLText is how many bytes are kept of a text in XML. That is still too long for a URL.
+	// maxXMLText is the length in bytes at which XML text is truncated. The result is still too long to be a valid URL.
 	maxXMLText = 1 << 20
-	// overlongValue takes the place of a JSON value above maxEntry.
+	// overlongValue replaces a JSON value larger than maxEntry.
 	overlongValue = `"\u0000overlong"`
-	// lookahead is how many bytes of a JSON value are searched for a URL, and headSize how many decide the format.
+	// lookahead is how many bytes of a JSON value are searched for a URL. headSize is how many are used to detect the
+	// format.
 	lookahead = 4 << 10
 	headSize  = 64 << 10
-	// checkInterval is the number of bytes between two calls of the check of [Read].
+	// checkInterval is the number of bytes between calls to [Read]'s check function.
 	checkInterval = 4 << 20
 )
 
@@ -35,12 +36,12 @@ func errOverlong(what string) error {
 	return errcode.Errorf(errcode.URLTooLong, "%s must be at most %d bytes", what, maxEntry)
 }
 
-// Read returns the text of a saved list for [Parse]. It keeps only enough of an overlong entry for that entry to be
-// refused. size is the expected number of bytes, or 0. As the text grows, Read calls check, whose error ends it.
+// Read returns a list's text for [Parse]. Oversized entries are truncated, keeping just enough for Parse to reject
+// them. size is the expected size in bytes, or 0. Read calls check periodically and stops if it returns an error.
 func Read(saved io.Reader, size int64, o Options, check func() error) ([]byte, error) {
-	buffered := bufio.NewReader(io.MultiReader(saved)) // a terminal reports its end only once
+	buffered := bufio.NewReader(io.MultiReader(saved)) // a terminal reports EOF only once
 	limited := &io.LimitedReader{R: buffered, N: o.MaxBytes + 1}
-	magic, _ := buffered.Peek(2) // an error occurs again
+	magic, _ := buffered.Peek(2) // the next read returns the same error
 	compressed := isCompressed(magic)
 	if compressed {
 		var err error
@@ -74,11 +75,11 @@ type reader struct {
 	in    *bufio.Reader
 	text  []byte
 	check func() error
-	// failed is an error of the input, and refused any other reason to stop.
+	// failed is a read error. refused is any other reason to stop.
 	failed, refused error
 }
 
-// peek returns the next bytes without consuming them, and none at the end or after an error.
+// peek returns the next bytes without consuming them. The result is empty at EOF or after an error.
 func (r *reader) peek() []byte {
 	ahead, err := r.in.Peek(max(lookahead, r.in.Buffered()))
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -96,11 +97,11 @@ func (r *reader) keep(next []byte) {
 		r.refused = r.check()
 	}
 	r.text = append(r.text, next...)
-	_, _ = r.in.Discard(len(next)) // they are buffered
+	_, _ = r.in.Discard(len(next)) // cannot fail: already buffered
 }
 
-// copyPart copies bytes until end, which sees each byte once, returns a position. Once it has copied more than limit
-// bytes, it discards the rest, and reports true.
+// copyPart copies input until the callback end, which sees each byte once, returns an offset. After more than limit
+// bytes, it discards the rest and returns true.
 func (r *reader) copyPart(limit int, end func(next []byte) int) (cut bool) {
 	start := len(r.text)
 	for n := -1; n < 0 && len(r.peek()) > 0; {
@@ -109,19 +110,19 @@ func (r *reader) copyPart(limit int, end func(next []byte) int) (cut bool) {
 			next = next[:n]
 		}
 		if cut {
-			_, _ = r.in.Discard(len(next)) // they are buffered
+			_, _ = r.in.Discard(len(next)) // cannot fail: already buffered
 		} else {
 			r.keep(next)
 			cut = len(r.text)-start > limit
 		}
 	}
 	for i := len(r.text) - 1; cut && i >= start && r.text[i] >= utf8.RuneSelf; i-- {
-		r.text[i] = '_' // half of a character would make the whole list unreadable
+		r.text[i] = '_' // a partial UTF-8 sequence would invalidate the whole list
 	}
 	return cut
 }
 
-// copyThrough is copyPart for the text before the next of some characters, and then copies that character.
+// copyThrough is like copyPart, but copies up to and including the next byte in chars.
 func (r *reader) copyThrough(chars string, limit int) {
 	r.copyPart(limit, func(next []byte) int { return bytes.IndexAny(next, chars) })
 	if next := r.peek(); len(next) > 0 {
@@ -129,7 +130,7 @@ func (r *reader) copyThrough(chars string, limit int) {
 	}
 }
 
-// copyXML shortens overlong texts, and refuses an entry that is overlong because it has too many elements.
+// copyXML truncates oversized text, and rejects an entry that is oversized because it has too many elements.
 func (r *reader) copyXML() {
 	for entry := 0; len(r.peek()) > 0; r.copyThrough(`<>"`, maxXMLText) {
 		if bytes.HasPrefix(r.peek(), []byte("file")) || bytes.HasPrefix(r.peek(), []byte("uri")) {
@@ -140,8 +141,8 @@ func (r *reader) copyXML() {
 	}
 }
 
-// copyJSON replaces overlong values with overlongValue. A list may have any length, so the limit applies to its
-// elements. A member may be the list if its name says so, or if it begins with URLs.
+// copyJSON replaces oversized values with overlongValue. The list itself may be any length, so the limit applies to its
+// elements. A member is treated as the list if it has a known name or starts with URLs.
 func (r *reader) copyJSON(urlColumn string) {
 	chosen, _, _ := strings.Cut(urlColumn, ".")
 	names := append([]string{chosen}, listMembers...)

@@ -8,7 +8,7 @@ import (
 	"godwit/internal/panics"
 )
 
-// ackChecks is how often within the stall timeout a socket's timeout is updated.
+// ackChecks is how many times per stall timeout a socket's ACK timeout is updated.
 const ackChecks = 4
 
 // watchAcks makes the kernel close the connection if the server does not acknowledge a request or its content within
@@ -28,5 +28,5 @@ func (c *endConn) watchAcks() {
 			c.ackTimer.Reset(interval)
 		}
 	}))
-	c.ackTimer.Reset(interval) // only now, because the function reads c.ackTimer
+	c.ackTimer.Reset(interval) // started after the assignment, because the callback reads c.ackTimer
 }

@@ -11,5 +11,5 @@ import (
 // receive window is closed.
 func setAckTimeout(fd int, timeout time.Duration, _ bool) {
 	seconds := int(math.Ceil(timeout.Seconds()))
-	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_RXT_CONNDROPTIME, seconds) // other timeouts remain
+	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_RXT_CONNDROPTIME, seconds) // best effort; other timeouts still apply
 }

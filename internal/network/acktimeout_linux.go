@@ -6,21 +6,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// setAckTimeout sets TCP_USER_TIMEOUT while the server acknowledges nothing, and clears it otherwise. The kernel
-// counts the timeout from the start of the silence.
+// setAckTimeout sets TCP_USER_TIMEOUT while the server is not acknowledging data, and clears it otherwise. The kernel
+// measures the timeout from when acknowledgments stopped.
 //
-// The option cannot stay set, because Linux also applies it to a live server whose receive window is closed, and to
-// the keepalive probes of a download that is paused or cannot be resumed.
+// The option cannot stay set, because Linux also applies it to a live server whose receive window is closed, and to the
+// keepalive probes of a download that is paused or cannot be resumed.
 func setAckTimeout(fd int, timeout time.Duration, awaitsResponse bool) {
 	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
 	if err != nil {
 		return
 	}
-	// A socket that has lost its local address sends probes instead of retransmissions. A single unanswered
-	// probe may still be on its way.
+	// A socket that lost its local address sends probes instead of retransmissions. A single unacknowledged probe may
+	// still be in flight.
 	probesLost := info.Probes > 1 && (info.Notsent_bytes > 0 || awaitsResponse)
 	if info.Retransmits == 0 && !probesLost {
 		timeout = 0
 	}
-	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds())) // other timeouts remain
+	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds())) // best effort; other timeouts still apply
 }

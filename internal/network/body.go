@@ -9,15 +9,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The causes with which a watchdog cancels an exchange.
+// Cancellation causes for an exchange that times out or is closed.
 var (
 	ErrStall    = errors.New("timed out waiting for data")
 	ErrNoAnswer = errors.New("timed out waiting for a response")
 	errClosed   = errors.New("body was closed")
 )
 
-// body delivers the bytes of a response and monitors their rate. Only time spent waiting inside
-// Read is measured, so a caller may take any time between two reads.
+// body reads a response body and monitors its rate. Only time spent inside Read is measured, so callers may pause
+// between reads.
 type body struct {
 	x    *Exchange
 	host string
@@ -26,10 +26,10 @@ type body struct {
 	stallAfter time.Duration
 	stall      *time.Timer // runs during a read only
 	window     time.Duration
-	leastBytes int64 // in a window, 0 for any
+	leastBytes int64 // minimum bytes per window, or 0
 
 	mu sync.Mutex // held by Read, and by Close once no read is blocked
-	// left is how many bytes are to come, or content.UnknownSize.
+	// left is the number of bytes remaining, or content.UnknownSize.
 	left   int64
 	err    error
 	closed bool
@@ -115,10 +115,10 @@ func (b *body) end() error {
 	if n > 0 {
 		err = errcode.Errorf(errcode.Protocol, "server sent more data than declared")
 	}
-	return b.explain(err) // nil after a read of nothing: ask again
+	return b.explain(err) // nil after an empty read, so the caller retries
 }
 
-// explain converts any error but a clean end to an *errcode.Error.
+// explain converts any error other than a clean EOF to an *errcode.Error.
 func (b *body) explain(err error) error {
 	switch {
 	case err == nil:
@@ -140,8 +140,8 @@ func (b *body) explain(err error) error {
 	return e
 }
 
-// Close implements io.Closer. It ends a read that is blocked, and keeps the
-// connection when the rest of the body is short.
+// Close implements io.Closer. It interrupts a blocked read, and keeps the connection for reuse if little of the body
+// remains.
 func (b *body) Close() error {
 	if !b.mu.TryLock() {
 		b.x.Cancel(errClosed)

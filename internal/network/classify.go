@@ -28,10 +28,10 @@ func OpenError(err error, u *url.URL) *errcode.Error {
 	return e
 }
 
-// failure is a network error with its known circumstances.
+// failure is a network error with the context needed to classify it.
 type failure struct {
 	err error
-	// cause is why the exchange was canceled, nil if it was not.
+	// cause is the reason the exchange was canceled, or nil.
 	cause error
 	// host is the target of the request; proxy is "" for a direct connection.
 	host, proxy string
@@ -39,8 +39,8 @@ type failure struct {
 	handshake bool
 }
 
-// classify assigns a code to a failure. The text of the error is dropped unless it is known to
-// contain no part of a request or a response.
+// classify assigns an error code to a failure. The original error text is dropped unless it is known to contain no
+// request or response data.
 func (f failure) classify() *errcode.Error {
 	var e *errcode.Error
 	var dns *net.DNSError
@@ -81,8 +81,7 @@ func (f failure) classify() *errcode.Error {
 	return fail(errcode.Reset, "connection to "+peer+" was lost")
 }
 
-// peer returns the host that the failure concerns. Until the connection to a proxy is open, that is
-// the proxy.
+// peer describes the host that failed, which is the proxy if the connection to it could not be opened.
 func (f failure) peer() string {
 	var op *net.OpError
 	if f.proxy != "" && errors.As(f.err, &op) && (op.Op == "dial" || op.Op == "proxyconnect") {
@@ -122,8 +121,8 @@ func (f failure) nameError(err *net.DNSError) *errcode.Error {
 	return &errcode.Error{Code: errcode.DNSTemporary, Message: "DNS lookup of " + name + " failed", Err: err}
 }
 
-// TLSError returns the error for a peer that has not proved its identity, or nil for any other error. The peer has
-// received no request. A portal causes these errors too, so they prove nothing about the settings.
+// TLSError returns the error for a peer that failed TLS authentication, or nil for any other error. No request was sent
+// to the peer. A captive portal also causes these errors, so they do not prove that the settings are wrong.
 func TLSError(err error, peer string) *errcode.Error {
 	if isPlainHTTP(err) {
 		return errcode.Errorf(errcode.TLSHandshake, "%s responded with plain HTTP instead of TLS; use http://", peer)
@@ -131,8 +130,8 @@ func TLSError(err error, peer string) *errcode.Error {
 	return certificateError(err, "the server")
 }
 
-// certificateError describes why the certificate of a peer was refused, nil for any other error.
-// It never suggests turning verification off.
+// certificateError describes why a peer's certificate was rejected, or returns nil for any other error. It never
+// suggests disabling verification.
 func certificateError(err error, peer string) *errcode.Error {
 	var invalid x509.CertificateInvalidError
 	message := ""

@@ -8,12 +8,11 @@ import (
 	"sync/atomic"
 )
 
-// OpenEnded is the body of an HTTPS response that has neither a length nor chunks, and so ends with its
-// connection.
+// OpenEnded is an HTTPS response body that has no length and is not chunked, so it ends when the connection closes.
 type OpenEnded interface {
 	io.ReadCloser
-	// Confirmed reports, after Read has returned io.EOF, whether the server has sent the alert
-	// close_notify. Without the alert the body may have been cut off (RFC 9112, section 9.8).
+	// Confirmed reports, after Read returns io.EOF, whether the server sent a close_notify alert. Without it, the body
+	// may be truncated (RFC 9112, section 9.8).
 	Confirmed() bool
 }
 
@@ -41,8 +40,7 @@ type openEnded struct {
 // Confirmed implements [OpenEnded].
 func (b openEnded) Confirmed() bool { return !b.conn.ended.Load() }
 
-// Delimited reports whether reading the body fails if the response is cut off, because its end is marked by a
-// length or a last chunk.
+// Delimited reports whether the body has a length or is chunked, so that truncation causes a read error.
 func (x *Exchange) Delimited() bool {
 	r := x.Response
 	return r.ContentLength >= 0 || len(r.TransferEncoding) > 0

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// The defaults of Config and the fixed limits, all in one place.
+// Config defaults and fixed limits.
 const (
 	defaultConnectTimeout = 30 * time.Second
 	defaultTLSTimeout     = 15 * time.Second
@@ -30,12 +30,12 @@ const (
 	defaultIdlePerHost   = 256
 	defaultReadBuffer    = 16 << 10
 
-	// One connection may be idle for each filesPerIdle files that the process may open, up to mostIdle.
+	// One idle connection is allowed per filesPerIdle file descriptors of the process's limit, up to mostIdle.
 	filesPerIdle = 8
 	mostIdle     = 1024
 	// expectTimeout is how long a request waits for "100 Continue" before it sends its content.
 	expectTimeout = 5 * time.Second
-	maxAddresses  = 16 // of one name, tried at most
+	maxAddresses  = 16 // maximum number of addresses tried per host name
 	// maxDrain (in bytes) and drainTimeout limit how much of a body is read only to reuse its
 	// connection.
 	maxDrain     = 32 << 10
@@ -60,7 +60,7 @@ type Config struct {
 	Network place.Network
 	// RootCAs are the trusted CAs, nil for the system's CAs.
 	RootCAs *x509.CertPool
-	// Login returns the user's login for a host that a mirror or redirect leads to. It may be nil.
+	// Login returns the user's credentials for a mirror's or redirect target's host. It may be nil.
 	Login func(host string) (name, password string, ok bool)
 	// Cookies holds a command's cookies for its downloads from http:// and https:// URLs; nil for
 	// none.
@@ -68,11 +68,11 @@ type Config struct {
 	// UserAgent is sent unless the user's headers have one. Default "godwit".
 	UserAgent string
 
-	ConnectTimeout time.Duration // for one address, default 30 s
+	ConnectTimeout time.Duration // per address, default 30 s
 	TLSTimeout     time.Duration // for the handshake, default 15 s
-	HeaderTimeout  time.Duration // from the request, with all that it sends, to its answer's header, default 15 min
-	StallTimeout   time.Duration // without a byte of the body or an acknowledgment, default 60 s
-	IdleTimeout    time.Duration // of a kept connection, default 90 s
+	HeaderTimeout  time.Duration // from sending the whole request to the response header, default 15 min
+	StallTimeout   time.Duration // without body data or an ACK, default 60 s
+	IdleTimeout    time.Duration // for idle connections, default 90 s
 
 	// MinRate is in bytes per second, measured over RateWindow of reading. The default is 1 KiB/s
 	// over 60 s; a negative value disables the check.
@@ -85,7 +85,7 @@ type Config struct {
 	MaxRedirects int
 	// MaxIdlePerHost is how many idle connections are kept for a host, default 256.
 	MaxIdlePerHost int
-	// OpenFiles is the limit of the process for open files, or 0 if it is unknown.
+	// OpenFiles is the process's open file limit, or 0 if unknown.
 	OpenFiles int64
 	// ReadBuffer is the size of a connection's read buffer in bytes, 16 KiB by default. Reads of at
 	// least this size bypass the buffer, so a larger buffer costs memory without benefit.
@@ -98,7 +98,7 @@ type Config struct {
 	// Route returns nil if this machine has a working route to an address, and otherwise the reason. If Route is nil,
 	// the system's routing table is used, or an empty one if Dial is set.
 	Route func(to netip.Addr) error
-	// Observer, if not nil, sees each connection to a server.
+	// Observer, if not nil, is notified of each connection to a server.
 	Observer Observer
 
 	// OneRequest closes each connection after its request.
@@ -106,12 +106,12 @@ type Config struct {
 
 	// proxyLogins tracks the logins at proxies. Copies of a Config share it, so that it covers all protocols.
 	proxyLogins *Logins
-	// failed is shared by the copies of a Config too.
+	// failed holds the recently failed addresses. Copies of a Config share it.
 	failed *failedAddresses
 }
 
-// ResponseTimeout returns how long to wait for the start of a response. brief marks a request that can be
-// repeated or sent elsewhere.
+// ResponseTimeout returns how long to wait for a response to start. Set brief for a request that can be retried or sent
+// elsewhere.
 func (c *Config) ResponseTimeout(n place.Network, brief bool) time.Duration {
 	most := cmp.Or(n.FirstByteTimeout, c.HeaderTimeout)
 	if brief {

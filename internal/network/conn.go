@@ -30,15 +30,15 @@ type endConn struct {
 	once             sync.Once
 	ahead            readAhead
 
-	// address is the server's, and is added to failed if the connection times out.
+	// address is the server's address. It is added to failed if the connection times out.
 	address netip.Addr
 	failed  *failedAddresses
 	opened  time.Time
-	// ctx is the context whose cause tells Close about a timeout: that of the current HTTP request, or of the dial for
-	// other protocols. An idle HTTP connection has none, because it would keep the request's body in memory.
+	// ctx is the current HTTP request's context, or the dial's for other protocols. Close checks its cause for a
+	// timeout. It is nil for an idle HTTP connection, because it would keep the request body in memory.
 	ctx atomic.Pointer[context.Context]
-	// awaitsResponse is set from an HTTP request to its response header. unavailableSince is nil unless the
-	// last responses had the status 503.
+	// awaitsResponse is set between an HTTP request and its response header. unavailableSince is the start of the
+	// current run of 503 responses, or nil.
 	awaitsResponse   atomic.Bool
 	unavailableSince atomic.Pointer[time.Time]
 	// ackTimer is nil unless the connection is a socket.
@@ -56,8 +56,8 @@ func newEndConn(conn net.Conn, address netip.Addr, config *Config) *endConn {
 	}
 }
 
-// WithStallTimeout returns a connection whose writes fail once they make no progress. The connections that this package
-// dials already do, and are returned unchanged.
+// WithStallTimeout returns a connection whose writes fail if they stall. Connections dialed by this package already do
+// this and are returned unchanged.
 func WithStallTimeout(conn net.Conn) net.Conn {
 	if innermost(conn) != nil {
 		return conn
@@ -113,7 +113,7 @@ func (c *endConn) write(p []byte) (n int, err error) {
 	}
 }
 
-// waitForEnd waits until the reader of the connection has seen its end.
+// waitForEnd waits up to drainTimeout for the reader to reach the end of the connection.
 func (c *endConn) waitForEnd() {
 	select {
 	case <-c.over:
@@ -150,7 +150,7 @@ func (c *endConn) Close() error {
 // NetConn returns the wrapped connection.
 func (c *endConn) NetConn() net.Conn { return c.Conn }
 
-// Socket returns the connection below all layers of c. Closing it sends no TLS alert and takes no lock.
+// Socket returns c's underlying connection. Closing it sends no TLS alert and takes no lock.
 func Socket(c net.Conn) net.Conn {
 	if socket := innermost(c); socket != nil {
 		return socket

@@ -10,22 +10,22 @@ import (
 )
 
 const (
-	// maxUnavailable is how long a connection may get only the status 503 before its address counts as failed. DNS
-	// may point to another server by then, which requests on a kept connection would never reach.
+	// maxUnavailable is how long a connection may get only 503 responses before its address is marked as failed. DNS
+	// may point to another server by then, which a reused connection would never reach.
 	maxUnavailable = 10 * time.Second
-	// minServerTimeout is the age from which a request that the server gives up counts as timed out. On a path that
-	// drops large packets, the server's timeout often expires before ours.
+	// minServerTimeout is how long a request must have run for an abort by the server to count as a timeout. On a path
+	// that drops large packets, the server's timeout often expires before ours.
 	minServerTimeout = 10 * time.Second
 )
 
-// connTracker follows the connections of one HTTP request, to find out whether their address works.
+// connTracker tracks one HTTP request's connections to detect failing addresses.
 type connTracker struct {
 	request *http.Request
 	began   time.Time
 	// ctx is the context of the request. Its address identifies the request in [endConn.ctx].
 	ctx context.Context
-	// dialed is the last connection that was opened for the request. used is the one that carries it, which is
-	// another if that became idle first.
+	// dialed is the last connection opened for the request. used is the one that carries the request, which differs if
+	// another connection became idle first.
 	dialed, used atomic.Pointer[endConn]
 }
 
@@ -54,8 +54,8 @@ func (t *connTracker) gotConn(info httptrace.GotConnInfo) {
 	if !info.Reused || !c.failed.lastFailure(c.address).After(c.opened) {
 		return
 	}
-	// The address has failed since the connection was opened. Package net/http sends a read again on another
-	// connection, but not every write, so a write uses the connection one last time.
+	// The address failed after the connection was opened. net/http retries reads on another connection, but not all
+	// writes, so a write uses the connection one last time.
 	if isRead(t.request) {
 		_ = c.Close()
 	} else {

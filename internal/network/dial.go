@@ -12,12 +12,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// dialer connects to hosts under a policy. It resolves names itself, so that a
-// name is judged by all of its addresses.
+// dialer connects to hosts subject to a policy. It resolves names itself so that all of a name's addresses are checked.
 type dialer struct{ config Config }
 
-// StoreDialer returns a function that connects to an object store that the operator or the user of a command has
-// named. No policy or proxy applies. As with [net.Dialer], a failed lookup is a *net.OpError.
+// StoreDialer returns a dial function for an object store configured by the operator or the command's user. No policy
+// or proxy applies. As with [net.Dialer], a failed lookup returns a *net.OpError.
 func StoreDialer() func(ctx context.Context, address string) (net.Conn, error) {
 	d := &dialer{config: Config{Policy: ForegroundPolicy()}.withDefaults()}
 	return func(ctx context.Context, address string) (net.Conn, error) {
@@ -29,7 +28,7 @@ func StoreDialer() func(ctx context.Context, address string) (net.Conn, error) {
 	}
 }
 
-// dial connects to host:port. It has the signature of a transport's hook.
+// dial connects to host:port. Its signature matches [net.Dialer.DialContext].
 func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {

@@ -6,15 +6,14 @@ import (
 	"sync"
 )
 
-// HTTP Digest authentication (RFC 7616), for servers and proxies. A login is sent as Basic until the
-// server asks for Digest. From then on a digestCache has the server's nonce, so that further requests
-// need no second round trip and do not expose the password. A login that must not be sent as Basic is
-// left out until then.
+// This file implements HTTP Digest authentication (RFC 7616) for servers and proxies. Credentials are sent as Basic
+// until the server requests Digest. A digestCache then stores the server's nonce, so that later requests need no extra
+// round trip and do not expose the password. Credentials that must not be sent as Basic are omitted until then.
 
 const (
-	// maxCached is how many logins a Cache remembers.
+	// maxCached is the maximum number of entries in a digestCache.
 	maxCached = 1024
-	// maxRepeats is how often one request is repeated for a server that calls each nonce stale.
+	// maxRepeats limits the retries of a request if the server reports every nonce as stale.
 	maxRepeats = 4
 )
 
@@ -26,12 +25,12 @@ type digestRequest struct {
 	// Target is the path with the query, or host:port for CONNECT.
 	Method, Target string
 	HasBody        bool
-	// NoBasic forbids sending the password itself.
+	// NoBasic disables Basic authentication, which exposes the password.
 	NoBasic bool
 }
 
-// digestCache has the last nonce of each server and user. It holds no password. The zero value is ready, and
-// safe for concurrent use.
+// digestCache holds the last nonce for each server and user, but no passwords. The zero value is ready to use and safe
+// for concurrent use.
 type digestCache struct {
 	mu     sync.Mutex
 	nonces map[[2]string]*nonce
@@ -52,7 +51,7 @@ func (c *digestCache) put(r digestRequest, n *nonce) {
 	c.nonces[[2]string{r.Server, r.User}] = n
 }
 
-// digestLogin authenticates one request and its repetitions. The zero value is ready.
+// digestLogin authenticates one request and its retries. The zero value is ready to use.
 type digestLogin struct {
 	cache   *digestCache
 	request digestRequest
@@ -64,8 +63,8 @@ type digestLogin struct {
 	answered bool
 }
 
-// Credentials returns the value of Authorization or Proxy-Authorization for the next attempt, or
-// "" if the attempt only asks for a challenge.
+// Credentials returns the Authorization or Proxy-Authorization value for the next attempt, or "" if the attempt only
+// fetches a challenge.
 func (l *digestLogin) Credentials(cache *digestCache, r digestRequest) string {
 	l.cache = cache
 	l.request = r
@@ -81,8 +80,8 @@ func (l *digestLogin) Credentials(cache *digestCache, r digestRequest) string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(r.User+":"+r.Password))
 }
 
-// Refused processes the WWW-Authenticate or Proxy-Authenticate values of a refusal, and reports
-// whether another attempt may succeed. A wrong password is not retried.
+// Refused processes the WWW-Authenticate or Proxy-Authenticate values of a rejected request, and reports whether
+// another attempt may succeed. A wrong password is not retried.
 func (l *digestLogin) Refused(values []string) (repeat bool) {
 	if l.cache == nil || l.repeats == maxRepeats {
 		return false
@@ -96,7 +95,7 @@ func (l *digestLogin) Refused(values []string) (repeat bool) {
 	}
 	if best != nil {
 		repeat = !l.answered || best.has("stale")
-	} else if !l.request.NoBasic { // another path of the server may want Basic
+	} else if !l.request.NoBasic { // another path on the server may require Basic
 		repeat = l.nonce != nil && l.repeats == 0 && offers(challenges, "basic")
 	}
 	if repeat {

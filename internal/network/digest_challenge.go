@@ -7,15 +7,15 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// challenge is one way to authenticate that a server offers (RFC 9110, section 11.3). The scheme and
-// the names of the parameters are in lower case.
+// challenge is an authentication method offered by a server (RFC 9110, section 11.3). The scheme and parameter names
+// are in lower case.
 type challenge struct {
 	scheme string
 	params map[string]string
 }
 
-// parseChallenges parses the values of WWW-Authenticate or Proxy-Authenticate. Each may have several
-// challenges. Text that fits nowhere is skipped.
+// parseChallenges parses WWW-Authenticate or Proxy-Authenticate values, each of which may have several challenges.
+// Malformed text is skipped.
 func parseChallenges(values []string) []challenge {
 	var all []challenge
 	for _, rest := range values {
@@ -40,7 +40,7 @@ func parseChallenges(values []string) []challenge {
 	return all
 }
 
-// offers reports whether one of the challenges has a scheme.
+// offers reports whether any challenge uses the given scheme.
 func offers(challenges []challenge, scheme string) bool {
 	return slices.ContainsFunc(challenges, func(c challenge) bool { return c.scheme == scheme })
 }

@@ -23,13 +23,13 @@ type digestAlgorithm struct {
 // digestAlgorithms lists the digest algorithms from weakest to strongest. MD5 is the default.
 var digestAlgorithms = []digestAlgorithm{{"", md5.New}, {"MD5", md5.New}, {"SHA-256", sha256.New}, {"SHA-512-256", sha512.New512_256}}
 
-// nonce is a Digest challenge that can be answered, any number of times.
+// nonce is a supported Digest challenge. It can be reused for any number of requests.
 type nonce struct {
 	params map[string]string
-	// strength is the index in algorithms. Session is set for the variants that end in -sess.
+	// strength is the index in digestAlgorithms. session is set for the -sess variants.
 	strength int
 	session  bool
-	// qop is "auth", "auth-int", or "" for a server of RFC 2069.
+	// qop is "auth", "auth-int", or "" for an RFC 2069 server.
 	qop  string
 	uses atomic.Uint32
 }

@@ -50,13 +50,12 @@ func (p Policy) deniesPort(port uint16) bool {
 // reach the same addresses without godwit.
 func ForegroundPolicy() Policy { return Policy{foreground: true} }
 
-// ServerPolicy returns the policy for a service that fetches URLs that its users supply. It denies
-// non-public addresses, cloud metadata services, the ports of non-HTTP services, and self, the
-// service's own listeners. A listener with an unspecified address stands for all addresses of the
-// machine.
+// ServerPolicy returns the policy for a service that fetches user-supplied URLs. It denies non-public addresses, cloud
+// metadata services, the ports of non-HTTP services, and self, the service's own listeners. A listener with an
+// unspecified address matches all of the machine's addresses.
 //
-// Addresses in allow are permitted on every port. A metadata address is permitted only if allow
-// names exactly that address, and self is never permitted.
+// Addresses in allow are permitted on every port. A metadata address is permitted only if allow lists exactly that
+// address, and self is never permitted.
 func ServerPolicy(allow []netip.Prefix, self []netip.AddrPort) Policy {
 	p := Policy{allow: slices.Clone(allow), self: slices.Clone(self)}
 	for i, a := range p.allow {
@@ -67,17 +66,17 @@ func ServerPolicy(allow []netip.Prefix, self []netip.AddrPort) Policy {
 	return p
 }
 
-// Allowing returns the policy of the same service with other allowed networks.
+// Allowing returns a server policy with p's listeners and a different set of allowed networks.
 func (p Policy) Allowing(allow []netip.Prefix) Policy { return ServerPolicy(allow, p.self) }
 
 // deniedPort reports whether a port belongs to a service that holds a cluster's secrets, or that
 // accepts text commands, which a request could forge.
 func deniedPort(port uint16) bool {
 	switch port {
-	case 0, 1, 7, 9, 11, 13, 15, 17, 19, 20, 21, 22, 23, 25, 37, 42, 43, 53, 69, 79, // the early services
+	case 0, 1, 7, 9, 11, 13, 15, 17, 19, 20, 21, 22, 23, 25, 37, 42, 43, 53, 69, 79, // classic Internet services
 		110, 111, 113, 119, 123, 135, 137, 139, 143, 161, 179, 389, 445, 465, // mail, files, directories
 		512, 513, 514, 515, 587, 636, 873, 993, 995, 2049, 3389, 5900, 6000,
-		2375, 2376, 2379, 2380, 4369, 6443, 7946, 10250, // cluster planes
+		2375, 2376, 2379, 2380, 4369, 6443, 7946, 10250, // cluster control planes
 		3306, 5432, 5672, 6379, 9042, 9200, 9300, 11211, 27017: // databases, caches, queues
 		return true
 	}
@@ -126,7 +125,7 @@ func isOwnAddress(a netip.Addr) bool {
 	}
 	all, err := net.InterfaceAddrs()
 	if err != nil {
-		return true // what cannot be excluded is denied
+		return true // fail closed
 	}
 	return slices.ContainsFunc(all, func(x net.Addr) bool {
 		n, ok := x.(*net.IPNet)
@@ -217,7 +216,7 @@ func egressError(address, message string) *errcode.Error {
 	return &errcode.Error{Code: errcode.Egress, Op: "connect", Subject: address, Message: message}
 }
 
-// notAllowed completes the message of a refusal with the networks that are allowed.
+// notAllowed returns the suffix for a denial message, which lists the allowed networks.
 func (p Policy) notAllowed() string {
 	if len(p.allow) == 0 {
 		return ", and no additional networks are allowed"

@@ -19,7 +19,7 @@ const (
 	classMetadata    addressClass = "a cloud metadata"
 )
 
-// classified is a block of the special-purpose registries.
+// classified is an address block from the special-purpose registries.
 type classified struct {
 	prefix netip.Prefix
 	class  addressClass

@@ -25,12 +25,12 @@ type Exchange struct {
 	Context context.Context
 	cancel  context.CancelCauseFunc
 	trace   httptrace.ClientTrace
-	// host is the target of the request; proxy is "" for a direct connection.
+	// host is the request's target. proxy is "" for a direct connection.
 	host, proxy string
-	// Response is nil until there is one.
+	// Response is nil until the response arrives.
 	Response *http.Response
 	isHEAD   atomic.Bool
-	// pass is nil unless the request has passed a gate.
+	// pass is nil unless the request was admitted by a host limiter.
 	pass atomic.Pointer[hostgate.Pass]
 	// The transport's goroutines set the following fields. handshakeFailed is set if a TLS
 	// handshake failed. conn is the connection in use. before is the number of bytes written to
@@ -42,18 +42,18 @@ type Exchange struct {
 	underTLS atomic.Pointer[underTLS]
 	// Informed is called for each informational response to an upload.
 	Informed func(status int, header http.Header)
-	// TooSlow, if not nil, is called when the body is given up because it has stalled or is too slow.
+	// TooSlow, if not nil, is called when the body is aborted because it stalled or is too slow.
 	TooSlow func()
-	// most is how long the server may stay silent after it has received the whole request, or 0 for
-	// no limit. silence is the timer for this limit.
+	// most is the response timeout, measured from when the whole request was sent, or 0 for no limit. silence is its
+	// timer.
 	most           time.Duration
 	silence        *time.Timer
 	sent, answered atomic.Bool
-	// resent means that the whole request was written more than once.
+	// resent is set if the whole request was written more than once.
 	resent atomic.Bool
 }
 
-// NewExchange begins a request to a host, through a proxy if that is not "".
+// NewExchange starts a request to a host. proxy is "" for a direct connection.
 func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 	x := &Exchange{host: host, proxy: proxy}
 	ctx, x.cancel = context.WithCancelCause(ctx)
@@ -83,7 +83,7 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 	return x
 }
 
-// Cancel ends the exchange. The cause may be nil.
+// Cancel aborts the exchange. The cause may be nil.
 func (x *Exchange) Cancel(cause error) {
 	x.cancel(cause)
 	x.pass.Load().Leave()
@@ -91,7 +91,7 @@ func (x *Exchange) Cancel(cause error) {
 
 type exchangeKey struct{}
 
-// passOf returns the pass of the request that has caused a dial, or nil.
+// passOf returns the pass of the request that triggered a dial, or nil.
 func passOf(ctx context.Context) *hostgate.Pass {
 	if x, ok := ctx.Value(exchangeKey{}).(*Exchange); ok {
 		return x.pass.Load()
@@ -99,8 +99,8 @@ func passOf(ctx context.Context) *hostgate.Pass {
 	return nil
 }
 
-// Enter waits at the gate of the host, if the context has one. The request leaves the gate with the end of its
-// response, or with Cancel.
+// Enter waits for the host limiter, if the context has one. The request is released at the end of its response or by
+// Cancel.
 func (x *Exchange) Enter(u *url.URL) error {
 	pass, err := hostgate.Enter(x.Context, hostgate.Request{Host: hostlimit.Key(x.host), Subject: u.RequestURI()})
 	if err != nil {
@@ -116,8 +116,8 @@ func (x *Exchange) Enter(u *url.URL) error {
 	return nil
 }
 
-// Result returns what [hostgate.RepeatForbidden] needs to know of the response. A 403 is final if the server has yet
-// to accept the password.
+// Result returns the pass and status for [hostgate.RepeatForbidden]. A 403 is final if the server has not yet accepted
+// the password.
 func (x *Exchange) Result() (_ *hostgate.Pass, status int) {
 	status = x.Response.StatusCode
 	if status == http.StatusForbidden && isUnverified(x.Context) {
@@ -126,8 +126,8 @@ func (x *Exchange) Result() (_ *hostgate.Pass, status int) {
 	return x.pass.Load(), status
 }
 
-// Expect sets a response timeout. The exchange is canceled if the server, after receiving the whole
-// request, stays silent for the duration most. An informational response restarts the timeout.
+// Expect sets a response timeout. The exchange is canceled if the server does not respond within most after the whole
+// request was sent. An informational response restarts the timeout.
 func (x *Exchange) Expect(most time.Duration) {
 	x.most = most
 	x.silence = time.AfterFunc(most, panics.Guard(x.Context, func() {
@@ -146,7 +146,7 @@ func (x *Exchange) wait() {
 	}
 }
 
-// Heard stops the response timer, because a response has arrived or none will.
+// Heard stops the response timer. Call it when the response arrives or the request fails.
 func (x *Exchange) Heard() {
 	x.answered.Store(true)
 	x.silence.Stop()
@@ -166,7 +166,7 @@ func (x *Exchange) took(conn net.Conn) {
 	}
 }
 
-// Wrote reports whether any of the request was written, so that the server may have executed it.
+// Wrote reports whether any part of the request was written, in which case the server may have executed it.
 func (x *Exchange) Wrote() bool {
 	c := x.conn.Load()
 	return c != nil && c.written.Load() > x.before.Load()
@@ -175,7 +175,7 @@ func (x *Exchange) Wrote() bool {
 // Resent reports whether the request was sent again, because its first connection was lost without a response.
 func (x *Exchange) Resent() bool { return x.resent.Load() }
 
-// Explain turns an error of this exchange into an *errcode.Error.
+// Explain converts an error from this exchange to an *errcode.Error.
 func (x *Exchange) Explain(err error) *errcode.Error {
 	return failure{err: err, cause: context.Cause(x.Context), host: x.host, proxy: x.proxy, handshake: x.handshakeFailed.Load()}.classify()
 }

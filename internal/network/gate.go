@@ -9,14 +9,15 @@ import (
 	"godwit/internal/outflow"
 )
 
-// revalidate is the Cache-Control that lets a cache use its copy only after it has asked the server.
+// revalidate is the Cache-Control value that forces caches to revalidate with the origin server.
 var revalidate = []string{"max-age=0"}
 
-// RoundTrip sends a request that has passed the gate of its host, and reports the response to the gate. The
-// request leaves the gate when it fails, or when the body of the response ends or is closed.
+// RoundTrip sends a request that was admitted by its host's gate, and reports the response to the gate. The request is
+// released when it fails, or when the response body reaches EOF or is closed.
 //
-// RoundTrip adds Cache-Control to a read, unless the user has set or removed that header. A proxy would otherwise
-// repeat an old file or listing for days, which would pass for unchanged. In a write, a bucket would store the header.
+// RoundTrip adds Cache-Control to reads, unless the user set or removed that header. Otherwise a proxy could serve a
+// stale file or listing for days, which would appear unchanged. Writes do not get the header, because a bucket would
+// store it.
 func RoundTrip(pass *hostgate.Pass, transport http.RoundTripper, r *http.Request) (*http.Response, error) {
 	if _, given := r.Header["Cache-Control"]; !given && isRead(r) {
 		r.Header["Cache-Control"] = revalidate
@@ -39,7 +40,7 @@ func RoundTrip(pass *hostgate.Pass, transport http.RoundTripper, r *http.Request
 	return response, nil
 }
 
-// followBody returns a request whose body counts in the outflow meter of its context. The flow may be nil.
+// followBody returns a request whose body is tracked by its context's outflow meter. The returned flow may be nil.
 func followBody(r *http.Request) (*http.Request, *outflow.Flow) {
 	if r.ContentLength <= 0 {
 		return r, nil

@@ -48,7 +48,7 @@ type httpPool struct {
 	address string
 }
 
-// openCounted calls connect once the gate of the host has room for another connection.
+// openCounted calls connect once the host limiter allows another connection.
 func (d *httpDialer) openCounted(ctx context.Context, address string, connect func() (net.Conn, error)) (net.Conn, error) {
 	counted, err := passOf(ctx).AwaitConn(ctx, httpPool{d, address})
 	if err != nil {
@@ -86,7 +86,7 @@ func (d *httpDialer) secure(ctx context.Context, network, address string) (net.C
 		return nil, err
 	}
 	config := d.tls.Clone()
-	config.ServerName, _, _ = net.SplitHostPort(address) // reach has accepted the address
+	config.ServerName, _, _ = net.SplitHostPort(address) // reach already validated the address
 	ctx, cancel := context.WithTimeout(ctx, d.config.TLSTimeout)
 	defer cancel()
 	secured := tls.Client(&underTLS{Conn: conn}, config)
@@ -111,7 +111,7 @@ type httpConn struct {
 // NetConn returns the wrapped connection.
 func (c *httpConn) NetConn() net.Conn { return c.Conn }
 
-// expect announces a request.
+// expect prepares the connection for a request.
 func (c *httpConn) expect(pass *hostgate.Pass, isHEAD bool) {
 	c.responses.Expect(isHEAD)
 	if !c.place.requested() || !pass.Use(c.counted) {

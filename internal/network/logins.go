@@ -15,38 +15,39 @@ import (
 )
 
 const (
-	// refusalMemory is how long a refused login is not tried again. acceptanceMemory is how long an
-	// accepted login is assumed to keep working.
+	// refusalMemory is how long rejected credentials are not retried. acceptanceMemory is how long accepted credentials
+	// are assumed to remain valid.
 	refusalMemory    = time.Minute
 	acceptanceMemory = 10 * time.Minute
-	// loginWait is how long other login attempts wait for the result of the first attempt; servers
-	// delay a refusal by seconds. requestWait is the same for HTTP. It is shorter because an HTTP
-	// attempt also includes the transfer of the request's content. [HoldLogins] extends it.
+	// loginWait is how long other login attempts wait for the first attempt's result, since servers delay a rejection
+	// by seconds. requestWait is the HTTP equivalent. It is shorter because an HTTP attempt includes sending the
+	// request body. [HoldLogins] extends it.
 	loginWait   = 10 * time.Second
 	requestWait = 3 * time.Second
-	// maxHold bounds that extension. A file that the server takes minutes to prepare would otherwise hold up all others.
+	// maxHold limits how far [HoldLogins] extends the wait, so that a file that the server takes minutes to prepare
+	// does not block all others.
 	maxHold = time.Minute
-	// maxRefusedFolders is in how many folders an HTTP server must refuse a login before the
-	// refusal applies to the whole server.
+	// maxRefusedFolders is the number of folders in which an HTTP server must reject a login before the rejection
+	// applies to the whole server.
 	maxRefusedFolders = 3
 	maxLogins         = 4096
 )
 
-// Logins keeps a wrong password from being sent once for each file, which locks accounts. Until a
-// server has accepted some credentials, they are used for one attempt at a time. After a refusal
-// the other attempts fail with the same error, without reaching the server.
+// Logins prevents a wrong password from being sent once per file, which can lock the account. Until a server accepts a
+// set of credentials, only one attempt uses them at a time. After a rejection, the other attempts fail with the same
+// error without contacting the server.
 //
-// The zero value is ready, and safe for concurrent use.
+// The zero value is ready to use and safe for concurrent use.
 type Logins struct {
 	mu     sync.Mutex
 	states map[[sha256.Size]byte]*loginState
 }
 
-// loginState is what is known about some credentials at one server.
+// loginState tracks one set of credentials at one server.
 type loginState struct {
 	acceptedAt time.Time
 	refusals   []refusal
-	// trial is closed when the attempt that others wait for has ended. They stop waiting at trialEnd.
+	// trial is closed when the first attempt finishes. Other attempts wait for it until trialEnd.
 	trial    chan struct{}
 	trialEnd time.Time
 }
@@ -60,23 +61,23 @@ type refusal struct {
 
 type retriedKey struct{}
 
-// Retried returns the context for work that a user has asked to repeat after a refused login. Logins
-// ignores the refusals of attempts that began up to the given time, because the account may have been repaired.
+// Retried returns the context for a job that the user retried after a login failure. Logins ignores rejections of
+// attempts that started at or before the given time, because the account may have been fixed since.
 func Retried(ctx context.Context, failed time.Time) context.Context {
 	return context.WithValue(ctx, retriedKey{}, failed)
 }
 
 type optionalKey struct{}
 
-// Optional returns the context for a connection that may be one too many. If its login is refused, the caller
-// repeats the work without this context.
+// Optional returns the context for an extra connection that may exceed the server's limit. If its login is rejected,
+// the caller retries without this context.
 func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// Connect calls login, which connects to a server and logs in, unless the account was just refused.
-// account identifies the server, the credentials and the network settings. A refusal is an error
-// with the code errcode.Login. It is not remembered if ctx comes from [Optional].
+// Connect calls login, which connects to a server and logs in, unless the account was recently rejected. account
+// identifies the server, credentials and network settings. An errcode.Login error counts as a rejection, but is not
+// cached if ctx comes from [Optional].
 func (l *Logins) Connect(ctx context.Context, account any, login func() error) error {
 	a, e := l.begin(ctx, account, "", loginWait)
 	if e != nil {
@@ -92,13 +93,11 @@ func (l *Logins) Connect(ctx context.Context, account any, login func() error) e
 	return err
 }
 
-// Request begins a login attempt for an HTTP request to u with a user's headers. If an earlier
-// request with the same password was refused, Request returns that error instead. The caller must
-// end the attempt.
+// Request starts a login attempt for an HTTP request to u with the user's headers. If an earlier request with the same
+// password was rejected, Request returns that error instead. The caller must end the attempt.
 //
-// Status 401 may concern only one file or one method. A refusal therefore blocks only requests with
-// the same method, and only if the server has accepted no such request. Unless wholeServer is set,
-// the refusal at first applies only to the folder of the file.
+// A 401 may apply to only one file or method, so a rejection blocks only requests with the same method, and only if the
+// server has not accepted one. Unless wholeServer is set, the rejection initially applies only to the file's folder.
 func (l *Logins) Request(ctx context.Context, method string, u *url.URL, headers []place.Header, n place.Network, wholeServer bool) (*LoginAttempt, *errcode.Error) {
 	if _, password, _ := place.BasicLogin(headers); password == "" {
 		return nil, nil
@@ -117,16 +116,16 @@ func (l *Logins) Request(ctx context.Context, method string, u *url.URL, headers
 	return a, e
 }
 
-// refusedPath is the cause of a remembered refusal: the path of the request that got it.
+// refusedPath is the cause of a cached login error. It holds the path of the rejected request.
 type refusedPath string
 
 func (refusedPath) Error() string { return "password was already rejected" }
 
-// LoginAttempt is one use of some credentials. The methods of a nil attempt do nothing.
+// LoginAttempt is a single use of a set of credentials. The methods of a nil attempt do nothing.
 type LoginAttempt struct {
 	logins *Logins
 	state  *loginState
-	// folder and path are those of an HTTP request.
+	// folder and path are set for HTTP requests.
 	folder, path string
 	began        time.Time
 	// trial is not nil if others wait for the attempt.
@@ -135,15 +134,15 @@ type LoginAttempt struct {
 
 type attemptKey struct{}
 
-// Context returns the context for the requests of an attempt. If the password is refused while one of them waits
-// at its gate, that request is not sent.
+// Context returns the context for the attempt's requests. A request is not sent if the password is rejected while it is
+// queued at its gate.
 func (a *LoginAttempt) Context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, attemptKey{}, a)
 }
 
-// HoldLogins makes the attempts that wait for the one of a context wait for its response, which is due within the given
-// timeout. A server that is slow to refuse would otherwise get the password from all of them. The request must have passed its
-// gate, because the others may hold what it needs there.
+// HoldLogins makes other login attempts keep waiting for the response to ctx's attempt, which is due within timeout.
+// Otherwise they would all send the password to a server that is slow to reject it. The request must already be
+// admitted by its gate, because the waiting attempts may hold the capacity it needs.
 func HoldLogins(ctx context.Context, timeout time.Duration) {
 	a, _ := ctx.Value(attemptKey{}).(*LoginAttempt)
 	a.update(func(s *loginState) {
@@ -153,7 +152,7 @@ func HoldLogins(ctx context.Context, timeout time.Duration) {
 	})
 }
 
-// refusedMeanwhile returns the refusal that now applies to the attempt of a context, or nil.
+// refusedMeanwhile returns the rejection that currently applies to ctx's login attempt, or nil.
 func refusedMeanwhile(ctx context.Context) (e *errcode.Error) {
 	if a, _ := ctx.Value(attemptKey{}).(*LoginAttempt); a != nil {
 		failed, _ := ctx.Value(retriedKey{}).(time.Time)
@@ -162,7 +161,7 @@ func refusedMeanwhile(ctx context.Context) (e *errcode.Error) {
 	return e
 }
 
-// isUnverified reports whether the attempt of a context has a password that the server has not accepted.
+// isUnverified reports whether ctx's login attempt uses a password that the server has not yet accepted.
 func isUnverified(ctx context.Context) (unverified bool) {
 	a, _ := ctx.Value(attemptKey{}).(*LoginAttempt)
 	a.update(func(s *loginState) { unverified = !s.isAccepted() })
@@ -202,7 +201,7 @@ func (l *Logins) begin(ctx context.Context, account any, folder string, wait tim
 	}
 }
 
-// stateOf must be called with mu held.
+// stateOf returns the state for key, creating it if necessary. The caller must hold mu.
 func (l *Logins) stateOf(key [sha256.Size]byte) *loginState {
 	if l.states[key] == nil {
 		if l.states == nil || len(l.states) >= maxLogins {
@@ -215,8 +214,8 @@ func (l *Logins) stateOf(key [sha256.Size]byte) *loginState {
 
 func (s *loginState) isAccepted() bool { return time.Since(s.acceptedAt) < acceptanceMemory }
 
-// refusalFor returns a copy of the error that applies to a folder, or nil. It considers only recent
-// refusals of attempts that began after the given time.
+// refusalFor returns a copy of the error that applies to a folder, or nil. It considers only recent rejections of
+// attempts that started after the given time.
 func (s *loginState) refusalFor(folder string, after time.Time) *errcode.Error {
 	count := 0
 	for _, r := range s.refusals {
@@ -255,15 +254,15 @@ func (a *LoginAttempt) refused(e *errcode.Error) {
 	})
 }
 
-// refusedAtLogin records a refusal. If the password has just been accepted, the refusal only puts it on trial again.
-// Some servers give the reply for a wrong password to an additional connection, and some proxies give it for a blocked site.
+// refusedAtLogin records a rejection. If the password was recently accepted, it is only marked as unverified again,
+// because some servers report a wrong password for an excess connection, and some proxies do so for a blocked site.
 func (a *LoginAttempt) refusedAtLogin(e *errcode.Error) {
 	a.refused(e)
 	a.update(func(s *loginState) { s.acceptedAt = time.Time{} })
 }
 
-// Responded records the final status of the server that got the password. For status 401, refusal
-// returns the error.
+// Responded records the final status from the server that received the password. For a 401, it calls refusal to get the
+// error.
 func (a *LoginAttempt) Responded(status int, refusal func() *errcode.Error) {
 	switch {
 	case a == nil:
@@ -276,7 +275,7 @@ func (a *LoginAttempt) Responded(status int, refusal func() *errcode.Error) {
 	}
 }
 
-// End releases the attempts that wait for this one.
+// End finishes the attempt and unblocks any attempts that are waiting for it.
 func (a *LoginAttempt) End() {
 	a.update(func(s *loginState) {
 		if a.trial != nil {

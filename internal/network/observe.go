@@ -16,19 +16,19 @@ import (
 type Target struct {
 	// Address is host:port.
 	Scheme, Address string
-	// NoProxy means that the configured proxy does not apply.
+	// NoProxy is set if the configured proxy does not apply.
 	NoProxy bool
-	// OwnStore marks an object store that the operator has named. Neither the policy nor the proxy applies.
+	// OwnStore marks an object store configured by the operator. Neither the policy nor the proxy applies.
 	OwnStore bool
 }
 
-// An Observer calls dial and returns its result. It may wrap the connection in one that has the method NetConn
-// of [tls.Conn].
+// An Observer calls dial and returns its result. It may wrap the connection, provided that the wrapper has a NetConn
+// method like [tls.Conn].
 type Observer func(ctx context.Context, to Target, dial func() (net.Conn, error)) (net.Conn, error)
 
 type dialFunc = func(ctx context.Context, address string) (net.Conn, error)
 
-// OwnStore returns a dial function like the given one, whose connections are observed unless o is nil.
+// OwnStore wraps dial so that o observes its connections. If o is nil, it returns dial unchanged.
 func (o Observer) OwnStore(dial dialFunc) dialFunc {
 	if o == nil {
 		return dial
@@ -46,7 +46,7 @@ func (c *Config) observe(ctx context.Context, r routeKey, to Target, dial func()
 	configured, _ := c.routeTo(place.Network{}, to.url())
 	to.NoProxy = r.proxy != configured.proxy
 	if own, _ := parseProxy(r.proxy); own != nil && to.NoProxy {
-		// The work has its own proxy, whose login must not be passed on. Only the path to that proxy can
+		// The job has its own proxy, whose credentials must not be shared. Only the network path to that proxy can
 		// differ between nodes.
 		to.Scheme = "http"
 		to.Address = net.JoinHostPort(own.Hostname(), proxyPort(own))
@@ -65,7 +65,7 @@ func withForwarded(r *http.Request) *http.Request {
 	return r.WithContext(context.WithValue(r.Context(), forwardedKey{}, to))
 }
 
-// TryConnect connects to a target that is not an own store, and closes the connection. The Observer does not see it.
+// TryConnect opens and closes a connection to a target, which must not have OwnStore set. The Observer is not notified.
 func (c Config) TryConnect(ctx context.Context, to Target) error {
 	if to.NoProxy {
 		c.Network = place.Network{}
@@ -95,14 +95,14 @@ func (c Config) TryConnect(ctx context.Context, to Target) error {
 	}
 	defer conn.Close()
 	if scheme.OverHTTP() && scheme.TLS {
-		// A handshake hangs on a path that drops large packets. Any other outcome is a response of the server.
+		// The handshake hangs on a path that drops large packets. Any other outcome means that the server responded.
 		_ = tls.Client(conn, &tls.Config{ServerName: to.url().Hostname(), MinVersion: tls.VersionTLS12}).HandshakeContext(ctx)
 	}
 	return ctx.Err()
 }
 
-// tryRequest checks that a proxy responds, with whatever status, to a request that it need not forward (RFC 9110,
-// section 7.6.2). Many proxies refuse CONNECT to the ports of plain HTTP.
+// tryRequest checks that a proxy responds, with any status, to a request that it need not forward (RFC 9110, section
+// 7.6.2). CONNECT is not used, because many proxies reject it for plain HTTP ports.
 func (p *proxyDialer) tryRequest(ctx context.Context, u *url.URL) error {
 	conn, err := p.open(ctx, "tcp", "")
 	if err != nil {

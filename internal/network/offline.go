@@ -17,7 +17,7 @@ import (
 // family is an address family.
 type family struct {
 	name string
-	// remote is reserved for documentation, so only a default route leads to it. Nothing is sent to it.
+	// remote is an address reserved for documentation, so only a default route matches it. No packets are sent to it.
 	remote netip.Addr
 }
 
@@ -50,13 +50,13 @@ func isResolverOffline(err *net.DNSError) bool {
 // lacksRoute reports whether a dial failed because this machine has no route for the address family.
 func lacksRoute(err error) bool { return isOffline(err) || errors.As(err, new(*familyError)) }
 
-// explainsMore reports whether the error of a dial says more about a host than that of an earlier dial to another of its
-// addresses. A missing route for the family says least, followed by an unreachable address.
+// explainsMore reports whether a dial error is more informative than an earlier one for another address of the same
+// host. A missing route for the address family is the least informative, followed by an unreachable address.
 func explainsMore(err, earlier error) bool {
 	return lacksRoute(earlier) || (errors.Is(earlier, errUnreachable) && !lacksRoute(err))
 }
 
-// explainRoute replaces the error of a dial to target, if a route is missing although this machine is online.
+// explainRoute returns a more specific dial error if there is no route to target although this machine is online.
 func (d *dialer) explainRoute(err error, target netip.AddrPort) error {
 	// A machine on which IPv6 is turned off has no address to send from.
 	if !isOffline(err) && !errors.Is(err, syscall.EADDRNOTAVAIL) {
@@ -82,7 +82,8 @@ func (d *dialer) explainRoute(err error, target netip.AddrPort) error {
 	return failed
 }
 
-// explainLookup replaces the error of a lookup, if the resolver has no route although this machine is online.
+// explainLookup returns a more specific lookup error if there is no route to the resolver although this machine is
+// online.
 func (d *dialer) explainLookup(err *net.DNSError) *net.DNSError {
 	if isResolverOffline(err) && (d.config.Route(ipv4.remote) == nil || d.config.Route(ipv6.remote) == nil) {
 		return &net.DNSError{Err: "resolver cannot be reached", Name: err.Name, Server: err.Server, IsTemporary: true}
@@ -99,7 +100,7 @@ func systemRoute(to netip.Addr) error {
 		return err
 	}
 	defer conn.Close()
-	// Routes may outlast their link, as when a cable is unplugged.
+	// A route can remain after its link goes down, for example when a cable is unplugged.
 	if source := conn.LocalAddr().(*net.UDPAddr).IP; !source.IsGlobalUnicast() || isLinkDown(source) {
 		return syscall.ENETDOWN
 	}

@@ -11,11 +11,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file keeps a proxy's refused password from being sent again. That password is often the user's login for the
-// whole company, which a few wrong attempts lock.
+// This file prevents a rejected proxy password from being sent again. It is often the user's company-wide login, which
+// is locked after a few failed attempts.
 
-// beginLogin begins a use of the proxy's password, or returns the error with which the proxy has just refused it.
-// The attempt is nil if there is no login. The caller ends it with [LoginAttempt.endAtProxy].
+// beginLogin starts a login attempt at the proxy, or returns the cached error if the proxy recently rejected the
+// password. The attempt is nil if there are no credentials. The caller must finish it with [LoginAttempt.endAtProxy].
 func (p *proxyDialer) beginLogin(ctx context.Context) (*LoginAttempt, *errcode.Error) {
 	if p.url.User == nil {
 		return nil, nil
@@ -23,7 +23,7 @@ func (p *proxyDialer) beginLogin(ctx context.Context) (*LoginAttempt, *errcode.E
 	return p.config.proxyLogins.begin(ctx, p.url.String(), "", loginWait)
 }
 
-// endAtProxy ends an attempt. The argument passed reports that the proxy has served the request.
+// endAtProxy finishes a proxy login attempt. passed is true if the proxy served the request.
 func (a *LoginAttempt) endAtProxy(passed bool, err error) {
 	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.ProxyAuth {
 		a.refusedAtLogin(e)
@@ -33,7 +33,7 @@ func (a *LoginAttempt) endAtProxy(passed bool, err error) {
 	a.End()
 }
 
-// errProxyAuth returns the error for a proxy that wants another login. The header is that of its response, if any.
+// errProxyAuth returns the error for a failed proxy authentication. h is the proxy's response header, or nil.
 func errProxyAuth(proxy string, h http.Header) error {
 	subject := strings.TrimSpace("the proxy " + proxy)
 	if what := unsupportedDigest(h.Values("Proxy-Authenticate")); what != "" {
@@ -42,13 +42,14 @@ func errProxyAuth(proxy string, h http.Header) error {
 	return errcode.Errorf(errcode.ProxyAuth, "%s requires a valid user name and password", subject)
 }
 
-// IsSocksRefusal reports whether a SOCKS proxy has refused a login, or wants one. The client has no types for these errors.
+// IsSocksRefusal reports whether err is a SOCKS authentication failure. The SOCKS client has no typed errors for this.
 func IsSocksRefusal(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return ok && (strings.Contains(op.Err.Error(), "authentication method") || strings.Contains(op.Err.Error(), "username/password"))
 }
 
-// CheckTunnel is a value for [http.Transport.OnProxyConnectResponse]. It gives the refusal of a login its code.
+// CheckTunnel can be used as [http.Transport.OnProxyConnectResponse]. It converts a 407 response to an
+// errcode.ProxyAuth error.
 func CheckTunnel(_ context.Context, proxy *url.URL, _ *http.Request, response *http.Response) error {
 	if response.StatusCode == http.StatusProxyAuthRequired {
 		return errProxyAuth(proxy.Host, nil)

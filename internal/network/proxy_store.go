@@ -12,10 +12,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// FromVariables returns the settings that the proxy variables of a process make for object stores.
+// FromVariables converts the proxy environment variables to network settings for object stores.
 func FromVariables(env httpproxy.Config) place.Network {
 	if env.CGI {
-		env.HTTPProxy = "" // a request's header may have set it
+		env.HTTPProxy = "" // under CGI, a request header may have set it
 	}
 	return place.Network{HTTPProxy: env.HTTPProxy, HTTPSProxy: env.HTTPSProxy, NoProxy: env.NoProxy}
 }
@@ -31,20 +31,20 @@ func ProxyFunc(n place.Network) func(*http.Request) (*url.URL, error) {
 	}
 }
 
-// UseRoutesForProxy makes the transport of an object store hand its requests for a proxy to a [Route]. Package net/http
-// would send a refused password with each request, and report the refusal like an outage.
+// UseRoutesForProxy makes an object store's transport send proxied requests through a [Route]. Package net/http would
+// resend a rejected password with every request, and report the rejection as a connection failure.
 func UseRoutesForProxy(t *http.Transport, n place.Network) {
 	if n.Proxy+n.HTTPProxy+n.HTTPSProxy == "" {
 		return
 	}
 	config := Config{Policy: ForegroundPolicy(), Dial: t.DialContext, RootCAs: t.TLSClientConfig.RootCAs, IdleTimeout: t.IdleConnTimeout}
-	routes, _ := New(config) // only a proxy in the configuration can be invalid
+	routes, _ := New(config) // fails only for an invalid proxy, and config has none
 	s := storeProxy{network: n, routes: routes}
 	t.RegisterProtocol("http", s)
 	t.RegisterProtocol("https", s)
 }
 
-// storeProxy sends those requests of an object store to which a proxy applies.
+// storeProxy sends an object store's proxied requests.
 type storeProxy struct {
 	network place.Network
 	routes  *Routes
@@ -59,7 +59,7 @@ func (s storeProxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := new(Exchange) // the store has its own timeouts, and has passed the gate
+	x := new(Exchange) // the store client handles timeouts and host limits
 	ctx := httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{GotConn: func(info httptrace.GotConnInfo) { x.took(info.Conn) }})
 	var auth Auth
 	for {
@@ -68,7 +68,7 @@ func (s storeProxy) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err != nil || !auth.Repeat || (r.ContentLength != 0 && r.GetBody == nil) {
 			return response, err
 		}
-		_ = response.Body.Close() // it is a challenge
+		_ = response.Body.Close() // discard the challenge response
 		if r.GetBody == nil {
 			continue
 		}
@@ -78,8 +78,8 @@ func (s storeProxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// Refusal returns the error with which the egress rules, the proxy settings or a proxy have refused a request, or nil.
-// Such a request has not reached its server, and a repetition would not help.
+// Refusal returns the error if a request was blocked by the egress rules, the proxy settings or a proxy, and nil
+// otherwise. Such a request never reached its server, and retrying would not help.
 func Refusal(err error) *errcode.Error {
 	e, ok := errors.AsType[*errcode.Error](err)
 	if ok && (e.Code == errcode.Egress || e.Code == errcode.Network || e.Code == errcode.ProxyAuth) {

@@ -8,15 +8,15 @@ import (
 	"godwit/internal/panics"
 )
 
-// dialed is the outcome of one attempt.
+// dialed is the result of one dial attempt.
 type dialed struct {
 	conn *endConn
 	err  error
 }
 
-// race connects to the first address that responds. The next address is tried when an attempt
-// fails, or in parallel when an attempt takes longer than fallbackDelay (RFC 8305, section 5). If
-// all fail, race returns the first error, unless a later one explains more.
+// race connects to the first address that responds. The next address is tried when an attempt fails, or in parallel
+// when an attempt takes longer than fallbackDelay (RFC 8305, section 5). If all fail, race returns the first error,
+// unless a later one is more informative.
 func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrPort) (*endConn, error) {
 	if len(targets) == 1 {
 		return d.connect(ctx, network, targets[0])
@@ -59,7 +59,7 @@ func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrP
 	return nil, firstErr
 }
 
-// drop closes the connections of n attempts that lost.
+// drop closes the connections of the n attempts that lost the race.
 func drop(results <-chan dialed, n int) {
 	for range n {
 		if r := <-results; r.err == nil {

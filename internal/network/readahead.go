@@ -6,8 +6,7 @@ import (
 )
 
 const (
-	// bulkSize is the number of bytes that are moved at once: from a connection that has a backlog, and
-	// from a request body to a connection.
+	// bulkSize is the buffer size for reading from a connection with a backlog, and for writing request bodies.
 	bulkSize = 128 << 10
 	// minBulkRead is the smallest read that suggests bulk data if it fills its buffer: a full TLS record.
 	minBulkRead = 16 << 10
@@ -15,9 +14,9 @@ const (
 
 var bulkBuffers = sync.Pool{New: func() any { return new([bulkSize]byte) }}
 
-// readAhead combines the small reads of crypto/tls, which asks for one or two records at a time, into
-// fewer system calls. It holds a buffer only while bytes arrive faster than they are read, so slow and
-// idle connections need no memory. The zero value is ready.
+// readAhead coalesces the small reads of crypto/tls, which reads one or two records at a time, into fewer system calls.
+// It holds a buffer only while data arrives faster than it is read, so slow and idle connections use no memory. The
+// zero value is ready to use.
 type readAhead struct {
 	mu sync.Mutex // held during a read
 	// backlog reports that the last read from the connection filled its buffer.

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxReportedValue is how much of a header value is shown, in bytes.
+// maxReportedValue is the maximum displayed length of a header value, in bytes.
 const maxReportedValue = 1 << 10
 
 // reportedHeaders lists the headers that cannot hold a secret, in display order. Cookies,
@@ -47,8 +47,8 @@ func RedactedResponse(u *url.URL, status int, h http.Header) content.Response {
 	return r
 }
 
-// printable bounds a value and removes control characters from it, so that it
-// can be shown on a terminal. C1 controls and bidi overrides are controls too.
+// printable truncates a value and removes control characters, including C1 controls and bidi overrides, so that it is
+// safe to print on a terminal.
 func printable(s string) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	if len(s) > maxReportedValue {

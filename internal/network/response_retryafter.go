@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// A reset of a quota from these values on is a Unix time, in seconds or in milliseconds.
+// Quota reset values at or above these thresholds are Unix times, in seconds or milliseconds.
 const (
 	leastUnixSeconds = 1e9
 	leastUnixMillis  = 1e12
 )
 
-// quotaHeaders has the spellings of the headers for the requests that remain, and for the renewal of the quota.
+// quotaHeaders lists the header names that servers use for the remaining request quota and its reset time.
 var quotaHeaders = []struct{ remaining, reset string }{
 	{"Ratelimit-Remaining", "Ratelimit-Reset"},
 	{"X-Ratelimit-Remaining", "X-Ratelimit-Reset"},
@@ -22,8 +22,8 @@ var quotaHeaders = []struct{ remaining, reset string }{
 	{"X-Rate-Limit-Remaining", "X-Rate-Limit-Reset"},
 }
 
-// RetryAfter returns the delay that a response asks for, capped at the argument most. That is the value of
-// Retry-After, or else the time until its exhausted quotas are renewed. An invalid value gives 0.
+// RetryAfter returns the delay that a response requests, up to most. It is the Retry-After value, or else the time
+// until the exhausted quotas reset. An invalid value yields 0.
 func RetryAfter(status int, h http.Header, now time.Time, most time.Duration) time.Duration {
 	value := strings.TrimSpace(h.Get("Retry-After"))
 	seconds, isNumber := parseDecimal(value)
@@ -36,17 +36,17 @@ func RetryAfter(status int, h http.Header, now time.Time, most time.Duration) ti
 	return clampSeconds(seconds, most)
 }
 
-// hostPause returns how long a response asks all requests to wait. The Retry-After of a response that is no refusal
-// concerns only its own resource.
+// hostPause returns how long all requests to the host should pause after a response. Retry-After is used only for a 403
+// or a temporary error status; otherwise it applies only to the requested resource.
 func hostPause(status int, h http.Header, now time.Time) time.Duration {
 	if status == http.StatusForbidden || (status >= http.StatusBadRequest && IsTemporaryStatus(status)) {
 		return RetryAfter(status, h, now, maxRetryAfter)
 	}
-	age, _ := parseDecimal(h.Get("Age")) // a cache repeats the quota of an old response
+	age, _ := parseDecimal(h.Get("Age")) // a cached response has an outdated quota
 	return clampSeconds(quotaReset(status, h, now)-age, maxRetryAfter)
 }
 
-// quotaReset returns the seconds until all exhausted quotas are renewed. Besides quotaHeaders it reads both forms of
+// quotaReset returns the seconds until all exhausted quotas reset. Besides quotaHeaders, it parses both forms of
 // draft-ietf-httpapi-ratelimit-headers: `RateLimit: "api";r=0;t=55` and `RateLimit: remaining=0, reset=55`.
 func quotaReset(status int, h http.Header, now time.Time) (seconds float64) {
 	refused := status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
@@ -66,7 +66,7 @@ func quotaReset(status int, h http.Header, now time.Time) (seconds float64) {
 	return seconds
 }
 
-// parameter returns the rest of the first item of a list that has a prefix, or "".
+// parameter returns the text after prefix in the first list item that starts with it, or "".
 func parameter(list, prefix string) string {
 	for item := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == ';' }) {
 		if value, ok := strings.CutPrefix(strings.TrimSpace(item), prefix); ok {

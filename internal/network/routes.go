@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxRoutes is how many routes keep their connections.
+// maxRoutes is the maximum number of cached routes.
 const maxRoutes = 64
 
 // Routes provides the route to each server, according to the request and the configuration. It is
@@ -32,14 +32,14 @@ func New(config Config) (*Routes, error) {
 	if e := Check(config.Network); e != nil {
 		return nil, e
 	}
-	config.proxyLogins = nil // a new command tries its password, even if another has just been refused
+	config.proxyLogins = nil // a new command tries its password even if another command's was just rejected
 	return &Routes{config: config.withDefaults(), routes: make(map[routeKey]*Route)}, nil
 }
 
 // Config returns the configuration, with every field set.
 func (c *Routes) Config() Config { return c.config }
 
-// Close drops the connections that are idle. Bodies that are open stay open.
+// Close closes idle connections. Open response bodies are not affected.
 func (c *Routes) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,19 +60,18 @@ type routeKey struct {
 type Route struct {
 	// Pooled reuses connections. Fresh opens a new connection for each request.
 	Pooled, Fresh *http.Transport
-	// Proxy is the host of the proxy, "" for none. forwards is set if requests for http URLs are
-	// sent to the proxy itself.
+	// Proxy is the proxy's host, or "". forwards is set if requests for http URLs are sent to the proxy itself.
 	Proxy    string
 	forwards bool
 	proxy    *proxyDialer
 	nonces   digestCache
-	// digestOnly keeps the login for a server from being sent as Basic.
+	// digestOnly prevents server credentials from being sent as Basic.
 	digestOnly bool
 }
 
-// Check rejects unusable proxies and certificates. Its errors have the code network.invalid and do
-// not quote the settings. The proxies for single schemes come from variables. They are checked when they
-// are used, so that an unusable one stops no other work.
+// Check rejects invalid proxies and certificates. Its errors have the code network.invalid and do not quote the
+// settings. Per-scheme proxies come from environment variables and are checked on use, so that an invalid one does not
+// block unrelated transfers.
 func Check(n place.Network) *errcode.Error {
 	if _, e := parseProxy(n.Proxy); e != nil {
 		return e
@@ -218,8 +217,8 @@ func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	return t, nil
 }
 
-// maxIdle returns the limit for the idle connections to all hosts together. A list with thousands of hosts would
-// use up the open files of the process.
+// maxIdle returns the limit on idle connections across all hosts. Without it, a list with thousands of hosts would
+// exhaust the process's file descriptors.
 func (c Config) maxIdle() int {
 	if c.OpenFiles <= 0 {
 		return defaultIdlePerHost
@@ -261,7 +260,7 @@ func (c Config) transport(d httpDialer) *http.Transport {
 // value removes the default header.
 func SetUserHeaders(h http.Header, headers []place.Header, trusted bool) {
 	for _, u := range headers {
-		h[u.Name] = nil // net/http would add a User-Agent of its own
+		h[u.Name] = nil // prevents net/http from adding its own User-Agent
 	}
 	for _, u := range headers {
 		if u.Value != "" && (trusted || !place.IsCredential(u.Name)) {

@@ -47,9 +47,8 @@ func (t *Transport) Dial(ctx context.Context, n place.Network, address string) (
 	return t.config.observe(ctx, r, to, func() (net.Conn, error) { return t.dialRoute(ctx, r, address, t.config.Policy) })
 }
 
-// Admit returns the canonical form of a host:port that does not come from a URL. relayed means that
-// another server makes the connection. In that case Admit also checks the address against the
-// policy, as for a request through a proxy.
+// Admit returns the canonical form of a host:port that does not come from a URL. If relayed is set, another server
+// makes the connection, so Admit also checks the address against the policy, as for a proxied request.
 func (t *Transport) Admit(address string, relayed bool) (string, error) {
 	canonical, e := place.NormalizeRemote(t.scheme+"://"+address+"/f", "network")
 	if e != nil {
@@ -136,15 +135,13 @@ func (t *Transport) Login(home string, headers []place.Header, u *url.URL) (name
 	return t.config.Login(u.Hostname())
 }
 
-// Stream is content that comes over a connection. Abort ends a read that is blocked; it
-// has no effect after Close.
+// Stream is content read from a connection. Abort interrupts a blocked read, and has no effect after Close.
 type Stream interface {
 	io.ReadCloser
 	Abort(cause error)
 }
 
-// Watch returns a response body that has length bytes and ends with ctx. The body is monitored like
-// an HTTP body.
+// Watch wraps a stream of length bytes so that it is monitored like an HTTP body and aborted when ctx is done.
 func (t *Transport) Watch(ctx context.Context, host string, length int64, s Stream) io.ReadCloser {
 	x := NewExchange(ctx, host, "")
 	x.Response = &http.Response{Body: hostgate.Latest(ctx).Watch(s)}

@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxTunnelHeader is the largest response to CONNECT, in bytes.
+// maxTunnelHeader is the maximum size of a CONNECT response header, in bytes.
 const maxTunnelHeader = 32 << 10
 
 // proxyDialer connects to a proxy, and through it to servers. The proxy resolves their names.
@@ -30,7 +30,7 @@ type proxyDialer struct {
 	nonces digestCache
 }
 
-// newProxyDialer returns the dialer for the proxy of a route, nil if the route has none.
+// newProxyDialer returns the dialer for a route's proxy, or nil if it has none.
 func newProxyDialer(d *dialer, r routeKey) (*proxyDialer, *errcode.Error) {
 	u, e := parseProxy(r.proxy)
 	if u == nil {
@@ -61,8 +61,8 @@ func (p *proxyDialer) authorize(r *http.Request, request digestRequest, login *d
 	}
 }
 
-// open connects to the proxy itself, as the policy allows. It has the signature of a transport's
-// hook, and ignores the address.
+// open connects to the proxy itself, subject to the policy. Its signature matches [net.Dialer.DialContext], but it
+// ignores the address.
 func (p *proxyDialer) open(ctx context.Context, network, _ string) (net.Conn, error) {
 	conn, err := p.dial(ctx, network, net.JoinHostPort(p.url.Hostname(), proxyPort(p.url)))
 	if err != nil || p.tls == nil {
@@ -93,10 +93,10 @@ func noTunnel(e *errcode.Error) error {
 	return e
 }
 
-// errChallenged means that CONNECT must be repeated with the response to a challenge.
+// errChallenged indicates that CONNECT must be retried with a response to the proxy's challenge.
 var errChallenged = errors.New("proxy sent an authentication challenge")
 
-// tunnel connects to host:port through the proxy. It asks again after a challenge.
+// tunnel connects to host:port through the proxy, retrying after an authentication challenge.
 func (p *proxyDialer) tunnel(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	attempt, e := p.beginLogin(ctx)
 	if e != nil {
@@ -144,7 +144,7 @@ func (p *proxyDialer) requestSocks(ctx context.Context, conn net.Conn, address s
 	if IsSocksRefusal(err) {
 		return errProxyAuth(p.url.Host, nil)
 	}
-	if err != nil && strings.Contains(err.Error(), "not allowed by ruleset") { // the client has no types for replies
+	if err != nil && strings.Contains(err.Error(), "not allowed by ruleset") { // the SOCKS client has no typed errors
 		return errcode.Errorf(errcode.Network, "proxy %s does not allow connections to %s; use another proxy, or exclude the host with --no-proxy", p.url.Host, address)
 	}
 	return err
@@ -193,7 +193,7 @@ func readTunnelResponse(conn io.Reader) (status int, header http.Header, err err
 	if err != nil {
 		return 0, nil, err
 	}
-	_ = response.Body.Close() // it is empty
+	_ = response.Body.Close() // the body is empty
 	return response.StatusCode, response.Header, nil
 }
 

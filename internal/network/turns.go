@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// turnTimeout is how long a new connection waits for its first response before idle connections
-	// to the same server are closed. A distant server also gets turnTrips times the duration of its
-	// fastest response, which covers the handshakes, but at most maxTurnTimeout in all.
+	// turnTimeout is how long a new connection waits for its first response before idle connections to the same server
+	// are closed. To cover the handshakes with a distant server, it is extended by turnTrips times the fastest response
+	// time, up to a total of maxTurnTimeout.
 	turnTimeout    = 500 * time.Millisecond
 	turnTrips      = 4
 	maxTurnTimeout = 5 * time.Second
@@ -30,7 +30,7 @@ type turns struct {
 	servers map[string]*queue
 }
 
-// queue has the connections to one address.
+// queue holds the connections to one address.
 type queue struct {
 	address string
 	places  map[*dialState]struct{}
@@ -49,12 +49,12 @@ type dialState struct {
 	conn io.Closer
 	// served is set once the server has sent data.
 	served atomic.Bool
-	// awaiting is set from a request to the first byte of its response.
+	// awaiting is set between a request and the first byte of its response.
 	awaiting atomic.Bool
 	// idle is set if the connection is open and has no request. since is when idle last changed.
 	idle  bool
 	since time.Time
-	// dropped is set once a check has decided to close the connection.
+	// dropped is set once the connection is selected for closing.
 	dropped bool
 }
 
@@ -96,7 +96,7 @@ func (t *turns) check(q *queue) {
 	if !blocked {
 		return
 	}
-	// Closing takes time, in which the other connections may get requests.
+	// Check each connection again, because it may get a request while the others are being closed.
 	for _, p := range idle {
 		if p.drop() {
 			_ = p.conn.Close() // net/http notices, and drops the connection
@@ -104,8 +104,7 @@ func (t *turns) check(q *queue) {
 	}
 }
 
-// drop reports whether a connection has been idle for long enough to be closed. If so, it takes no
-// more requests.
+// drop reports whether a connection has been idle long enough to be closed. If so, it accepts no more requests.
 func (p *dialState) drop() bool {
 	p.turns.mu.Lock()
 	defer p.turns.mu.Unlock()
@@ -146,7 +145,7 @@ func (p *dialState) requested() bool {
 	return true
 }
 
-// received records that bytes of a response have arrived. complete is set if they end the response.
+// received records that response data arrived. complete is set at the end of the response.
 func (p *dialState) received(complete bool) {
 	p.served.Store(true)
 	first := p.awaiting.Swap(false)

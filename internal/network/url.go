@@ -29,7 +29,7 @@ func parseCanonical(raw string, normalize func(raw, field string) (string, *errc
 	return u, nil
 }
 
-// maxTarget bounds the target of a redirect, in bytes.
+// maxTarget is the maximum length of a redirect URL, in bytes.
 const maxTarget = 8 << 10
 
 // ResolveLocation converts a Location to an absolute, canonical URL. It accepts invalid characters that are
@@ -38,14 +38,14 @@ func ResolveLocation(base *url.URL, location string) (*url.URL, *errcode.Error) 
 	return resolveLocation(base, location, place.Scheme.TakesHTTPOptions)
 }
 
-// FollowLocation is [ResolveLocation] for the redirect of a download, which may lead to an FTP server and may name a
-// login. The login is NAME:PASSWORD or "", and is not part of the URL.
+// FollowLocation is like [ResolveLocation] for a download's redirect, which may point to an FTP server and include
+// credentials. The credentials are removed from the URL and returned as NAME:PASSWORD, or "".
 func FollowLocation(base *url.URL, location string) (u *url.URL, login string, e *errcode.Error) {
 	if strings.HasPrefix(location, "//") {
 		location = base.Scheme + ":" + location
 	}
 	if scheme, rest, found := strings.Cut(location, ":///"); found && place.SchemeNamed(scheme).HasHost() {
-		location = scheme + "://" + rest // as curl and browsers read it
+		location = scheme + "://" + rest // curl and browsers do the same
 	}
 	if !strings.Contains(location[:pathStart(location)], `\`) {
 		if location, login = place.CutLogin(location); login == ":" {
@@ -84,7 +84,7 @@ func resolveLocation(base *url.URL, location string, allowed func(place.Scheme) 
 	return u, nil
 }
 
-// LosesTLS reports whether a redirect leads from a URL with TLS to one without.
+// LosesTLS reports whether a redirect downgrades from TLS to plaintext.
 func LosesTLS(from, to *url.URL) bool {
 	return place.SchemeNamed(from.Scheme).TLS && !place.SchemeNamed(to.Scheme).TLS
 }

@@ -10,8 +10,8 @@ import (
 	"godwit/internal/panics"
 )
 
-// AgentKeys returns the keys of the agent at a socket. They can sign until ctx ends, which also closes the
-// connection. An agent that cannot be reached has no keys.
+// AgentKeys returns the keys of the SSH agent at socket, or none if it is unreachable. The keys can sign until ctx is
+// done, which closes the connection.
 func AgentKeys(ctx context.Context, socket string) []ssh.Signer {
 	if socket == "" {
 		return nil

@@ -12,29 +12,29 @@ import (
 	"godwit/internal/textfile"
 )
 
-// maxFiles bounds the files that a configuration includes, and so ends a loop.
+// maxFiles limits the number of included files, which stops include loops.
 const maxFiles = 1000
 
 // Environment provides the values that file names and variables in a configuration refer to.
 type Environment struct {
 	Home, User string
 	Lookup     func(name string) (string, bool)
-	// Resolves reports whether a host name exists in DNS.
+	// Resolves reports whether a host name resolves in DNS.
 	Resolves func(name string) bool
 	// SystemFile is the machine's configuration file, or "". It is read after the user's file, and only
 	// for the directives that select a server.
 	SystemFile string
 }
 
-// Config is a parsed configuration. It does not change.
+// Config is a parsed configuration. It is immutable.
 type Config struct {
-	// env is nil for a text from Parse.
+	// env is nil if the Config came from ParseConfig.
 	env *Environment
 	// options are the directives given as with "ssh -o". They take precedence over lines for the
 	// target host, and do not apply to its jump hosts.
 	options, lines []line
 	files          int
-	// hasFinal is set if a Match line has the criterion "final", which asks for a second pass.
+	// hasFinal is set if a Match line has the "final" criterion, which requires a second pass.
 	hasFinal bool
 }
 
@@ -53,7 +53,7 @@ func ParseConfig(text string) (*Config, error) {
 	return c, err
 }
 
-// LoadConfig reads a configuration file, "" for none. Options are lines as for "ssh -o".
+// LoadConfig reads a configuration file, or none if file is "". options are directives as passed to "ssh -o".
 func LoadConfig(env Environment, file string, options []string) (*Config, error) {
 	c := &Config{env: &env}
 	var err error
@@ -84,7 +84,7 @@ func LoadConfig(env Environment, file string, options []string) (*Config, error)
 	return c, nil
 }
 
-// read reads a file of the user, or one of the system. The latter may be missing or unreadable.
+// read parses a user or system configuration file. A missing or unreadable system file is ignored.
 func (c *Config) read(file string, system bool) ([]line, error) {
 	c.files++
 	if c.files > maxFiles {
@@ -152,7 +152,7 @@ func withoutComment(text string) string {
 	return text
 }
 
-// include reads the files that an Include line names. As for ssh, a missing file is no error.
+// include reads the files named by an Include line. As in ssh, missing files are ignored.
 func (c *Config) include(patterns string, system bool) (files [][]line, err error) {
 	if c.env == nil {
 		return nil, errors.New("cannot use Include here")

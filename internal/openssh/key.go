@@ -15,16 +15,16 @@ import (
 	"godwit/internal/textfile"
 )
 
-// maxKeyFile bounds a file with keys, in bytes.
+// maxKeyFile is the maximum number of bytes read from a key file.
 const maxKeyFile = 256 << 10
 
 // Key is a private key, a public key whose private key may be in an agent, or a certificate.
 type Key struct {
-	// Public is nil for a locked key in a format that encrypts the public key too.
+	// Public is nil for a passphrase-protected key whose format also encrypts the public key.
 	Public ssh.PublicKey
 	// Signer is nil unless the private key is available.
 	Signer ssh.Signer
-	// Locked means that the private key has a passphrase.
+	// Locked is set if the private key is protected by a passphrase.
 	Locked bool
 }
 
@@ -47,7 +47,7 @@ func ParseKeys(text []byte) (keys []Key) {
 	return keys
 }
 
-// ReadKeyFile returns the content of a file with keys, as text for [ParseKeys].
+// ReadKeyFile reads a key file and returns text for [ParseKeys].
 func ReadKeyFile(name string) ([]byte, error) {
 	file, err := os.Open(name)
 	if err != nil {
@@ -70,7 +70,7 @@ func KeysBeside(name string) (public, certificate []byte) {
 // ErrPassphrase means that a passphrase does not unlock a key.
 var ErrPassphrase = errors.New("incorrect passphrase")
 
-// Unlock returns a private key in PEM form without its passphrase. The result is the same each time.
+// Unlock decrypts a private key and returns it in PEM form. The output is deterministic.
 func Unlock(text []byte, passphrase string) ([]byte, error) {
 	key, err := ssh.ParseRawPrivateKeyWithPassphrase(text, []byte(passphrase))
 	if errors.Is(err, x509.IncorrectPasswordError) || passphrase == "" {
@@ -90,12 +90,12 @@ func Certificate(key ssh.PublicKey) *ssh.Certificate {
 	if key == nil {
 		return nil
 	}
-	parsed, _ := ssh.ParsePublicKey(key.Marshal()) // the keys of an agent have another type
+	parsed, _ := ssh.ParsePublicKey(key.Marshal()) // agent keys have a different concrete type
 	certificate, _ := parsed.(*ssh.Certificate)
 	return certificate
 }
 
-// SameKey reports whether two keys, or the keys that they certify, are equal. A nil key equals none.
+// SameKey reports whether two keys, or the keys that they certify, are equal. It returns false if either is nil.
 func SameKey(a, b ssh.PublicKey) bool {
 	plain := func(key ssh.PublicKey) []byte {
 		if certificate := Certificate(key); certificate != nil {

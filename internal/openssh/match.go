@@ -31,8 +31,8 @@ var keywords = map[string]bool{
 	"canonicalizefallbacklocal": false,
 }
 
-// selectsServer reports whether a directive of the system's file is used. The others name programs and
-// algorithms of the machine's ssh, which godwit may lack.
+// selectsServer reports whether a directive in the system-wide file is used. The others refer to programs and
+// algorithms of the local ssh, which godwit may not support.
 func selectsServer(keyword string) bool {
 	return slices.Contains([]string{"hostname", "port", "user", "proxyjump", "hostkeyalias"}, keyword) || strings.HasPrefix(keyword, "canonical")
 }
@@ -44,7 +44,7 @@ type search struct {
 	found  map[string][]string
 	// finalName is the host's name after the first pass, and "" during that pass.
 	finalName string
-	// skipped has the conditions that cannot be evaluated and that guard a supported directive.
+	// skipped lists the unsupported Match conditions that guard a supported directive.
 	skipped []string
 }
 
@@ -154,7 +154,7 @@ func (s *search) matches(criteria []criterion) (holds bool, unknown string) {
 	return unknown == "", unknown
 }
 
-// hostName returns the name of the server as far as it is known.
+// hostName returns the server's name as resolved so far.
 func (s *search) hostName() string {
 	if s.finalName != "" {
 		return s.finalName

@@ -25,7 +25,7 @@ func matchesAny(patterns []string, name string) bool {
 // and "?" for exactly one.
 func matchesPattern(pattern, name string) bool {
 	var p, n int
-	// After a mismatch the last "*" takes one more byte.
+	// On a mismatch, backtrack and let the last "*" consume one more byte.
 	star := -1
 	taken := 0
 	for n < len(name) {

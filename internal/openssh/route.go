@@ -16,21 +16,21 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// maxJumps bounds the jump hosts of a route.
+// maxJumps is the maximum number of jump hosts in a route.
 const maxJumps = 8
 
 // Host has the settings for one server. Empty fields have their defaults.
 type Host struct {
 	Name, Port, User string
-	// KeyAlias replaces the name and the port in files of known hosts.
+	// KeyAlias replaces the name and port in known_hosts lookups.
 	KeyAlias string
-	// The lists of algorithms are in the syntax of ssh.
+	// The algorithm lists use ssh_config syntax.
 	Ciphers, KeyExchanges, MACs, HostKeyAlgorithms string
 	// IdentitiesOnly restricts the agent's keys to those that a configured key file names.
 	IdentitiesOnly bool
-	// PrefersInteractive means that a password is sent by the method keyboard-interactive, if the server has it.
+	// PrefersInteractive sends the password with the keyboard-interactive method if the server supports it.
 	PrefersInteractive bool
-	// Agent is a socket, or NoAgent.
+	// Agent is the path of the agent's socket, or NoAgent.
 	Agent                                            string
 	IdentityFiles, CertificateFiles, KnownHostsFiles []string
 }
@@ -41,21 +41,20 @@ const NoAgent = "none"
 // Address returns host:port.
 func (h *Host) Address() string { return net.JoinHostPort(h.Name, cmp.Or(h.Port, "22")) }
 
-// NamesFiles reports whether the settings refer to files of the machine.
+// NamesFiles reports whether the settings refer to local files.
 func (h *Host) NamesFiles() bool {
 	return (h.Agent != "" && h.Agent != NoAgent) || len(h.IdentityFiles)+len(h.CertificateFiles)+len(h.KnownHostsFiles) > 0
 }
 
-// Route is the way to a server.
+// Route describes how to reach a server.
 type Route struct {
-	// Hosts are the jump hosts in order, and the server.
+	// Hosts lists the jump hosts in order, followed by the server.
 	Hosts []Host
-	// Skipped has the criteria of Match lines that were treated as false because they are not
-	// supported.
+	// Skipped lists the unsupported Match criteria, which were treated as false.
 	Skipped []string
 }
 
-// ErrProxyCommand means that a host is reached through a program.
+// ErrProxyCommand is returned for a host that requires an unsupported ProxyCommand.
 var ErrProxyCommand = errors.New("ProxyCommand is not supported")
 
 // Route returns the route to a host. asked holds only a name and, optionally, a port and a user.
@@ -179,7 +178,7 @@ func (s *search) paths(keyword string, h *Host) (all []string) {
 
 var variable = lazyregexp.New(`\$\{\w+\}`)
 
-// path expands the name of a file, and makes it absolute.
+// path expands a file name and makes it absolute.
 func (s *search) path(name string, h *Host) string {
 	env := s.config.env
 	name = s.config.expandHome(s.expand(name, h))
@@ -203,7 +202,8 @@ func (s *search) expand(text string, h *Host) string {
 		"%k", cmp.Or(h.KeyAlias, s.asked.Name), "%p", cmp.Or(h.Port, "22"), "%r", cmp.Or(h.User, env.User)).Replace(text)
 }
 
-// prefersInteractive reports whether a list of methods has keyboard-interactive, and no password before it.
+// prefersInteractive reports whether a list of authentication methods includes keyboard-interactive and ranks it before
+// password.
 func prefersInteractive(methods string) bool {
 	before, _, found := strings.Cut(methods, "keyboard-interactive")
 	return found && !strings.Contains(before, "password")

@@ -1,8 +1,8 @@
-// Package outflow counts the bytes of uploads that have left this machine.
+// Package outflow counts the upload bytes that have actually left this machine.
 //
-// Reads of the source are no measure of that: parts in memory and socket buffers can hold minutes of a slow link. A job
-// puts a [Meter] into its context, and the backends report each request with content as a [Flow]. The meter asks the
-// kernel only when it is read, so sending costs nothing extra.
+// Bytes read from the source are a poor measure, because in-memory parts and socket buffers can hold minutes of data on
+// a slow link. A job adds a [Meter] to its context, and backends report each request body as a [Flow]. The meter
+// queries the kernel only when it is read, so it adds no overhead to sending.
 package outflow
 
 import (
@@ -15,7 +15,7 @@ import (
 
 // Meter adds up the flows of one file. The zero value is ready to use and safe for concurrent use.
 type Meter struct {
-	mu sync.Mutex // also guards the flows
+	mu sync.Mutex // also guards the flows' fields
 	// arrived is the size of the flows that ended successfully.
 	arrived int64
 	open    map[*Flow]struct{}
@@ -28,7 +28,7 @@ func WithMeter(ctx context.Context, m *Meter) context.Context {
 	return context.WithValue(ctx, meterKey{}, m)
 }
 
-// Reset forgets all flows, and continues to count from n bytes.
+// Reset discards all flows and sets the count to n bytes.
 func (m *Meter) Reset(n int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -36,7 +36,7 @@ func (m *Meter) Reset(n int64) {
 	m.open = nil
 }
 
-// Sent returns the number of bytes that were sent, without those of failed flows.
+// Sent returns the number of bytes sent, excluding failed flows.
 func (m *Meter) Sent() int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -50,11 +50,12 @@ func (m *Meter) Sent() int64 {
 	return sum
 }
 
-// Flow is content on its way to a server. The methods of a nil Flow do nothing.
+// Flow is data that is being sent to a server. The methods of a nil Flow do nothing.
 type Flow struct {
 	meter      *Meter
 	size, sent int64
-	// socket is nil unless the flow follows one. start is what it had sent before.
+	// socket is the socket passed to Follow, or nil if there is none or it has no statistics. start is its sent count
+	// at that time.
 	socket congestion.Socket
 	start  int64
 }
@@ -100,7 +101,7 @@ func (f *Flow) Add(n int64) {
 	f.sent += n
 }
 
-// End ends the flow. Its bytes keep counting only if they arrived.
+// End finishes the flow. Its bytes remain in the total only if arrived is true.
 func (f *Flow) End(arrived bool) {
 	if f == nil {
 		return

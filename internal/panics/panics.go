@@ -30,7 +30,7 @@ import (
 
 // Error is a recovered panic.
 type Error struct {
-	// Value is the argument of the first panic, Stack the stack of its goroutine.
+	// Value is the original panic value, and Stack its goroutine's stack trace.
 	Value any
 	Stack []byte
 
@@ -39,7 +39,7 @@ type Error struct {
 
 func (e *Error) Error() string { return fmt.Sprintf("panic: %v", e.Value) }
 
-// Log logs the panic with its stack. Only the first call logs, however often the panic is passed on.
+// Log logs the panic and its stack. Only the first call has an effect, so a propagated panic is logged once.
 func (e *Error) Log(log *slog.Logger, msg string, attrs ...any) {
 	if !e.logged.Swap(true) {
 		log.With(attrs...).Error(msg, slog.String("cause", fmt.Sprint(e.Value)), slog.String("stack", string(e.Stack))) //nolint:sloglint // callers pass constants
@@ -68,8 +68,7 @@ func From(err error) *Error {
 	return e
 }
 
-// Raise continues the panic that err wraps in the calling goroutine. It does nothing for other
-// errors.
+// Raise re-panics in the calling goroutine if err wraps a panic. It does nothing for other errors.
 func Raise(err error) {
 	if e := From(err); e != nil {
 		panic(e)
@@ -129,7 +128,7 @@ func Start(ctx context.Context, work func() error) <-chan error {
 // success must use [Func] or [Start].
 func Guard(ctx context.Context, work func()) func() {
 	return func() {
-		_ = Call(ctx, func() error { // a panic has been reported
+		_ = Call(ctx, func() error { // Call already reported any panic
 			work()
 			return nil
 		})
@@ -139,8 +138,8 @@ func Guard(ctx context.Context, work func()) func() {
 // Go runs work in a new goroutine, under [Guard].
 func Go(ctx context.Context, work func()) { go Guard(ctx, work)() }
 
-// ForEach calls do for all values, at most limit at a time, and waits for all calls to return. It
-// continues the first panic in the calling goroutine.
+// ForEach calls do for each value, at most limit at a time, and waits for all calls to return. It re-raises the first
+// panic in the calling goroutine.
 func ForEach[T any](ctx context.Context, limit int, values []T, do func(i int, value T)) {
 	var all errgroup.Group
 	all.SetLimit(limit)

@@ -16,7 +16,7 @@ import (
 // reflect would make it a third slower to read or write a record.
 type assignment = func(to, from unsafe.Pointer)
 
-// codec copies a value into the field of a message, and back.
+// codec copies a value to and from a message field.
 type codec struct{ encode, decode assignment }
 
 // Conversion tells a [Mapping] how to convert between two types.
@@ -54,7 +54,7 @@ var builtIn = []Conversion{
 	same[*float64](),
 }
 
-// plain has the codecs that depend only on the kinds of the value and of the field.
+// plain holds the codecs that depend only on the value's and the field's kinds.
 var plain = map[[2]reflect.Kind]codec{
 	{reflect.Bool, reflect.Bool}:       same[bool]().codec,
 	{reflect.String, reflect.String}:   same[string]().codec,
@@ -72,7 +72,7 @@ func same[T any]() Conversion {
 
 func resize[To, From int | int32 | int64](to, from unsafe.Pointer) { *(*To)(to) = To(*(*From)(from)) }
 
-// encodeTime keeps a timestamp that is right already, because a record is written many times.
+// encodeTime reuses an unchanged timestamp, because records are written many times.
 func encodeTime(to, from unsafe.Pointer) {
 	stamp := (**timestamppb.Timestamp)(to)
 	switch t := *(*time.Time)(from); {
@@ -134,7 +134,7 @@ func (all pairs) decode(structure, message unsafe.Pointer) {
 	}
 }
 
-// valueAt returns the variable of a type at an address.
+// valueAt returns the value of type t at an address.
 func valueAt(t reflect.Type, address unsafe.Pointer) reflect.Value {
 	return reflect.NewAt(t, address).Elem()
 }

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// compiler chooses the codecs for two types. The codecs work on untyped pointers, so they are safe only
-// because the compiler has compared the types.
+// compiler selects the codecs for a pair of types. The codecs use untyped pointers, so their safety depends on its type
+// checks.
 type compiler struct {
 	tags        Tags
 	conversions []Conversion
@@ -81,5 +81,5 @@ func (c compiler) codec(value, field reflect.Type, modifier string) codec {
 	panic(fmt.Sprintf("protofield: no conversion %q between %s and %s", modifier, value, field))
 }
 
-// isMessage reports whether a value has fields of its own, and is not only a time.
+// isMessage reports whether a type maps to a message: any struct other than time.Time.
 func isMessage(value reflect.Type) bool { return value.Kind() == reflect.Struct && value != timeType }

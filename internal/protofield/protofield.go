@@ -68,8 +68,8 @@ func (tags Tags) fields(structure reflect.Type) (all []tagged) {
 	return all
 }
 
-// Copy copies the field with a path of an update mask, such as "filter.min_size", between two structs. It
-// reports false if no field has that path, or if the field is a struct.
+// Copy copies the field at an update mask path, such as "filter.min_size", between two structs. It returns false if
+// there is no such field or the field is a struct.
 func Copy[S any](to, from *S, tags Tags, path string) bool {
 	var index []int
 	t := reflect.TypeFor[S]()
@@ -95,7 +95,7 @@ func Copy[S any](to, from *S, tags Tags, path string) bool {
 // Mapping connects the tagged fields of struct S with the fields of the generated message M.
 type Mapping[S, M any] struct {
 	codec func() codec
-	// empty returns the message that stands for nil.
+	// empty returns the empty message that is used in place of nil.
 	empty func() *M
 }
 

@@ -18,8 +18,8 @@ func IsTemporary(err error) bool {
 	return ok && e.Code.Retryable()
 }
 
-// Soon returns the policy for a request that holds up an actor: the backoff of a transfer, up to 5 s. The
-// function random returns a number in [0,1).
+// Soon returns the retry policy for a request that blocks an actor: the transfer backoff, capped at 5s. random must
+// return a number in [0,1).
 func Soon(retries int, retryable func(error) bool, random func() float64) Policy {
 	return Policy{
 		Retries:          retries,
@@ -29,10 +29,10 @@ func Soon(retries int, retryable func(error) bool, random func() float64) Policy
 	}
 }
 
-// Jitter returns a backoff with random delays below a limit that doubles from first to longest.
+// Jitter returns an exponential backoff with full jitter, whose upper bound doubles from first to longest.
 func Jitter(first, longest time.Duration) func(failures int) time.Duration {
 	return func(failures int) time.Duration { return rand.N(backoff.Delay(first, longest, failures)) }
 }
 
-// LikeTransfer is the backoff of a transfer; see [errcode.Backoff].
+// LikeTransfer is the backoff that transfers use; see [errcode.Backoff].
 func LikeTransfer(failures int) time.Duration { return errcode.Backoff(failures, rand.Float64()) }

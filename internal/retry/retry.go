@@ -11,23 +11,22 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Forever is the number of retries of a request that is repeated until its context ends.
+// Forever is the [Policy.Retries] value that retries until the context is done.
 const Forever = math.MaxInt
 
-// Policy says how a request is repeated.
+// Policy specifies how a request is retried.
 type Policy struct {
-	// Retries is how many attempts may follow the first.
+	// Retries is the maximum number of attempts after the first.
 	Retries int
 	// Retryable reports whether another attempt may succeed. If it is nil, all errors are retried.
 	Retryable func(error) bool
-	// Backoff returns the delay after a number of failures in a row. The default is that of a transfer.
+	// Backoff returns the delay after the given number of consecutive failures. The default is [LikeTransfer].
 	Backoff func(failures int) time.Duration
-	// IgnoreRetryAfter keeps to Backoff even if the server has asked for a longer delay.
+	// IgnoreRetryAfter uses Backoff even if the server requested a longer delay.
 	IgnoreRetryAfter bool
-	// Progressed, unless it is nil, reports whether the attempt that has just failed has achieved something. Its
-	// failure then counts as the first.
+	// Progressed, if not nil, reports whether the failed attempt made progress. If so, the failure count is reset to 1.
 	Progressed func() bool
-	// Waiting, unless it is nil, is called before each delay.
+	// Waiting, if not nil, is called before each delay.
 	Waiting func(cause error, delay time.Duration)
 }
 
@@ -79,7 +78,7 @@ func (p Policy) delay(failures int, err error) time.Duration {
 	return delay
 }
 
-// Sleep waits for d, or returns ctx's cause when ctx ends before.
+// Sleep waits for d. If ctx is done first, it returns ctx's cause.
 func Sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):

@@ -19,7 +19,7 @@ const (
 	maxTimeout     = 24 * time.Hour
 )
 
-// Config is one command.
+// Config configures one command.
 type Config struct {
 	// Argv is the absolute path of a program and its arguments.
 	Argv []string `yaml:"argv"`
@@ -32,7 +32,7 @@ type Config struct {
 	Env map[string]string `yaml:"env"`
 }
 
-// ConfigError says what is wrong with a command's configuration.
+// ConfigError describes an invalid command configuration.
 type ConfigError struct {
 	// Name is the name of the command. Key is the key of the setting, or "" if the error concerns
 	// the whole command.
@@ -53,12 +53,12 @@ type Runner struct {
 	grace time.Duration
 }
 
-// prepared is a command whose configuration was checked.
+// prepared is a validated command.
 type prepared struct {
 	argv    []string
 	timeout time.Duration
 	env     []string
-	// first is the program's file when the configuration was loaded.
+	// first is the program's file info at the time the configuration was loaded.
 	first os.FileInfo
 }
 
@@ -82,7 +82,7 @@ func New(configs map[string]Config) (*Runner, error) {
 	return r, nil
 }
 
-// Has reports whether there is a command of this name.
+// Has reports whether a command with this name is configured.
 func (r *Runner) Has(name string) bool {
 	_, known := r.commands[name]
 	return known
@@ -139,7 +139,7 @@ func (p prepared) findProgram() (string, *ConfigError) {
 	case info.Mode()&0o002 != 0:
 		return "", &ConfigError{Key: "argv", Message: "program is writable by other users; remove their write permission with chmod o-w"}
 	}
-	// In a folder that is open to all, any user may have replaced the program or a link to it.
+	// In a world-writable folder, any user could have replaced the program or a link to it.
 	same := os.SameFile(info, p.first) && info.ModTime().Equal(p.first.ModTime())
 	if folder := cmp.Or(openFolder(p.argv[0]), openFolder(path)); !same && folder != "" {
 		return "", &ConfigError{Key: "argv", Message: "program was replaced, and other users can write to " + folder + "; remove their write permission with chmod o-w"}
@@ -147,7 +147,7 @@ func (p prepared) findProgram() (string, *ConfigError) {
 	return path, nil
 }
 
-// openFolder returns a folder above a path in which all users may replace files, or "".
+// openFolder returns a world-writable, non-sticky ancestor of path, or "" if there is none.
 func openFolder(path string) string {
 	for path != filepath.Dir(path) {
 		path = filepath.Dir(path)
@@ -158,7 +158,7 @@ func openFolder(path string) string {
 	return ""
 }
 
-// checkEnv refuses variables that decide what code runs, and those that the node sets.
+// checkEnv rejects variables that affect which code runs, and variables that the node sets.
 func checkEnv(env map[string]string) *ConfigError {
 	for _, name := range slices.Sorted(maps.Keys(env)) {
 		switch {

@@ -20,12 +20,12 @@ func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// awaitExit waits until a child has ended, without reaping it.
+// awaitExit waits for a child to exit, without reaping it.
 func awaitExit(pid int) {
 	for {
 		err := unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
 		if !errors.Is(err, unix.EINTR) {
-			return // any other error says that there is no such child any more
+			return // any other error means that the child is gone
 		}
 	}
 }
@@ -48,7 +48,7 @@ done`
 // Errors are ignored, because the command can run without this protection.
 func watchSession(leader int) (done func(spare bool)) {
 	watcher := exec.Command("/bin/sh", "-c", killSession, strconv.Itoa(leader))
-	watcher.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it must survive a signal to the node's group
+	watcher.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // must survive a signal to the node's process group
 	stdin, err := watcher.StdinPipe()
 	if err != nil || watcher.Start() != nil {
 		return func(bool) {}

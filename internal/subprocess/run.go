@@ -19,11 +19,11 @@ import (
 const (
 	// killAfter is the time between SIGTERM and SIGKILL.
 	killAfter = 5 * time.Second
-	// searchPath is where a command finds the programs that it starts.
+	// searchPath is the PATH that commands run with.
 	searchPath = "/usr/bin:/bin"
 )
 
-// Request is one run.
+// Request describes one run of a command.
 type Request struct {
 	// Name is the name of the command.
 	Name string
@@ -32,12 +32,12 @@ type Request struct {
 	Attempt int
 	// Group is the id of the task's completion group, or "".
 	Group string
-	// Attention is the code of why the work needs attention, or "".
+	// Attention is the error code that explains why the job needs attention, or "".
 	Attention errcode.Code
 	Input     io.Reader
 }
 
-// Result is how a run ended.
+// Result is the outcome of a run.
 type Result struct {
 	// Exit is the exit code of a command that exited on its own.
 	Exit    int
@@ -50,8 +50,7 @@ type Result struct {
 	Err *errcode.Error
 }
 
-// Run runs a command to its end. It returns only when the command's process
-// group is gone.
+// Run runs a command to completion. It returns only after the command's process group is gone.
 func (r *Runner) Run(ctx context.Context, req Request) Result {
 	p, known := r.commands[req.Name]
 	switch {
@@ -71,7 +70,7 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	defer runtime.UnlockOSThread()
 	var out tail
 	cmd := p.command(path, req, &out)
-	cmd.WaitDelay = r.grace // for processes outside of the group that hold its output
+	cmd.WaitDelay = r.grace // processes outside the group may keep its output open
 	if err := cmd.Start(); err != nil {
 		e := failure(errcode.ExecFailed, req.Name, "failed to start command")
 		e.Err = err
@@ -118,9 +117,8 @@ func (p prepared) command(path string, req Request, out *tail) *exec.Cmd {
 	}
 }
 
-// supervise waits until the leader of a process group has ended, and kills all other processes of
-// the group. It reports whether the leader ended before ctx did. The leader is not reaped
-// meanwhile, so that its process id is not reused.
+// supervise waits for a process group's leader to exit and kills the rest of the group. It reports whether the leader
+// exited before ctx was done. The leader is not reaped, so that its process ID cannot be reused.
 func supervise(ctx context.Context, leader int, grace time.Duration) (exitedItself bool) {
 	exited := make(chan struct{})
 	panics.Go(ctx, func() {

@@ -17,7 +17,7 @@ import (
 // converts UTF-16 to UTF-8, and keeps the bytes of any other encoding.
 func Normalize(content []byte) []byte {
 	text := narrow(content)
-	if !bytes.Contains(text, []byte("\r")) { // a long list is not copied
+	if !bytes.Contains(text, []byte("\r")) { // avoids copying a long list
 		return text
 	}
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
@@ -27,7 +27,7 @@ func Normalize(content []byte) []byte {
 // narrow converts UTF-16 to UTF-8, and removes a byte order mark.
 func narrow(content []byte) []byte {
 	if order, wide := utf16(content); wide {
-		content, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(content) // it replaces what is invalid
+		content, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(content) // the decoder replaces invalid input
 	}
 	return bytes.TrimPrefix(content, []byte("\ufeff"))
 }
@@ -35,7 +35,7 @@ func narrow(content []byte) []byte {
 // NewReader returns a reader that converts UTF-16 to UTF-8, and passes any other encoding unchanged.
 func NewReader(content io.Reader) io.Reader {
 	buffered := bufio.NewReader(content)
-	head, _ := buffered.Peek(2) // an error occurs again
+	head, _ := buffered.Peek(2) // the next read returns the same error
 	if order, wide := utf16(head); wide {
 		return unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(buffered)
 	}
@@ -74,15 +74,15 @@ func Names(content []byte) (names []string) {
 	return names
 }
 
-// TidyPath returns a line of [Names] without the surrounding white space that editors leave, and with
-// slashes for the backslashes of Windows. Both may also be part of a name.
+// TidyPath trims surrounding white space from a line returned by [Names], and converts Windows backslashes to slashes.
+// Note that both can also be a legitimate part of a name.
 func TidyPath(line string) string { return strings.ReplaceAll(strings.TrimSpace(line), `\`, "/") }
 
 // IsUntidyPath reports whether [TidyPath] changes a line.
 func IsUntidyPath(line string) bool { return TidyPath(line) != line }
 
-// PEM returns a file of keys or certificates in a form that package pem reads. A file that has such a
-// form already, with CRLF for example, is unchanged, because it becomes part of the id of a request.
+// PEM converts a key or certificate file to a form that package pem can read. A file that is already readable, for
+// example with CRLF endings, is returned unchanged, because its content is part of the request ID.
 func PEM(content []byte) []byte {
 	text := narrow(content)
 	if !bytes.Contains(text, []byte("\n")) {

@@ -11,7 +11,7 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// parserComplaint matches the parser's message about a line, up to the quoted part of the line.
+// parserComplaint matches the parser's error message up to the point where it quotes the input.
 var parserComplaint = lazyregexp.New(`line \d+: (?:[^"']|'.')+`)
 
 // YAML parses the only document of a YAML or JSON file. It returns nil for a file without content.

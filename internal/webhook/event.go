@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// EventType says what an event is about.
+// EventType identifies the kind of an event.
 type EventType string
 
 // The types of events.
@@ -18,21 +18,19 @@ const (
 	// EventCompletionFinished reports that a completion group has fired. Its data is the group with
 	// all members.
 	EventCompletionFinished EventType = "godwit.completion_group.finished"
-	// EventCompletionFailed reports that the policy of a completion group cannot be met.
+	// EventCompletionFailed reports that a completion group's policy cannot be met.
 	EventCompletionFailed EventType = "godwit.completion_group.failed"
-	// EventTransferFinished reports that a transfer has ended. Its data is the transfer.
+	// EventTransferFinished reports that a transfer finished. Its data is the transfer.
 	EventTransferFinished EventType = "godwit.transfer.finished"
-	// EventSyncFinished reports that a run of a sync has ended. Its data has the status and the
-	// counts.
+	// EventSyncFinished reports that a sync run finished. Its data contains the status and counts.
 	EventSyncFinished EventType = "godwit.sync.finished"
-	// EventSyncSilent reports that no file has arrived at a sync in the expected time.
+	// EventSyncSilent reports that a sync received no file within the expected time.
 	EventSyncSilent EventType = "godwit.sync.silent"
 	// EventNotification carries a message for human readers.
 	EventNotification EventType = "godwit.notification"
 )
 
-// EventContentType is the media type of an event in its JSON form. JSONContentType is the media
-// type of the event's data.
+// EventContentType is the media type of a JSON-encoded event. JSONContentType is the media type of its data.
 const (
 	EventContentType = "application/cloudevents+json"
 	JSONContentType  = "application/json"
@@ -48,7 +46,7 @@ type Event struct {
 	// Subject is the id of the completion group or transfer.
 	Subject string
 	Time    time.Time
-	// Data is any JSON.
+	// Data is the JSON payload.
 	Data []byte
 }
 

@@ -10,12 +10,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// minMasked is the length of the shortest text that is masked in a response, in bytes. Shorter
-// texts occur by chance.
+// minMasked is the minimum length in bytes of a secret that is masked in a response. Shorter strings could match by
+// chance.
 const minMasked = 5
 
-// maskSecrets removes the secrets of a delivery from the body of a response, which is stored and
-// shown. Many servers repeat the request in error pages: "Cannot POST /hooks/TOKEN".
+// maskSecrets redacts a delivery's secrets from the response body, which is stored and displayed. Many servers echo the
+// request in error pages: "Cannot POST /hooks/TOKEN".
 func maskSecrets(body []byte, d Delivery) []byte {
 	var forms []string
 	for _, secret := range secretsOf(d) {

@@ -16,10 +16,10 @@ import (
 
 // Resolution is a resolver's response for a transfer that cannot proceed.
 type Resolution struct {
-	// URL and Headers replace those of the transfer; nil keeps them.
+	// URL and Headers, if not nil, replace the transfer's values.
 	URL     *string
 	Headers *[]place.Header
-	// Found is false when the resolver has nothing.
+	// Found is false if the resolver has no result.
 	Found bool
 }
 

@@ -15,11 +15,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// Tolerance is how old a signature may be, or how far ahead of the receiver's
-// clock (Standard Webhooks).
+// Tolerance is the maximum difference between a signature's timestamp and the receiver's clock (Standard Webhooks).
 const Tolerance = 5 * time.Minute
 
-// The errors of Verify.
+// Errors returned by Verify.
 var (
 	// ErrSignature means that the headers and the body were not signed with this secret.
 	ErrSignature = errors.New("signature is missing or invalid")

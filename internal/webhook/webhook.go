@@ -38,12 +38,11 @@ type Client struct {
 	secure, plain *network.Routes
 }
 
-// Delivery is one request.
+// Delivery is a webhook request.
 type Delivery struct {
-	// URL is canonical. Secret has the form whsec_…; without one nothing is
-	// signed.
+	// URL is in canonical form. Secret has the form whsec_…; if it is empty, the request is not signed.
 	URL, Secret string
-	// ID is the same for all deliveries of one message.
+	// ID identifies the message and stays the same across retries.
 	ID          string
 	ContentType string
 	Body        []byte
@@ -64,9 +63,9 @@ type Answer struct {
 	RetryAfter time.Duration
 }
 
-// New makes a Client. It fails as network.New does.
+// New returns a Client. It returns the same errors as [network.New].
 func New(config network.Config) (*Client, error) {
-	config.OneRequest = true // one in minutes is not worth a connection that may have died
+	config.OneRequest = true // deliveries are infrequent, so a reused connection may be dead
 	secure, err := network.New(config)
 	if err != nil {
 		return nil, err
@@ -100,11 +99,11 @@ func (w *Client) Deliver(ctx context.Context, d Delivery) (Answer, error) {
 	}
 }
 
-// reply is a response with the error, if any, that kept its body from being read in full.
+// reply is a response along with any error from reading its body.
 type reply struct {
 	Answer
 	cut error
-	// moved is the URL at which to repeat the request, "" for none.
+	// moved is the redirect URL to resend the request to, or "".
 	moved string
 }
 

@@ -8,7 +8,7 @@ import (
 	"godwit/storage"
 )
 
-// IsReadOnly reports whether this process is known to be unable to change a folder.
+// IsReadOnly reports whether this process is known to lack write access to a folder.
 func IsReadOnly(folder string) bool {
 	err := unix.Faccessat(unix.AT_FDCWD, folder, unix.W_OK, unix.AT_EACCESS)
 	return err != nil && KindOf(err, "") == storage.ErrDenied

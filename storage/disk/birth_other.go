@@ -4,5 +4,5 @@ package disk
 
 import "time"
 
-// BirthTime returns the zero time, which stands for an unknown time of creation.
+// BirthTime returns the zero time, because creation times are unavailable on this platform.
 func BirthTime(string) time.Time { return time.Time{} }

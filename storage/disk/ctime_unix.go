@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// ChangeTime returns when a file was last changed in any way, which a copy cannot take over from its original.
+// ChangeTime returns a file's ctime. Unlike the modification time, it cannot be preserved by a copy.
 func ChangeTime(info fs.FileInfo) time.Time {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return time.Unix(statusTime(stat).Unix())

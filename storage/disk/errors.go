@@ -31,7 +31,7 @@ func (damagedError) Error() string {
 
 func (damagedError) Is(target error) bool { return target == syscall.EROFS }
 
-// isFromDamagedDisk reports whether err is the result of damage. name is a path, or else the key of a record.
+// isFromDamagedDisk reports whether err was caused by a damaged file system. name is a path or a record key.
 func isFromDamagedDisk(name string, err error) bool {
 	if !errors.Is(err, syscall.EROFS) && !errors.Is(err, syscall.EIO) {
 		return false
@@ -42,7 +42,7 @@ func isFromDamagedDisk(name string, err error) bool {
 	return filepath.IsAbs(name) && NeedsFsck(name)
 }
 
-// Invalid returns a storage.ErrInvalid with a reason.
+// Invalid returns a storage.ErrInvalid error with the given reason.
 func Invalid(op, name, reason string) error {
 	return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: errors.New(reason)}
 }

@@ -22,9 +22,9 @@ func IsFAT(f *os.File) bool {
 	return unix.Fstatfs(int(f.Fd()), &mount) == nil && mount.Type == unix.MSDOS_SUPER_MAGIC
 }
 
-// TrimClusters frees the clusters that a power cut has left beyond the end of a file on FAT. Linux would otherwise make
-// the disk read-only when the file grows. Space that was reserved since the disk was mounted is kept. Nobody may write to
-// the file during the call.
+// TrimClusters frees any clusters that a power failure left beyond the end of a file on FAT. Otherwise Linux would
+// remount the disk read-only when the file grows. Space reserved since the disk was mounted is kept. The file must not
+// be written during the call.
 func TrimClusters(f *os.File) error {
 	var file unix.Stat_t
 	if err := unix.Fstat(int(f.Fd()), &file); err != nil {
@@ -50,20 +50,21 @@ func NeedsFsck(path string) bool {
 	return slices.ContainsFunc(mounts, isDamagedFAT)
 }
 
-// isDamagedFAT relies on the kernel to change only the flag of the file system. The mount command also changes that of
-// the mount.
+// isDamagedFAT reports whether a FAT file system is read-only while its mount is read-write. After an error, the kernel
+// changes only the file system's flag, whereas the mount command changes both.
 func isDamagedFAT(m *mountinfo.Info) bool {
 	isFAT := m.FSType == "vfat" || m.FSType == "msdos" || m.FSType == "exfat"
 	return isFAT && strings.HasPrefix(m.VFSOptions, "ro") && strings.HasPrefix(m.Options, "rw")
 }
 
-// syncEntries completes the entries of a folder on FAT, and does nothing on other file systems.
+// syncEntries flushes a folder's entries on FAT, and does nothing on other file systems.
 //
-// FAT keeps the size and the first cluster of a file in its folder entry. A rename creates an entry with both set to 0,
-// and Linux fills them in when it writes the file's inode. A sync of the folder alone would therefore store an empty file.
+// FAT stores a file's size and first cluster in its folder entry. A rename creates an entry with both set to 0, and
+// Linux fills them in when it writes the file's inode. Syncing only the folder would therefore persist an empty file.
 //
-// syncfs writes the old and the new entry together. An fsync of the file would write only the new one, so a power cut could
-// leave two names that share their clusters, and removing either would destroy the other. chaos/cmd/powercut tests this.
+// syncfs writes the old and new entries together. An fsync of the file would write only the new one, so a power failure
+// could leave two names that share clusters, and removing either would destroy the other. chaos/cmd/powercut tests
+// this.
 func syncEntries(folder *os.File) error {
 	if !IsFAT(folder) {
 		return nil

@@ -2,8 +2,8 @@ package disk
 
 import "golang.org/x/sys/unix"
 
-// IsFUSEView reports whether a file is on a FUSE mount that may present the files of another place, as rclone
-// and sshfs do. A mount of a block device, as for exFAT or NTFS, does not count.
+// IsFUSEView reports whether a file is on a FUSE mount that may expose files from another location, such as rclone or
+// sshfs. Block device mounts, such as exFAT or NTFS, do not count.
 func IsFUSEView(path string) bool {
 	var mount unix.Statfs_t
 	if unix.Statfs(path, &mount) != nil || mount.Type != unix.FUSE_SUPER_MAGIC {

@@ -2,5 +2,5 @@
 
 package disk
 
-// IsFUSEView returns false, because only the mounts of Linux are recognized.
+// IsFUSEView returns false, because FUSE mounts are detected only on Linux.
 func IsFUSEView(string) bool { return false }

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// OpenFileLimit returns how many files the process may have open, and 0 if that is unknown.
+// OpenFileLimit returns the process's open file limit, or 0 if it is unknown.
 func OpenFileLimit() int64 {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {

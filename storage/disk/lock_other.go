@@ -10,14 +10,14 @@ import (
 
 var errNoLocks = fmt.Errorf("process-scoped file locks are not available on this system: %w", errors.ErrUnsupported)
 
-// Lock is not available here.
+// Lock is not supported on this platform.
 func Lock(*os.File) error { return errNoLocks }
 
-// TryLock is not available here.
+// TryLock is not supported on this platform.
 func TryLock(*os.File) (bool, error) { return false, errNoLocks }
 
-// TryRLock is not available here.
+// TryRLock is not supported on this platform.
 func TryRLock(*os.File) (bool, error) { return false, errNoLocks }
 
-// Unlock is not available here.
+// Unlock is not supported on this platform.
 func Unlock(*os.File) error { return errNoLocks }

@@ -13,10 +13,10 @@ import (
 // process exits.
 func Lock(f *os.File) error { return flock(f, unix.LOCK_EX) }
 
-// TryLock takes the exclusive lock of f and returns whether it was free.
+// TryLock tries to take an exclusive lock on f and reports whether it succeeded.
 func TryLock(f *os.File) (bool, error) { return tryFlock(f, unix.LOCK_EX) }
 
-// TryRLock takes a shared lock of f and returns whether nobody had the exclusive one.
+// TryRLock tries to take a shared lock on f and reports whether it succeeded.
 func TryRLock(f *os.File) (bool, error) { return tryFlock(f, unix.LOCK_SH) }
 
 func tryFlock(f *os.File, how int) (bool, error) {
@@ -27,7 +27,7 @@ func tryFlock(f *os.File, how int) (bool, error) {
 	return err == nil, os.NewSyscallError("flock", err)
 }
 
-// Unlock ends the lock of f.
+// Unlock releases the lock on f.
 func Unlock(f *os.File) error { return flock(f, unix.LOCK_UN) }
 
 // flock applies the lock operation how to f. It keeps the descriptor valid while it waits, even if

@@ -7,14 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Mount tells a mounted file system from the others that are mounted at the same time.
+// Mount uniquely identifies a file system among those currently mounted.
 type Mount struct {
 	device uint64
-	// number is never used again since Linux 6.8.
+	// number is the mount ID. Since Linux 6.8, it is never reused.
 	number uint64
 }
 
-// Equal reports whether two paths have been on the same mount.
+// Equal reports whether m and o are the same mount.
 func (m Mount) Equal(o Mount) bool { return m == o }
 
 // MountOf returns the mount that holds a path, with one system call.
@@ -23,14 +23,14 @@ func MountOf(path string) (Mount, error) {
 	return m, err
 }
 
-// MountAt reports whether a file system is mounted at a path, and which. It makes an automounter mount the path.
+// MountAt returns the mount at path and reports whether path is a mount point. It triggers automounting.
 func MountAt(path string) (m Mount, mounted bool, err error) {
 	m, stat, err := statMount(path)
 	if errors.Is(err, unix.ENOENT) {
 		return m, false, err
 	}
 	if err != nil || stat.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT == 0 {
-		mounted, err = mountinfo.Mounted(path) // it takes ten system calls or more
+		mounted, err = mountinfo.Mounted(path) // fallback: takes ten or more system calls
 		return m, mounted, err
 	}
 	return m, stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0, nil

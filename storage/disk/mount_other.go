@@ -9,10 +9,10 @@ import (
 	"github.com/moby/sys/mountinfo"
 )
 
-// Mount tells a mounted file system from the others by one of its files.
+// Mount identifies a mounted file system by one of its files.
 type Mount struct{ file fs.FileInfo }
 
-// Equal reports whether two paths are known to have been on the same mount.
+// Equal reports whether m and o are known to be the same mount.
 func (m Mount) Equal(o Mount) bool { return os.SameFile(m.file, o.file) }
 
 // MountOf returns the mount that holds a path, with one system call.
@@ -27,5 +27,5 @@ func MountAt(path string) (m Mount, mounted bool, err error) {
 	return m, mounted, err
 }
 
-// UUID returns "", because only Linux is asked.
+// UUID returns "", because file system UUIDs are supported only on Linux.
 func (Mount) UUID(string) string { return "" }

@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// PunchHole fails on this system.
+// PunchHole is not supported on this platform.
 func PunchHole(*os.File, int64, int64) error { return errors.ErrUnsupported }

@@ -12,31 +12,31 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A disk is known by the UUID of its file system. Its device number changes when it is plugged in again, and the
-// f_fsid of statfs is that number on XFS, 0 through FUSE, and new after each boot for a tmpfs.
+// A disk is identified by its file system's UUID. Its device number changes when it is reconnected, and the f_fsid from
+// statfs is the device number on XFS, 0 on FUSE, and different after each boot on tmpfs.
 
-// uuidFolder has a link to each block device, which udev names after its UUID.
+// uuidFolder is where udev creates a link to each block device, named after its UUID.
 const uuidFolder = "/dev/disk/by-uuid"
 
-// uuidLifetime is how long a UUID is used without asking again. Before Linux 6.8, the next card in a reader has
-// the same [Mount] as the last one, but nobody changes a card in so short a time.
+// uuidLifetime is how long a UUID is cached. Before Linux 6.8, the next card in a reader has the same [Mount] as the
+// previous one, but a card cannot be swapped this quickly.
 const uuidLifetime = time.Second
 
-// uuids saves each file of a copy the system calls that find the UUID.
+// uuids caches UUIDs to avoid repeating the system calls for every copied file.
 var uuids struct {
 	sync.Mutex
 	since   time.Time
 	byMount map[Mount]string
 }
 
-// UUID returns the UUID of the file system that is mounted at a point, in lower case and without hyphens. It returns
-// "" if there is none that outlasts a reboot, as for a tmpfs or a network share, or if the system does not tell it.
+// UUID returns the UUID of the file system mounted at point, in lower case and without hyphens. It returns "" if there
+// is no persistent UUID, as for a tmpfs or a network share, or if the system does not report it.
 func (m Mount) UUID(point string) string {
 	if uuid, ok := m.cachedUUID(); ok {
 		return uuid
 	}
 	uuid := m.findUUID(point)
-	if now, err := MountOf(point); err != nil || now != m { // the response may be that of the empty mount point
+	if now, err := MountOf(point); err != nil || now != m { // the UUID may belong to the file system under the mount point
 		return ""
 	}
 	uuids.Lock()
@@ -48,7 +48,8 @@ func (m Mount) UUID(point string) string {
 func (m Mount) cachedUUID() (uuid string, ok bool) {
 	uuids.Lock()
 	defer uuids.Unlock()
-	// The monotonic clock stands still while a laptop sleeps, and a card may be changed in that time.
+	// Use the wall clock, because the monotonic clock stops while a laptop sleeps and a card may be swapped in that
+	// time.
 	now := time.Now().Round(0)
 	if now.Sub(uuids.since).Abs() >= uuidLifetime {
 		uuids.since = now
@@ -68,10 +69,11 @@ func (m Mount) findUUID(point string) string {
 	return linkedUUID(uuidFolder, m.device)
 }
 
-// uuidSize is the size of a full UUID in bytes. FAT and NTFS have shorter serial numbers, which only udev tells.
+// uuidSize is the size of a full UUID in bytes. FAT and NTFS have shorter serial numbers, which are available only from
+// udev.
 const uuidSize = 16
 
-// kernelUUID asks with FS_IOC_GETFSUUID, which Linux has since 6.10. That also works in a container without udev.
+// kernelUUID gets the UUID with FS_IOC_GETFSUUID, available since Linux 6.10. It also works in containers without udev.
 func kernelUUID(point string) string {
 	const request = 0x80111500
 	var response [1 + uuidSize]byte // the size, and then the UUID
@@ -81,7 +83,7 @@ func kernelUUID(point string) string {
 	return hex.EncodeToString(response[1:])
 }
 
-// btrfsUUID asks with BTRFS_IOC_FS_INFO, because the files of btrfs do not have the number of their block device.
+// btrfsUUID gets the UUID with BTRFS_IOC_FS_INFO, because btrfs files do not report their block device number.
 func btrfsUUID(point string) string {
 	const request, offset = 0x8400941f, 16
 	var stat unix.Statfs_t
@@ -95,7 +97,7 @@ func btrfsUUID(point string) string {
 	return hex.EncodeToString(response[offset : offset+uuidSize])
 }
 
-// ioctl makes a request for a folder. The size of response must be the one that is encoded in request.
+// ioctl performs an ioctl on a folder. The size of response must match the size encoded in request.
 func ioctl(folder string, request uintptr, response []byte) error {
 	fd, err := unix.Open(folder, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -108,8 +110,8 @@ func ioctl(folder string, request uintptr, response []byte) error {
 	return nil
 }
 
-// linkedUUID returns the name of the link in a folder that leads to a device. If two links do, one is left over from
-// the last card, and neither can be trusted.
+// linkedUUID returns the name of the link in folder that points to a device. If there are several, one is left over
+// from a previous card, so it returns "".
 func linkedUUID(folder string, device uint64) string {
 	links, _ := os.ReadDir(folder)
 	var names []string

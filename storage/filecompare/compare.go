@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// Comparison is a question about two files; see [evidence.Question] for the other fields.
+// Comparison describes a comparison of two files; see [evidence.Question] for the fields.
 type Comparison struct {
 	Need         evidence.Strength
 	Budget       evidence.Budget
@@ -25,8 +25,8 @@ type Comparison struct {
 	WithinStore  bool
 }
 
-// Run describes and reads the files until there is a verdict, and records in them what it has learned. If a
-// file cannot be read, Run sets its field Failed and returns the error.
+// Run stats and reads the files until the comparison has a result, and records what it finds in them. If a file cannot
+// be read, Run sets its Failed field and returns the error.
 func (c Comparison) Run(ctx context.Context) (evidence.Result, error) {
 	for {
 		step := evidence.Judge(&evidence.Question{
@@ -59,7 +59,7 @@ func (c Comparison) Run(ctx context.Context) (evidence.Result, error) {
 	}
 }
 
-// CRC64 returns the CRC-64/NVME of two equal files, if that of either is known.
+// CRC64 returns the CRC-64/NVME of two equal files, if it is known for either.
 func (c Comparison) CRC64() (crc uint64, known bool) {
 	if c.Source.HasCRC64 {
 		return c.Source.CRC64, true
@@ -67,8 +67,7 @@ func (c Comparison) CRC64() (crc uint64, known bool) {
 	return c.Copy.CRC64, c.Copy.HasCRC64
 }
 
-// describe asks a bucket about an object. If the bucket does not tell, the object is compared without its
-// checksums.
+// describe fetches an object's checksums from its bucket. If that fails, the object is compared without them.
 func (f *File) describe(ctx context.Context) {
 	f.Describable = false
 	info, err := f.backend.Stat(ctx, f.at)
@@ -77,7 +76,7 @@ func (f *File) describe(ctx context.Context) {
 	}
 }
 
-// test reads the file, and confirms or refutes a checksum unless that is the zero value.
+// test reads the file and records whether it matches sum, unless sum is the zero value.
 func (f *File) test(ctx context.Context, sum content.Checksum) error {
 	if sum.Algorithm == "" {
 		return f.read(ctx, io.Discard)
@@ -112,14 +111,14 @@ func (f *File) read(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-// NoteRead records that the file has just been read to its end.
+// NoteRead records the checksum and size of a file that was just read in full.
 func (f *File) NoteRead(crc uint64, size int64) {
 	f.Size = size
 	f.Read = true
 	f.SetCRC64(crc)
 }
 
-// replace records a computed checksum in place of an earlier one in its algorithm.
+// replace records a computed checksum, replacing any earlier computed one with the same algorithm.
 func (f *File) replace(sum content.Checksum) {
 	f.Sums = slices.DeleteFunc(f.Sums, func(s evidence.Sum) bool {
 		return s.Origin == evidence.Computed && s.Algorithm == sum.Algorithm

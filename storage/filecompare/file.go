@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// File is one of two files, with what is known about it.
+// File is one side of a comparison, with its known metadata.
 type File struct {
 	evidence.File
 	// ReadTo writes the content to w, and returns its CRC-64/NVME and its size. The caller may replace it.
@@ -20,10 +20,10 @@ type File struct {
 	// CRC64 is the CRC-64/NVME of the content, if HasCRC64 is set.
 	CRC64    uint64
 	HasCRC64 bool
-	// Failed means that the file could not be read.
+	// Failed is set if the file could not be read.
 	Failed bool
-	// KeepUnopened forbids opening the file on an SFTP server that may be a mailbox, which removes a file
-	// once it has been read. Reading the file there fails with [backend.ErrDeclined].
+	// KeepUnopened prevents opening the file on an SFTP server that may delete files once they are read. Reading it
+	// there fails with [backend.ErrDeclined].
 	KeepUnopened bool
 
 	backend backend.Backend
@@ -31,9 +31,9 @@ type File struct {
 	version content.Version
 }
 
-// NewBareFile returns a version of a file without any checksum. Its place is not asked for one. Reading it fails
-// with checksum.mismatch unless it has the expected checksums, and with source.changed if it is an object
-// and has been replaced.
+// NewBareFile returns a File without checksums for the given version. The backend is not queried for any. Reading the
+// file fails with checksum.mismatch if it does not have the expected checksums, and with source.changed if it is an
+// object that was replaced.
 func NewBareFile(b backend.Backend, at backend.Location, v content.Version, expected ...content.Checksum) *File {
 	f := &File{backend: b, at: at, version: v}
 	f.ReadTo = func(ctx context.Context, w io.Writer) (uint64, int64, error) { return f.copyTo(ctx, w, expected) }
@@ -43,8 +43,8 @@ func NewBareFile(b backend.Backend, at backend.Location, v content.Version, expe
 	return f
 }
 
-// NewFile is like [NewBareFile], but adds the checksum that the entity tag may stand for, and lets a bucket be
-// asked for others.
+// NewFile is like [NewBareFile], but adds the checksum implied by the ETag, if any, and allows querying a bucket for
+// others.
 func NewFile(b backend.Backend, at backend.Location, v content.Version, expected ...content.Checksum) *File {
 	f := NewBareFile(b, at, v, expected...)
 	scheme := at.Scheme()
@@ -53,17 +53,17 @@ func NewFile(b backend.Backend, at backend.Location, v content.Version, expected
 		f.Add(content.RepositoryChecksum(v.ETag, v.Size), evidence.Computed)
 	case scheme.HasBuckets():
 		f.Describable = true
-		f.Time.ModTime = time.Time{} // it is that of the upload
+		f.Time.ModTime = time.Time{} // it is only the upload time
 		if v.MD5() != "" {
 			f.Add(content.TagChecksum(v.ETag), evidence.Tag)
 		}
-	case v.MD5() != "" && !f.Local: // a web server may derive such a tag from the time
+	case v.MD5() != "" && !f.Local: // a web server may derive such an ETag from the modification time
 		f.Add(content.TagChecksum(v.ETag), evidence.Stored)
 	}
 	return f
 }
 
-// Forget discards the checksums that the place reports, and keeps the place from being asked for them.
+// Forget discards the file's checksums and prevents querying the backend for them.
 func (f *File) Forget() {
 	f.Sums = nil
 	f.Describable = false
@@ -76,7 +76,8 @@ func (f *File) SetCRC64(crc uint64) {
 	f.replace(content.CRC64Checksum(crc))
 }
 
-// Learn takes the checksums and the time of an object from the result of Stat. It ignores other files.
+// Learn records an object's checksums and modification time from a Stat result. It does nothing for files outside
+// object stores.
 func (f *File) Learn(object backend.Info) {
 	if !f.at.Scheme().HasBuckets() {
 		return
@@ -120,7 +121,7 @@ func (f *File) copyTo(ctx context.Context, w io.Writer, expected []content.Check
 		return 0, 0, err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	if f.Local { // it would be read regardless of ctx
+	if f.Local { // local reads ignore ctx
 		defer context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = resp.Body.Close() }))()
 	}
 	r := filecopy.NewReader(resp.Body, resp.Size)

@@ -11,9 +11,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file gives the copy of an object what a move has to keep, and finds out what it lacks.
+// This file carries an object's attributes over to its copy during a move, and detects any that are lost.
 
-// Distance returns how far a source, which is an object, is from its target.
+// Distance classifies a target relative to a source object, from the same bucket to outside any object store.
 func Distance(from, to backend.Location) content.Distance {
 	switch {
 	case !to.Scheme().HasBuckets():
@@ -28,8 +28,8 @@ func Distance(from, to backend.Location) content.Distance {
 	return content.WithinBucket
 }
 
-// describe returns nil if the place is not in an object store, or has no object that may be read. The step that
-// needs its content reports that.
+// describe returns nil if the location is not in an object store, or if the object is missing or unreadable. That error
+// is reported later, when the content is read.
 func describe(ctx context.Context, b backend.Opener, at backend.Location) (*content.Object, error) {
 	store, ok := b.(backend.ObjectDescriber)
 	if !ok {
@@ -45,8 +45,8 @@ func describe(ctx context.Context, b backend.Opener, at backend.Location) (*cont
 	return &o, nil
 }
 
-// Inherit adds all that a source object has to a target in the same kind of store, and does nothing for other
-// places. It fails with source.not_removed if the target cannot get it, unless to.NoMetadata is set.
+// Inherit copies a source object's metadata and attributes to a target in the same kind of store, and does nothing for
+// other locations. It fails with source.not_removed if some cannot be copied, unless to.NoMetadata is set.
 func Inherit(ctx context.Context, from Source, to *Target) error {
 	distance := Distance(from.At, to.At)
 	if distance > content.WithinKind {
@@ -67,7 +67,7 @@ func Inherit(ctx context.Context, from Source, to *Target) error {
 	return nil
 }
 
-// Explain adds a way out to the error of a write that an inherited attribute may have caused. The error may be nil.
+// Explain adds a hint to a write error that an inherited attribute may have caused. err may be nil.
 func (to *Target) Explain(err error) error {
 	e, ok := err.(*errcode.Error) //nolint:errorlint // the result replaces it
 	a := to.Inherited
@@ -80,11 +80,11 @@ func (to *Target) Explain(err error) error {
 	return &explained
 }
 
-// CheckAttributes is called before a source is removed whose copy exists with an ETag, which may be "". It fails with
-// source.not_removed if a copy in the same kind of store lacks something that the source has. The warning, which may
-// be nil, names what the place of the copy cannot have.
+// CheckAttributes verifies that a copy preserves its source's attributes before the source is removed. etag is the
+// copy's ETag, or "". It fails with source.not_removed if a copy in the same kind of store is missing any. The warning,
+// which may be nil, lists attributes that the destination does not support.
 //
-// It says nothing about a source or a copy that has another version, because the removal reports that.
+// It ignores a source or copy whose version changed, because the removal reports that.
 func CheckAttributes(ctx context.Context, from Source, to Target, etag string) (warning *errcode.Error, err error) {
 	original, err := describe(ctx, from.Backend, from.At)
 	if original == nil || original.ETag != from.Version.ETag {

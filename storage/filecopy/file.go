@@ -9,30 +9,29 @@ import (
 	"godwit/storage"
 )
 
-// Memory lends the buffers that hold small files. Its methods are those of
-// [godwit/storage/backend.BufferPool].
+// Memory provides the buffers that hold small files. Its methods match [godwit/storage/backend.BufferPool].
 type Memory interface {
 	Get(ctx context.Context, n int) ([]byte, error)
 	Put(buffer []byte)
 }
 
-// ErrTooLarge is the error of [Load] for a file that cannot be kept in memory.
+// ErrTooLarge is returned by [Load] for a file that cannot be kept in memory.
 var ErrTooLarge = errors.New("file exceeds the memory budget")
 
-// File is the whole and checked content of a small file.
+// File is the complete, verified content of a small file.
 type File struct {
 	memory Memory
 	data   []byte
 	crc    uint64
 }
 
-// Load waits for memory and reads a file into it. The caller must release the file. Load reads nothing
-// and returns [ErrTooLarge] if the size is unknown, or if the memory never lends so much.
+// Load waits for a buffer and reads a file into it. The caller must release the file. Load returns [ErrTooLarge]
+// without reading if the size is unknown or exceeds what memory can ever provide.
 func Load(ctx context.Context, memory Memory, r *Reader) (*File, error) {
 	if r.size < 0 {
 		return nil, ErrTooLarge
 	}
-	buffer, err := memory.Get(ctx, max(int(r.size), 1)) // to a backend, nil is not an empty file
+	buffer, err := memory.Get(ctx, max(int(r.size), 1)) // backends distinguish nil from an empty file
 	if errors.Is(err, storage.ErrInvalid) {
 		return nil, ErrTooLarge
 	}
@@ -42,7 +41,7 @@ func Load(ctx context.Context, memory Memory, r *Reader) (*File, error) {
 	for err == nil && r.read < r.size {
 		_, err = r.Read(buffer[r.read:r.size])
 	}
-	for err == nil { // only the end of the body completes the checks
+	for err == nil { // the checks complete only at EOF
 		_, err = r.Read(make([]byte, 1))
 	}
 	if !isEnd(err) {
@@ -61,7 +60,7 @@ func (f *File) CRC64() uint64 { return f.crc }
 // Bytes returns the content, which is valid until the file is released.
 func (f *File) Bytes() []byte { return f.data }
 
-// Release returns the memory of the file. It does nothing for a nil file, or when it is called again.
+// Release frees the file's buffer. It is safe to call repeatedly or on a nil file.
 func (f *File) Release() {
 	if f != nil && f.data != nil {
 		f.memory.Put(f.data)

@@ -13,19 +13,19 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// PageCheck gathers the input of [webpage.Judge] for the response of a source.
+// PageCheck gathers the input to [webpage.Judge] for a source's response.
 type PageCheck struct {
 	// Spec describes the copy. Its source is the URL of the request.
 	Spec *request.Spec
-	// Listing is what the listing of a folder says about the response, if the file was listed.
+	// Listing is the file's information from its folder listing, if it was listed.
 	Listing webpage.Listing
-	// Previous describes the file that the copy would replace; see [ReadPrevious]. It is called only if
-	// the verdict depends on it.
+	// Previous describes the file that the copy would replace; see [ReadPrevious]. It is called only if the result
+	// depends on it.
 	Previous func(context.Context) (webpage.Previous, error)
 }
 
-// Judge returns a refusal if a response is a web page or an error message in place of the file, and a doubt if it may
-// be one. The error is that of the body or of c.Previous. The body still delivers all its bytes afterwards.
+// Judge returns a refusal if the response is a web page or error message instead of the file, and a warning if it might
+// be. The error comes from reading the body or from c.Previous. The whole body can still be read afterwards.
 func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (warning, refusal *errcode.Error, _ error) {
 	encoding := resp.Validator.Encoding
 	readable := encoding == "" || encoding == "gzip"
@@ -59,8 +59,9 @@ func (c PageCheck) Judge(ctx context.Context, resp *backend.Response) (warning, 
 	return nil, finding, nil
 }
 
-// mayMatch reports whether a response has a checksum, or is too large for a portal's page. It puts the bytes back.
-// Without it, a long-retry job would wait for the end of a portal if the file itself is HTML.
+// mayMatch reports whether a response matches a checksum or is too large to be a captive portal page. The body can
+// still be read afterwards. Without this check, a long-retry job would mistake an HTML file for a portal and keep
+// waiting.
 func mayMatch(resp *backend.Response, want content.Checksum) (bool, error) {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, webpage.MaxSize))
 	again := &peeked{ReadCloser: resp.Body, head: body}
@@ -99,9 +100,9 @@ func ReadPrevious(ctx context.Context, b backend.Backend, at backend.Location) (
 
 var heads = sync.Pool{New: func() any { return new([webpage.HeadSize]byte) }}
 
-// peek returns the first bytes of a response, decompressed if they are encoded, and puts them back. Unless
-// whole is true, it stops reading once [webpage.Decided] reports true, so that a slow stream is not delayed. The
-// result is valid until the body is read.
+// peek returns the first bytes of a response, decompressed if necessary, without consuming them. Unless whole is true,
+// it stops as soon as [webpage.Decided] reports true, so that a slow stream is not delayed. The result is valid until
+// the body is read.
 func peek(resp *backend.Response, whole bool) ([]byte, error) {
 	encoded := resp.Validator.Encoding != ""
 	buffer := heads.Get().(*[webpage.HeadSize]byte)
@@ -127,7 +128,7 @@ func peek(resp *backend.Response, whole bool) ([]byte, error) {
 // peeked is a body whose first bytes have been read; err is the error of that read, if any.
 type peeked struct {
 	io.ReadCloser
-	// head has the unread bytes. Their buffer, if it is from the pool, returns there with the last of them.
+	// head holds the unread bytes. If buffer came from the pool, it is returned once they are consumed.
 	buffer *[webpage.HeadSize]byte
 	head   []byte
 	err    error

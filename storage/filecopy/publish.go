@@ -15,32 +15,32 @@ import (
 	"godwit/transfer/request"
 )
 
-// Target is the place of a copy, together with how the copy is published.
+// Target is a copy's destination and the options for publishing it.
 type Target struct {
 	// Backend is a [backend.PartWriter], or the [backend.StreamWriter] of a file server.
 	Backend backend.Backend
 	At      backend.Location
-	// Of the options, a file server uses only Token, Size, Replace, ExactMode and Metadata. The name of its
-	// temporary file is derived from the token, so that a later attempt finds it without a record.
+	// A file server uses only the Token, Size, Replace, ExactMode and Metadata options. The temporary file name is
+	// derived from the token, so that a later attempt can find it without stored state.
 	backend.CompleteOptions
 
-	// InPlace writes to a file server without a temporary file.
+	// InPlace writes directly to the final name on a file server, without a temporary file.
 	InPlace bool
-	// Alternate selects the second of two temporary names on a file server. Consecutive attempts must differ in it:
-	// a server may execute an interrupted write late, which truncates its file.
+	// Alternate selects the second of two temporary names on a file server. Consecutive attempts must use different
+	// names, because a server may execute an interrupted write late and truncate the file.
 	Alternate bool
 	// NoMetadata drops the headers and the user metadata of the source.
 	NoMetadata bool
-	// HasAll is set by [Inherit] if the copy certainly gets all that its source has.
+	// HasAll is set by [Inherit] if the copy is guaranteed to get all of the source's attributes.
 	HasAll bool
-	// inherits means that [Inherit] has set the metadata.
+	// inherits is true if [Inherit] set the metadata.
 	inherits bool
 }
 
-// Publish writes a file, which gets its name only when it is whole. The size and the checksum of the
-// target are those of the file. The result is empty if the backend does not describe what it has written.
+// Publish writes a file, which appears under its name only once it is complete. The target's size and checksum are
+// taken from f. The result is empty if the backend returns no information about the written file.
 //
-// With a nil file, Publish only confirms that an earlier call has succeeded; see [backend.PartWriter].
+// If f is nil, Publish only confirms that an earlier call succeeded; see [backend.PartWriter].
 func Publish(ctx context.Context, f *File, to Target) (backend.Info, error) {
 	if to.NoMetadata {
 		to.Metadata = to.Metadata.WithoutHeaders()
@@ -82,7 +82,7 @@ func stream(ctx context.Context, to Target, open openRange) error {
 		return nil
 	}
 	if failure.Err.Code != errcode.Login {
-		_ = server.Discard(ctx, u, u.Session.URL) // the next attempt removes the temporary file otherwise
+		_ = server.Discard(ctx, u, u.Session.URL) // best effort; the next attempt also removes the temporary file
 	}
 	return failure.Err
 }

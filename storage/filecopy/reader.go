@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Reader checks the content of a file while it is read. Read returns io.EOF only if the content has its
-// size and all expected checksums; otherwise it fails with source.changed or checksum.mismatch.
+// Reader verifies a file's content as it is read. Read returns io.EOF only if the size and all expected checksums
+// match; otherwise it fails with source.changed or checksum.mismatch.
 type Reader struct {
 	body io.Reader
 	// size is the expected size, or content.UnknownSize. read counts the bytes so far.
@@ -25,7 +25,7 @@ type Reader struct {
 type check struct {
 	want     content.Checksum
 	digester *content.Digester
-	// stored is set if the checksum is the one that the server has for the file.
+	// stored is set if the checksum was reported by the server.
 	stored bool
 }
 
@@ -37,7 +37,7 @@ func NewReader(body io.Reader, size int64) *Reader {
 // Expect adds a checksum, unless it is the zero value. It must be called before the first Read.
 func (r *Reader) Expect(sum content.Checksum) { r.expect(sum, false) }
 
-// ExpectStored is like Expect, for the checksum that the server has for the file.
+// ExpectStored is like Expect, for a checksum reported by the server.
 func (r *Reader) ExpectStored(sum content.Checksum) { r.expect(sum, true) }
 
 func (r *Reader) expect(sum content.Checksum, stored bool) {
@@ -69,7 +69,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// checkEnd returns io.EOF if the content is whole.
+// checkEnd returns io.EOF if the size and checksums match.
 func (r *Reader) checkEnd() error {
 	if r.read < r.size {
 		return errChanged()
@@ -91,13 +91,13 @@ func (r *Reader) checkEnd() error {
 	return io.EOF
 }
 
-// Len returns the number of bytes that have been read.
+// Len returns the number of bytes read so far.
 func (r *Reader) Len() int64 { return r.read }
 
-// CRC64 returns the CRC-64/NVME of the bytes that have been read.
+// CRC64 returns the CRC-64/NVME of the bytes read so far.
 func (r *Reader) CRC64() uint64 { return r.crc.Sum64() }
 
-// isEnd reports whether err is the end of the content. The error of a broken connection may wrap io.EOF.
+// isEnd reports whether err is exactly io.EOF. A broken connection's error may wrap io.EOF.
 func isEnd(err error) bool {
 	return err == io.EOF //nolint:errorlint // see above
 }

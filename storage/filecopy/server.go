@@ -11,18 +11,18 @@ import (
 	"godwit/transfer/content"
 )
 
-// Source is one version of a file that is copied without being kept in memory.
+// Source is a file version that is copied without being loaded into memory.
 type Source struct {
 	Backend backend.Opener
 	At      backend.Location
 	Version content.Version
 }
 
-// OnServer lets the server of a target copy and publish one of its own files. It fails with
-// [storage.ErrUnsupported] unless the backend is a [backend.Copier] and the version has an ETag.
+// OnServer performs a server-side copy and publishes the result. It fails with [storage.ErrUnsupported] unless the
+// backend is a [backend.Copier] and the version has an ETag.
 //
-// If to.Size is unknown, the copy gets the size and the metadata of the source. If to.Check is set, an
-// earlier attempt may have made the copy, which then counts even if the source is gone.
+// If to.Size is unknown, the copy gets the source's size and metadata. If to.Check is set, a copy made by an earlier
+// attempt counts as success even if the source is gone.
 func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error) {
 	to.NoCRC64 = true
 	if to.Check {
@@ -35,7 +35,7 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 		return backend.Info{}, &storage.Error{Op: "copy", Name: from.At.Name(), Kind: storage.ErrUnsupported}
 	}
 	var original backend.Info
-	if to.Size < 0 || to.Check { // a record does not keep all metadata
+	if to.Size < 0 || to.Check { // the stored record does not include all metadata
 		req := from.At.Request()
 		req.Length = 0
 		req.Validator.ETag = `"` + from.Version.ETag + `"`
@@ -43,7 +43,7 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 		if err != nil {
 			return backend.Info{}, err
 		}
-		_ = resp.Body.Close() // it has no bytes
+		_ = resp.Body.Close() // the body is empty
 		original = resp.File
 		to.Size = resp.Size
 		if !to.inherits {
@@ -62,8 +62,8 @@ func OnServer(ctx context.Context, from Source, to Target) (backend.Info, error)
 	return copied, err
 }
 
-// Duplicate copies a file of a known size, with its metadata and attributes, to another name on the same server. A
-// file server cannot do that itself, so the content is read and sent back.
+// Duplicate copies a file of known size, with its metadata and attributes, to another name on the same server. File
+// servers have no server-side copy, so the content is downloaded and uploaded again.
 func Duplicate(ctx context.Context, from Source, to Target) error {
 	if server, ok := to.Backend.(backend.Copier); ok {
 		if err := Inherit(ctx, from, &to); err != nil {
@@ -81,7 +81,7 @@ func Duplicate(ctx context.Context, from Source, to Target) error {
 		return duplicateInParts(ctx, from, store, to)
 	}
 	to.Metadata = content.Metadata{ModTime: from.Version.ModTime}
-	if from.At.Scheme().SSH { // the other servers report no permissions
+	if from.At.Scheme().SSH { // other protocols do not report permissions
 		req := from.At.Request()
 		req.Method = http.MethodHead
 		resp, err := from.Backend.Open(ctx, req)
@@ -101,14 +101,14 @@ func Duplicate(ctx context.Context, from Source, to Target) error {
 		}
 		read := content.Version{Size: resp.Size, ModTime: resp.ModTime, Precision: time.Second}
 		if resp.Offset != offset || resp.Length < length || from.Version.Compare(&read) == content.Unequal {
-			_ = resp.Body.Close() // the response is of no use
+			_ = resp.Body.Close() // discard the response
 			return nil, errChanged()
 		}
 		return resp.Body, nil
 	})
 }
 
-// duplicateInParts is [Duplicate] for a store that does not copy files itself.
+// duplicateInParts is [Duplicate] for a store without server-side copy.
 func duplicateInParts(ctx context.Context, from Source, store backend.PartWriter, to Target) error {
 	resp, err := from.Backend.Open(ctx, from.At.Request())
 	if err != nil {

@@ -13,12 +13,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// cleanUpTimeout bounds the removal of what [CheckWritable] has created.
+// cleanUpTimeout is the timeout for cleaning up after [CheckWritable].
 const cleanUpTimeout = 30 * time.Second
 
-// CheckWritable returns an error if a target cannot take a file, and is called before a source is opened that
-// its server may deliver only once. It begins a write and abandons it, so it needs no permission to read or list.
-// It publishes nothing, and does not tell whether the name is free. The size of the target may be unknown.
+// CheckWritable returns an error if a file cannot be written to the target. Call it before opening a source that can be
+// downloaded only once. It starts a write and aborts it, so it needs no read or list permission. It publishes nothing
+// and does not check whether the name is taken. The target's size may be unknown.
 func CheckWritable(ctx context.Context, to Target) error {
 	switch b := to.Backend.(type) {
 	case backend.PartWriter:
@@ -41,18 +41,18 @@ func checkStore(ctx context.Context, store backend.PartWriter, to Target) error 
 	switch {
 	case errors.Is(err, storage.ErrUnsupported) && hasConditions && !to.Replace:
 		return server.CheckConditions(ctx, to.At)
-	case errors.Is(err, storage.ErrUnsupported), errors.Is(err, storage.ErrExists): // a store may take only whole files
+	case errors.Is(err, storage.ErrUnsupported), errors.Is(err, storage.ErrExists): // some stores accept only whole files
 		return nil
 	case err != nil:
 		return err
 	}
 	ctx, cancel := hostgate.ForCleanup(ctx, cleanUpTimeout)
 	defer cancel()
-	_ = store.Abort(ctx, up) // a writer need not be allowed to abort
+	_ = store.Abort(ctx, up) // the user may lack permission to abort
 	return nil
 }
 
-// checkServer writes and removes an empty temporary file. A server that is written in place gets no such file.
+// checkServer writes and removes an empty temporary file. For in-place writes, it only opens a session.
 func checkServer(ctx context.Context, server backend.StreamWriter, to Target) error {
 	to.Token += "c" // some servers never open a name twice
 	to.Replace = true
@@ -76,7 +76,7 @@ func checkServer(ctx context.Context, server backend.StreamWriter, to Target) er
 	}
 	ctx, cancel := hostgate.ForCleanup(ctx, cleanUpTimeout)
 	defer cancel()
-	_ = Discard(ctx, to) // listings ignore a file that stays
+	_ = Discard(ctx, to) // listings ignore a leftover file
 	if errcode.Has(err, errcode.MaybeDuplicate) {
 		return nil
 	}

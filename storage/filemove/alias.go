@@ -14,17 +14,17 @@ import (
 	"godwit/transfer/place"
 )
 
-// CheckApart fails with dest.invalid if two folders are the same under different names, or if one contains
-// the other. It writes and removes a marker, whose name has the token of dst.
+// CheckApart fails with dest.invalid if two folders are the same under different names, or if one contains the other.
+// It writes and removes a marker file whose name includes dst's token.
 //
-// CheckApart may miss a nested folder that a server presents under an unrelated path. In that case each file
-// still has another path than its copy, so no file is taken for its own copy.
+// CheckApart may miss a nested folder that a server exposes under an unrelated path. In that case each file's path
+// still differs from its copy's, so no file is mistaken for its own copy.
 func (p *Probe) CheckApart(ctx context.Context, src File, dst filecopy.Target) error {
 	return p.checkApart(ctx, src, dst, markerPrefix)
 }
 
-// CheckArchive is like [Probe.CheckApart] for an archive folder. Archiving only renames files, so it also works on
-// a server that refuses names with a leading dot.
+// CheckArchive is like [Probe.CheckApart] for an archive folder. Archiving only renames files, so it also works on a
+// server that rejects names with a leading dot.
 func (p *Probe) CheckArchive(ctx context.Context, src File, archive filecopy.Target) error {
 	err := p.CheckApart(ctx, src, archive)
 	if errcode.Has(err, errcode.NotRemoved) {
@@ -37,7 +37,8 @@ func (p *Probe) CheckArchive(ctx context.Context, src File, archive filecopy.Tar
 		"%s; choose an existing --archive-dir inside the source folder, or move without --archive-dir", causeOf(err))
 }
 
-// checkApart uses dstPrefix for a marker at dst. A marker at the source is always hidden from listings.
+// checkApart implements CheckApart, using dstPrefix for the name of a marker at dst. A marker at the source is always
+// hidden from listings.
 func (p *Probe) checkApart(ctx context.Context, src File, dst filecopy.Target, dstPrefix string) error {
 	found, err := p.run(ctx, src, dst, func(written, other File) (File, []File) {
 		name := dstPrefix + dst.Token
@@ -67,8 +68,8 @@ func (p *Probe) checkApart(ctx context.Context, src File, dst filecopy.Target, d
 	return err
 }
 
-// CheckSubfolder is like [Probe.CheckApart] for folders of which one is meant to be inside the other. It fails only
-// if the two are the same folder.
+// CheckSubfolder is like [Probe.CheckApart], but allows one folder to be inside the other. It fails only if they are
+// the same folder.
 func (p *Probe) CheckSubfolder(ctx context.Context, src File, dst filecopy.Target) error {
 	name := markerPrefix + dst.Token
 	found, err := p.run(ctx, src, dst, func(written, other File) (File, []File) {
@@ -80,7 +81,7 @@ func (p *Probe) CheckSubfolder(ctx context.Context, src File, dst filecopy.Targe
 	return err
 }
 
-// resolved returns a folder without the symbolic links in its path, if it is local.
+// resolved returns a local folder with its symbolic links resolved. Other folders are returned unchanged.
 func (f File) resolved() File {
 	if !f.At.Scheme().IsLocal() || f.At.Path() == "/" {
 		return f
@@ -92,8 +93,8 @@ func (f File) resolved() File {
 	return f.parent().resolved().below(f.name() + "/")
 }
 
-// RealPath returns the absolute path of a folder without symbolic links, with a final slash. The folder need
-// not exist. The result is "" if the server does not report real paths.
+// RealPath returns a folder's absolute path, with symbolic links resolved and a trailing slash. The folder need not
+// exist. The result is "" if the server does not report real paths.
 func RealPath(ctx context.Context, folder File) (string, error) {
 	if folder.At.Scheme().IsLocal() {
 		return folder.resolved().At.Path(), nil
@@ -117,21 +118,21 @@ func RealPath(ctx context.Context, folder File) (string, error) {
 	return path + folder.name() + "/", nil
 }
 
-// elements returns the names in the path of a folder.
+// elements splits a folder's path into its components.
 func elements(folder File) []string {
 	return strings.FieldsFunc(folder.At.Path(), func(r rune) bool { return r == '/' })
 }
 
-// CheckDistinct fails with dest.invalid if two files are the same under different names. It needs a marker,
-// as [Probe.CheckApart] does, only if both exist with the same size and one is not local.
+// CheckDistinct fails with dest.invalid if two paths refer to the same file. It writes a marker file, like
+// [Probe.CheckApart], only if both exist with the same size and at least one is remote.
 func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target) error {
 	to, err := fileOf(dst).stat(ctx, content.Regular)
 	if isTemporary(err) || errcode.Has(err, errcode.Login) || (err == nil && to == nil) {
 		return err
 	}
-	// The server refuses to describe the destination, so the move cannot accept that file as a copy. Without
-	// Replace it does not overwrite the file either. The source is therefore safe even if both are one file,
-	// and the marker, which such a server may refuse too, is not needed.
+	// If the server denies a stat of the destination, the move cannot accept that file as a copy, and without Replace
+	// it does not overwrite it. The source is then safe even if both are the same file, so skip the marker, which the
+	// server may also reject.
 	if err != nil && !dst.Replace {
 		return nil
 	}
@@ -140,7 +141,7 @@ func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target
 		return err
 	}
 	if src.At.Scheme().IsLocal() && dst.At.Scheme().IsLocal() {
-		// The errors are ignored, because os.SameFile reports false for nil.
+		// Errors can be ignored, because os.SameFile returns false for nil.
 		a, _ := os.Stat(src.At.Path())
 		b, _ := os.Stat(dst.At.Path())
 		if os.SameFile(a, b) && !areSeparateLinks(src, fileOf(dst)) {
@@ -159,8 +160,8 @@ func (p *Probe) CheckDistinct(ctx context.Context, src File, dst filecopy.Target
 	return err
 }
 
-// markerName returns a name for a marker that ends with the name of a file. If a server treats two spellings
-// of that name as one, for example because it ignores case, it does the same for their markers.
+// markerName returns a marker name that ends with the given file name. If a server treats two spellings of that name as
+// equal, for example by ignoring case, it does the same for their markers.
 func markerName(token, name string) string {
 	if excess := len(markerPrefix+token+name) - maxName; excess > 0 {
 		name = strings.ToValidUTF8(name[excess:], "")
@@ -168,13 +169,12 @@ func markerName(token, name string) string {
 	return markerPrefix + token + name
 }
 
-// CheckAdoptable fails with dest.exists if a file that a move has found at its destination may be the source
-// itself, although no marker has shown that.
+// CheckAdoptable fails with dest.exists if an existing destination file may be the source itself, even though no marker
+// file detected that.
 //
-// The destination may be a FUSE mount of the source folder. Its cache can hide a marker, and can still show a
-// file while the source is set aside. The move would take the source for its own copy and remove it. So a
-// file that was already on such a mount is not accepted as a copy. TestFileOnAMountIsNoCopy in cmd/godwit/systemtest
-// shows this.
+// The destination may be a FUSE mount of the source folder. Its cache can hide a marker, and can keep showing a file
+// after the source was renamed. The move would then mistake the source for its copy and remove it, so an existing file
+// on such a mount is never accepted as a copy. See TestFileOnAMountIsNoCopy in cmd/godwit/systemtest.
 func CheckAdoptable(src, found File) error {
 	if !found.At.Scheme().IsLocal() || !disk.IsFUSEView(found.At.Path()) {
 		return nil

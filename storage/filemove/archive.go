@@ -11,23 +11,23 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Archive is like [Remove], but moves the file to a target on the same server, whose folders it creates. If
-// the target exists with the same content, the source is only removed. If it has other content, the file
-// gets a name like "report~1a2b3c4d.csv".
+// Archive is like [Remove], but moves the file to a target on the same server, creating folders as needed. If the
+// target exists with the same content, the source is just removed. If it has different content, the file gets a name
+// like "report~1a2b3c4d.csv".
 func Archive(ctx context.Context, src Copied, to filecopy.Target) error {
 	first := fileOf(to)
 	tag := tagOf(&src.Version)
 	to.Replace = false
 	to.InPlace = false
-	// Each version gets its own token. A store takes an existing object with the same token for the result of
-	// an earlier attempt, and would not archive a second version.
+	// Give each version its own token. A store treats an existing object with the same token as the result of an
+	// earlier attempt, and would not archive a second version.
 	to.Token += tag
 	archive := func(ctx context.Context, f File, now *content.Version) (err error) {
 		for n := range maxNames {
 			to.At = first.sibling(candidate(first.name(), tag, n)).At
 			err = archiveAs(ctx, f, now, to)
-			// The plain name may hold an older object with the same content and other tags. The later names are
-			// derived from this version, so missing tags there mean that the server drops them.
+			// The original name may hold an older object with the same content but different tags. The alternative
+			// names are specific to this version, so missing tags there mean that the server drops them.
 			hasOtherTags := n == 0 && errcode.Has(err, errcode.NotRemoved)
 			if !errcode.Has(err, errcode.DestExists) && !hasOtherTags {
 				break
@@ -38,7 +38,7 @@ func Archive(ctx context.Context, src Copied, to filecopy.Target) error {
 	return refusal("copied the file, but failed to archive the source in "+first.parent().redacted(), src.take(ctx, unlessOpen(archive)))
 }
 
-// withArchiveAdvice replaces the advice in a refusal, which a backend gives for uploads. The error may be nil.
+// withArchiveAdvice replaces the upload-specific hint in a backend's error with one for archiving. err may be nil.
 func withArchiveAdvice(err error) error {
 	if err == nil || isTemporary(err) || errcode.Has(err, errcode.SourceChanged) || errcode.Has(err, errcode.Login) {
 		return err
@@ -52,7 +52,7 @@ func withArchiveAdvice(err error) error {
 	return &e
 }
 
-// archiveAs moves a file to a target. It fails with dest.exists if the target has other content.
+// archiveAs moves a file to a target. It fails with dest.exists if the target has different content.
 func archiveAs(ctx context.Context, f File, now *content.Version, to filecopy.Target) error {
 	there, err := fileOf(to).stat(ctx, now.Kind)
 	if err != nil {
@@ -65,7 +65,7 @@ func archiveAs(ctx context.Context, f File, now *content.Version, to filecopy.Ta
 		if err == nil || isTemporary(err) || errcode.Has(err, errcode.DestExists) || now.Kind == content.Link {
 			return err
 		}
-		// The place has no renames, or the target is on another file system.
+		// The backend cannot rename, or the target is on another file system.
 		err = filecopy.Duplicate(ctx, filecopy.Source{Backend: f.Backend, At: f.At, Version: *now}, to)
 	}
 	if errors.Is(err, storage.ErrMismatch) {
@@ -80,8 +80,8 @@ func archiveAs(ctx context.Context, f File, now *content.Version, to filecopy.Ta
 	return remove(ctx, f, now)
 }
 
-// checkArchived fails with dest.exists unless the target has the content of f, and with source.not_removed if it lacks
-// the tags or metadata.
+// checkArchived fails with dest.exists if the target's content differs from f, and with source.not_removed if it is
+// missing tags or metadata.
 func checkArchived(ctx context.Context, f File, now *content.Version, to filecopy.Target, there *content.Version) error {
 	if now.Kind == content.Link && now.Same(there) {
 		return nil

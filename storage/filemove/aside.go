@@ -21,31 +21,31 @@ const (
 	maxName = 255
 	// maxNames is how many names are tried for a file that must not replace another.
 	maxNames = 100
-	// The pauses of [AwaitRemoval] double from firstPause to lastPause.
+	// [AwaitRemoval] polls with exponential backoff from firstPause to lastPause.
 	firstPause = 100 * time.Millisecond
 	lastPause  = 1600 * time.Millisecond
-	// Another move is expected to need baseTimeout for a removal, and to read minReadRate bytes per second
-	// before it. No move waits longer than maxTimeout.
+	// The wait for a concurrent move allows baseTimeout for the removal, plus the time to read the file at minReadRate
+	// bytes per second, up to maxTimeout.
 	baseTimeout = 3 * time.Second
 	maxTimeout  = 5 * time.Minute
 	minReadRate = 4 << 20
 )
 
-// tagOf returns eight hexadecimal digits that distinguish the versions of a file. It uses only fields that
-// survive when a version is stored, so that another node computes the same tag.
+// tagOf returns eight hexadecimal digits that identify a file version. It uses only persisted fields, so that every
+// node computes the same tag.
 func tagOf(v *content.Version) string {
 	text := fmt.Appendf(nil, "%d %d %s", v.Size, v.ModTime.Unix(), v.ETag)
 	return fmt.Sprintf("%08x", crc32.ChecksumIEEE(text))
 }
 
-// asideName returns the name under which a version is compared and removed. Each version has its own name, so
-// that a delayed request of a node that has lost the move cannot remove a later version. The name does not
-// begin with a dot, because some servers do not list such files.
+// asideName returns the temporary name under which a version is compared and removed. Each version has its own name, so
+// that a delayed request from a node that no longer owns the move cannot remove a later version. The name has no
+// leading dot, because some servers do not list such files.
 func asideName(name string, v *content.Version) string {
 	return name + ".godwit-" + tagOf(v) + place.AsideSuffix
 }
 
-// IsAside reports whether an interrupted removal has left a version of a file under another name.
+// IsAside reports whether an interrupted removal left a file version under its temporary name.
 func IsAside(ctx context.Context, f File, v *content.Version) (bool, error) {
 	if _, renames := f.Backend.(backend.Renamer); !renames {
 		return false, nil
@@ -54,14 +54,15 @@ func IsAside(ctx context.Context, f File, v *content.Version) (bool, error) {
 	return now != nil, unlessRefusal(err)
 }
 
-// Original reports whether a path is that of a file which was set aside, and returns its former path.
+// Original returns the original path of a file that was set aside under a temporary name, and reports whether path is
+// such a file.
 func Original(path string) (string, bool) {
 	original, _, ok := place.ParseAside(path)
 	return original, ok
 }
 
-// candidate returns the nth choice of a name: "report.csv", "report~TAG.csv", "report~TAG-2.csv" and so
-// on. The extension is kept, so that the same patterns select the file.
+// candidate returns the nth alternative for a name: "report.csv", "report~TAG.csv", "report~TAG-2.csv" and so on. The
+// extension is kept so that the same patterns still match the file.
 func candidate(name, tag string, n int) string {
 	if n == 0 {
 		return name
@@ -82,8 +83,8 @@ func candidate(name, tag string, n int) string {
 	return stem + mark
 }
 
-// AwaitRemoval gives another move the time to read and remove a file that it may have set aside. It returns
-// as soon as the file cannot be found.
+// AwaitRemoval waits for a concurrent move to verify and remove a file that it may have set aside. It returns as soon
+// as the file cannot be found.
 func AwaitRemoval(ctx context.Context, aside File) {
 	start := time.Now()
 	for attempt := 1; ; attempt++ {
@@ -97,22 +98,21 @@ func AwaitRemoval(ctx context.Context, aside File) {
 	}
 }
 
-// asideTimeout returns how long another move may keep a file of this size aside.
+// asideTimeout returns how long to wait for a concurrent move of a file of this size.
 func asideTimeout(size int64) time.Duration {
 	seconds := min(size/minReadRate, int64(maxTimeout/time.Second))
 	return min(baseTimeout+time.Duration(seconds)*time.Second, maxTimeout)
 }
 
-// Restore gives a file that was set aside its former name, or a name like "report~1a2b3c4d.csv" if another
-// file has taken that. It returns the name without its folder, or "" if the file is gone.
+// Restore renames a file that was set aside back to its original name, or to a name like "report~1a2b3c4d.csv" if that
+// is taken. It returns the base name, or "" if the file is gone.
 func Restore(ctx context.Context, aside File) (name string, err error) {
 	if name, err = restore(ctx, aside, maxNames); name != "" || err != nil {
 		return name, err
 	}
-	// The file is gone from its temporary name. Another call may have restored it as "report~1a2b3c4d.csv"
-	// after the caller listed the folder. If Restore reported the file as gone, the run would succeed
-	// although the file still waits in the source. So the folder is searched for all such names.
-	// TestRestoreFindsAFileUnderALaterSpareName shows this.
+	// Another call may have restored the file as "report~1a2b3c4d.csv" after the caller listed the folder. Search for
+	// all such names, because reporting the file as gone would let the run succeed while the file is still in the
+	// source. See TestRestoreFindsAFileUnderALaterSpareName.
 	original, tag, _ := place.ParseAside(aside.name())
 	spare := map[string]bool{}
 	for n := 1; n < maxNames; n++ {
@@ -122,8 +122,8 @@ func Restore(ctx context.Context, aside File) (name string, err error) {
 	return name, err
 }
 
-// restore renames a file that is set aside to the first free name that candidate returns. It tries as many
-// names as the argument says. It fails with dest.exists if all are taken, and returns "" if the file is gone.
+// restore renames a file that was set aside to the first free name from candidate, trying up to names alternatives. It
+// fails with dest.exists if all are taken, and returns "" if the file is gone.
 func restore(ctx context.Context, aside File, names int) (name string, err error) {
 	original, tag, ok := place.ParseAside(aside.name())
 	renamer, renames := aside.Backend.(backend.Renamer)

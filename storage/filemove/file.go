@@ -20,7 +20,7 @@ import (
 type File struct {
 	Backend backend.Backend
 	At      backend.Location
-	// Stays means that the file is the source of a copy, and is not removed.
+	// Stays is set if the file is only being copied and will not be removed.
 	Stays bool
 	// keepUnopened is passed on to comparisons; see [filecompare.File.KeepUnopened].
 	keepUnopened bool
@@ -30,7 +30,7 @@ func fileOf(t filecopy.Target) File { return File{Backend: t.Backend, At: t.At} 
 
 func (f File) name() string { return path.Base(f.At.Path()) }
 
-// redacted returns the location for messages.
+// redacted returns the location without secrets, for use in messages.
 func (f File) redacted() string {
 	if f.At.Scheme().IsLocal() {
 		return f.At.Path()
@@ -52,8 +52,8 @@ func (f File) below(path string) File {
 
 func (f File) sibling(name string) File { return f.parent().below(name) }
 
-// stat returns the current version, or nil if nothing has the name. It follows a symbolic link, unless the
-// link is local and the expected kind is content.Link.
+// stat returns the current version, or nil if the file does not exist. It follows symbolic links unless the expected
+// kind is content.Link.
 func (f File) stat(ctx context.Context, expected content.Kind) (*content.Version, error) {
 	if expected == content.Link {
 		return f.entry(ctx)
@@ -66,8 +66,7 @@ func (f File) stat(ctx context.Context, expected content.Kind) (*content.Version
 // checksums.
 func (f File) describe(ctx context.Context) (backend.Info, *content.Version, error) {
 	info, err := f.Backend.Stat(ctx, f.At)
-	// An FTP server that reports no size gives the same response for a missing file. Only the listing of the
-	// folder shows whether the file exists.
+	// An FTP server that does not report sizes responds the same way for a missing file, so check the folder listing.
 	if err == nil && info.Size < 0 {
 		now, err := f.entry(ctx)
 		return info, now, err
@@ -76,7 +75,7 @@ func (f File) describe(ctx context.Context) (backend.Info, *content.Version, err
 	return info, now, err
 }
 
-// entry is like stat, but follows no link. On a server it lists the whole folder.
+// entry is like stat, but does not follow links. On a file server it lists the whole folder.
 func (f File) entry(ctx context.Context) (*content.Version, error) {
 	if local, ok := f.Backend.(backend.FileSystem); ok {
 		return versionOf(local.Lstat(ctx, f.At))
@@ -88,7 +87,7 @@ func (f File) entry(ctx context.Context) (*content.Version, error) {
 	return now, err
 }
 
-// find lists a folder, and returns the first entry that has one of the names, or "" and nil.
+// find lists a folder and returns the first entry with one of the given names, or "" and nil.
 func (f File) find(ctx context.Context, names map[string]bool) (string, *content.Version, error) {
 	lister, ok := f.Backend.(backend.Lister)
 	if !ok {
@@ -120,7 +119,7 @@ func versionOf(info backend.Info, err error) (*content.Version, error) {
 	return new(info.Version()), nil
 }
 
-// Checksum returns the CRC-64/NVME and the size of a file. It reads the file unless its store knows them.
+// Checksum returns a file's CRC-64/NVME and size. It reads the file unless its store provides them.
 func Checksum(ctx context.Context, f File) (crc uint64, size int64, err error) {
 	if f.At.Scheme().HasBuckets() {
 		info, err := f.Backend.Stat(ctx, f.At)
@@ -131,16 +130,16 @@ func Checksum(ctx context.Context, f File) (crc uint64, size int64, err error) {
 	return f.comparable(content.Version{Size: content.UnknownSize}).ReadTo(ctx, io.Discard)
 }
 
-// comparable prepares the version v of the file for a comparison. Reading the file fails unless its content
-// has the expected checksums.
+// comparable prepares version v of the file for a comparison. Reading the file fails unless it matches the expected
+// checksums.
 func (f File) comparable(v content.Version, expected ...content.Checksum) *filecompare.File {
 	file := filecompare.NewFile(f.Backend, f.At, v, expected...)
 	file.KeepUnopened = f.keepUnopened
 	return file
 }
 
-// unread is like comparable, but the comparison neither reads the file nor asks its store for checksums. The
-// caller adds the checksums that it knows.
+// unread is like comparable, but the comparison neither reads the file nor queries its store for checksums. The caller
+// adds any known checksums.
 func (f File) unread(v content.Version) *filecompare.File {
 	known := filecompare.NewBareFile(f.Backend, f.At, v)
 	known.NoRead = true
@@ -151,9 +150,9 @@ func isMissing(err error) bool {
 	return errcode.IsMissing(err) || errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder)
 }
 
-// isTemporary reports whether the call that returned an error may succeed if it is repeated. Other errors can pass
-// for a refusal or a missing file, so a move from an unmounted disk would take its source for removed, and a move
-// behind a portal would not wait.
+// isTemporary reports whether a failed call may succeed if retried. It includes outages, which could otherwise look
+// like a rejection or a missing file: a move from an unmounted disk would assume that its source was removed, and a
+// move behind a captive portal would not wait.
 func isTemporary(err error) bool {
 	return err != nil && (backend.IsTransient(err) || backend.AsError(err).IsOutage())
 }

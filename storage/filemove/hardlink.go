@@ -12,12 +12,11 @@ import (
 // inode identifies a local file under all of its names.
 type inode struct{ device, number uint64 }
 
-// busyInodes has a channel for each inode that is locked. Unlocking closes it.
+// busyInodes maps each locked inode to a channel that is closed on unlock.
 var busyInodes sync.Map
 
-// lockInode waits until this process removes no other hard link of a file. Renaming or removing one link
-// changes the status change time of all links. A concurrent removal of another link would take that for a
-// write, and keep its source as changed.
+// lockInode serializes this process's removals of hard links to the same file. Renaming or removing one link changes
+// the ctime of all of them, so a concurrent removal would mistake that for a write and keep its source.
 func (f File) lockInode(ctx context.Context) (unlock func(), err error) {
 	id, shared := f.sharedInode()
 	if !shared {

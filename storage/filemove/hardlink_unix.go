@@ -17,7 +17,7 @@ func (f File) sharedInode() (id inode, shared bool) {
 // onOneDevice reports whether two local folders are on one device, or will be when they are created.
 func onOneDevice(a, b File) bool { return a.nearestFolder().Dev == b.nearestFolder().Dev }
 
-// nearestFolder describes a local folder or, if that fails, the nearest folder above it.
+// nearestFolder stats a local folder or, if that fails, its nearest ancestor.
 func (f File) nearestFolder() (info syscall.Stat_t) {
 	if syscall.Stat(f.At.Path(), &info) != nil && f.At.Path() != "/" {
 		return f.parent().nearestFolder()

@@ -11,12 +11,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file keeps a move from removing the last copy of a file. If two moves run in opposite directions, each
-// takes the other's source for its copy. Each move therefore first makes visible that it is removing its
-// source, and only then looks for its copy, so that at least one of the two stops. A file is set aside for
-// that purpose, and an object in a bucket gets a marker.
+// This file prevents a move from removing the last copy of a file. If two moves run in opposite directions, each
+// mistakes the other's source for its copy. Each move therefore marks its source as being removed before it checks its
+// copy, so that at least one of them stops. A file is marked by renaming it, and an object in a bucket by writing a
+// marker file.
 
-// ErrCopyLost is the cause of the error for a source that was kept because its copy is gone or changed.
+// ErrCopyLost indicates that a source was kept because its copy was removed or changed.
 var ErrCopyLost = errors.New("copy was removed or changed")
 
 func errCopyLost() *errcode.Error {
@@ -26,27 +26,25 @@ func errCopyLost() *errcode.Error {
 	return e
 }
 
-// RemoveDuplicate is like [Remove], but keeps the source unless src.Copy still exists. The argument existed
-// reports that the name of the copy may have been in use before the move. Only then can an opposite move be
-// running, so only then is a marker written.
+// RemoveDuplicate is like [Remove], but keeps the source unless src.Copy still exists. existed reports whether the
+// destination may have existed before the move. Only then can an opposite move be running, so only then is a marker
+// file written.
 func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 	whole := src
 	if !existed && src.HasCRC64 && src.Copy.At.Scheme().IsStore() {
-		// A new file on a disk or in a bucket is not a link to the source, so take need not look for it. That
-		// saves a request, and checkStays below still checks the copy. A file server may have hidden a link,
-		// and gets both checks.
+		// A new file on a disk or in a bucket cannot be a link to the source, so take can skip that check and save a
+		// request. checkStays below still verifies the copy. A file server may hide links, so it gets both checks.
 		src.Copy = File{}
 	}
-	// Two equal objects A and B exist, and "mv A B" runs at the same time as "mv B A". Each move finds its
-	// copy, and without this branch each would remove its source, so that both objects are lost. An object
-	// cannot be set aside, so the move announces its removal with a marker, and checkStays keeps a source
-	// whose copy has such a marker. TestOppositeMoves in cmd/godwit/systemtest shows this.
+	// If "mv A B" and "mv B A" run concurrently on equal objects, each would find its copy and remove its source,
+	// losing both. Objects cannot be renamed, so announce the removal with a marker file; checkStays keeps a source
+	// whose copy has one. See TestOppositeMoves in cmd/godwit/systemtest.
 	if existed && src.At.Scheme().HasBuckets() {
 		marker := src.leavingMarker()
-		// The error is ignored. What keeps the marker from being removed normally keeps the source too, and
-		// that error is reported.
+		// Ignore the error: if the marker cannot be removed, the source usually cannot either, and that error is
+		// reported.
 		defer func() { _ = removeMarker(ctx, marker) }()
-		// A refusal is ignored, so that a user who may only read and delete can still move the object.
+		// Ignore permanent errors, so that a user with only read and delete permission can still move the object.
 		if err := writeMarker(ctx, marker, backend.CompleteOptions{Token: "leaving", Replace: true}); isTemporary(err) {
 			return err
 		}
@@ -60,13 +58,13 @@ func RemoveDuplicate(ctx context.Context, src Copied, existed bool) error {
 	return refusal("copied the file, but failed to remove the source", err)
 }
 
-// leavingMarker returns the marker, .godwit-probe-leaving-HASH, that exists while a move removes an object.
+// leavingMarker returns the marker file, .godwit-probe-leaving-HASH, that exists while a move removes an object.
 func (f File) leavingMarker() File {
 	sum := sha256.Sum256([]byte(f.name()))
 	return f.sibling(fmt.Sprintf("%sleaving-%x", markerPrefix, sum[:8]))
 }
 
-// checkStays fails unless the copy of a version exists, and is not being removed.
+// checkStays fails unless the copy exists and is not being removed by another move.
 func (c *Copied) checkStays(ctx context.Context, source *content.Version) error {
 	if c.Copy.At.Scheme().HasBuckets() {
 		marker := c.Copy.leavingMarker()
@@ -86,8 +84,8 @@ func (c *Copied) checkStays(ctx context.Context, source *content.Version) error 
 	return err
 }
 
-// Resume proves the copy and removes the source after an interruption, during which both files may have
-// changed. It fails with source.changed if a new file has the name of the source.
+// Resume verifies the copy and removes the source after an interruption, during which either file may have changed. It
+// fails with source.changed if a new file has the source's name.
 func Resume(ctx context.Context, src Copied) error {
 	keep := Prove(ctx, src)
 	if keep == nil {
@@ -100,19 +98,17 @@ func Resume(ctx context.Context, src Copied) error {
 		return keep
 	}
 	if src.At.Scheme().HasBuckets() {
-		// The interrupted attempt may have left its marker. The error is ignored, because a marker that stays
-		// loses no data.
+		// The interrupted attempt may have left its marker. Ignore errors, because a leftover marker loses no data.
 		_ = removeMarker(ctx, src.leavingMarker())
 	}
-	// The move was interrupted, perhaps with its source set aside, and the copy has since been changed or
-	// removed. Returning the error at once would leave the user's only good file as NAME.godwit-TAG.moving.
-	// So take runs with a disposal that only fails, which makes it restore the file. TestResumeNeedsTheCopy
-	// shows this.
+	// The copy was changed or removed while the move was interrupted, and the source may still be set aside. Returning
+	// now would leave the only good file named NAME.godwit-TAG.moving, so call take with a failing callback to restore
+	// its name. See TestResumeNeedsTheCopy.
 	src.Copy = File{}
 	return src.take(ctx, func(context.Context, File, *content.Version) error { return keep })
 }
 
-// checkGone fails with source.changed if a file has the name.
+// checkGone fails with source.changed if the file exists.
 func (f File) checkGone(ctx context.Context) error {
 	now, err := f.stat(ctx, content.Regular)
 	switch {

@@ -8,15 +8,15 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// DiscardMixed removes a copy that consists of parts of two versions. The caller uses it when a resumed copy
-// has just ended, and the removal has found that the source has other content.
+// DiscardMixed removes a copy that mixes parts of two source versions. Call it after a resumed copy finishes, if the
+// removal found that the source has different content.
 //
-// A file server identifies a version only by its size and time. If the source is rewritten with the same size
-// and time while the copy is interrupted, the copy resumes with the new version. Without DiscardMixed that
-// mixture would stay under the final name. The error after the removal has the cause [ErrDamaged], so that
-// the file is copied again. TestResumedMoveOfRewrittenSource_Long in cmd/godwit/systemtest shows this.
+// A file server identifies a version only by size and modification time. If the source is rewritten with both unchanged
+// while the copy is interrupted, the copy resumes with the new version, and the mixed file would remain under the final
+// name. After removing it, DiscardMixed returns an error that wraps [ErrDamaged], so that the file is copied again. See
+// TestResumedMoveOfRewrittenSource_Long in cmd/godwit/systemtest.
 //
-// DiscardMixed returns nil if the copy may be a whole earlier version, or another writer's file.
+// DiscardMixed returns nil if the copy may be a complete earlier version or another writer's file.
 func DiscardMixed(ctx context.Context, src Copied) error {
 	if source, _ := src.stat(ctx, content.Regular); source == nil || src.differs(source) || !src.HasCRC64 {
 		return nil

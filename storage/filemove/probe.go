@@ -15,38 +15,35 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A marker is a small file that is written under one name and looked for under another. Listings omit it.
+// A marker is a small file that is written through one path and looked up through another. Listings omit it.
 const (
 	markerPrefix = ".godwit-probe-"
 	markerText   = "godwit checks whether two locations are the same. This file can be deleted.\n"
-	// markerTimeout bounds the removal of a marker.
+	// markerTimeout is the timeout for removing a marker.
 	markerTimeout = 5 * time.Second
 )
 
-// Probe finds out whether two locations are the same, such as a local folder and a server that exports it. It
-// writes a marker at one location and looks for it at the other. Its zero value is ready for use. It is not
-// safe for concurrent use.
+// Probe detects whether two locations are the same, such as a local folder and a server that exports it. It writes a
+// marker file at one location and looks for it at the other. The zero value is ready to use. It is not safe for
+// concurrent use.
 type Probe struct {
-	// SharesNames tells the probe that the destination already has a file with the name of a source file.
+	// SharesNames is set if the destination already has a file with the same name as a source file.
 	SharesNames bool
-	// SparesSource forbids writing a marker at the source. A feed sets it, because a feed only reads its
-	// source.
+	// SparesSource prevents writing a marker at the source. Feeds set it, because their source is read-only.
 	SparesSource bool
 	// Left is the location of a marker that could not be removed, or "".
 	Left string
 }
 
-// A markerPlan returns the marker to write in the location written, and the paths at which to look for it
-// through the location other. The marker appears at views[0] if the two locations are the same, and may
-// appear at one of the other views if one location contains the other.
+// A markerPlan returns the marker to create in written, and the paths through which to look for it in other. The marker
+// appears at views[0] if the two locations are the same, and may appear at another view if one contains the other.
 type markerPlan func(written, other File) (marker File, views []File)
 
-// run reports whether a marker that is written at one end appears at the other.
+// run reports whether a marker written at one location appears at the other.
 //
-// The marker is preferably written at the source. A move needs the permission to delete there anyway, while a
-// destination may forbid deletions and so keep the marker forever. There are two exceptions, which do not
-// apply if the destination is a bucket. A source on a remote server may be the mailbox of a partner, who
-// would receive the marker. The other exception is [Probe.SharesNames].
+// The source is preferred, because a move needs delete permission there anyway, whereas a destination may forbid
+// deletions and keep the marker forever. Unless the destination is a bucket, there are two exceptions: a remote source,
+// where a partner might receive the marker, and [Probe.SharesNames].
 func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan markerPlan) (bool, error) {
 	atSource := func() probeResult {
 		if p.SparesSource {
@@ -56,17 +53,15 @@ func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan mar
 		return p.lookFor(ctx, marker, views, backend.CompleteOptions{Token: dst.Token, Replace: true})
 	}
 	var from probeResult
-	// The destination already shows a file with the name of a source file, so it may be a mount or a server
-	// in front of the source folder. Its cache can hide a marker that was just written at the source. The two
-	// would then pass for different folders, and the move would take the source for its own copy. A marker
-	// that is written through the destination appears at the source in spite of that cache.
-	// TestProbeFindsTheSourceBehindACache in cmd/godwit/systemtest shows this.
+	// If the destination already has a file named like a source file, it may be a mount or server backed by the source
+	// folder. Its cache could hide a marker just written at the source, so the move would mistake the source for its
+	// copy. A marker written through the destination appears at the source regardless of that cache. See
+	// TestProbeFindsTheSourceBehindACache in cmd/godwit/systemtest.
 	sourceFirst := dst.At.Scheme().HasBuckets() || (src.At.Scheme().IsLocal() && !p.SharesNames)
 	if sourceFirst {
-		// The marker was written at the source, but the destination allows only writes and refuses the
-		// lookup. That does not show that the two differ. If they are the same, a move that overwrites would
-		// write the file onto itself and then remove it. So after a refusal a second marker is tried in the
-		// other direction. TestProbeFindsTheSourceBehindAWriteOnlyDestination in cmd/godwit/systemtest shows this.
+		// A write-only destination rejects the lookup, which does not prove that the locations differ. If they are the
+		// same, an overwriting move would write the file onto itself and then remove it, so try a second marker in the
+		// other direction. See TestProbeFindsTheSourceBehindAWriteOnlyDestination in cmd/godwit/systemtest.
 		if from = atSource(); from.written && !from.refused {
 			return from.found, from.err
 		}
@@ -85,8 +80,8 @@ func (p *Probe) run(ctx context.Context, src File, dst filecopy.Target, plan mar
 	return from.found, from.err
 }
 
-// markerOptions returns the options for a marker at a destination. It has the user's headers, which the policy of
-// a bucket may demand, except for those that would keep it from being read or removed.
+// markerOptions returns the options for writing a marker at a destination. They include the user's headers, which a
+// bucket policy may require, except those that would prevent reading or removing the marker.
 func markerOptions(dst filecopy.Target) backend.CompleteOptions {
 	header := dst.Header.Clone()
 	maps.DeleteFunc(header, func(name string, _ []string) bool {
@@ -97,9 +92,9 @@ func markerOptions(dst filecopy.Target) backend.CompleteOptions {
 
 // probeResult is the result of writing one marker and looking for it.
 type probeResult struct {
-	// refused means that the other end has refused to tell whether it has the marker.
+	// refused is set if the other location rejected the lookup.
 	written, found, refused bool
-	// err is the error of the write, or a temporary error of the lookup.
+	// err is the write error, or a temporary lookup error.
 	err error
 }
 
@@ -119,16 +114,15 @@ func (p *Probe) lookFor(ctx context.Context, marker File, views []File, options 
 	}
 	for _, view := range views[1:] {
 		if !found {
-			// These paths are guesses, and a server may answer a wrong guess with any error, so errors are
-			// ignored.
+			// Ignore errors: these paths are guesses, and a server may return any error for a wrong one.
 			found, _ = isMarker(ctx, view)
 		}
 	}
 	return probeResult{written: true, found: found, refused: !found && err != nil && !isMissing(err)}
 }
 
-// Warn returns the warning or error e of a move, extended by the location of a marker that could not be
-// removed. Both p and e may be nil.
+// Warn extends a move's warning or error e with the location of any marker that could not be removed. Both p and e may
+// be nil.
 func (p *Probe) Warn(e *errcode.Error) *errcode.Error {
 	if p == nil || p.Left == "" {
 		return e
@@ -148,8 +142,8 @@ func writeMarker(ctx context.Context, f File, options backend.CompleteOptions) e
 	return err
 }
 
-// removeMarker removes a marker even if ctx has ended, because no later step would remove it. It retries if
-// the server is busy, because Google Cloud Storage allows only one change of an object per second.
+// removeMarker removes a marker even if ctx is done, because no later step would. It retries if the server is busy,
+// because Google Cloud Storage allows only one change per object per second.
 func removeMarker(ctx context.Context, f File) error {
 	ctx, cancel := hostgate.ForCleanup(ctx, markerTimeout)
 	defer cancel()
@@ -157,8 +151,8 @@ func removeMarker(ctx context.Context, f File) error {
 	return retry.Do(ctx, policy, func() error { return remove(ctx, f, &content.Version{}) })
 }
 
-// isMarker reports whether f exists and has the text of a marker. It reads the file, because some servers
-// report success for every name.
+// isMarker reports whether f exists and contains the marker text. It reads the file, because some servers report
+// success for any name.
 func isMarker(ctx context.Context, f File) (bool, error) {
 	resp, err := f.Backend.Open(ctx, f.At.Request())
 	if err != nil {

@@ -15,18 +15,15 @@ import (
 	"godwit/transfer/evidence"
 )
 
-// ErrDamaged is the cause of the error for a new copy that turns out to have other content. The code is
-// checksum.mismatch if that copy has been removed, so that the file can be copied again, and otherwise
-// dest.exists.
+// ErrDamaged indicates that a new copy has the wrong content. The wrapping error has the code checksum.mismatch if the
+// copy was removed, so that the file can be copied again, and dest.exists otherwise.
 var ErrDamaged = errors.New("copy is corrupt")
 
-// Prove returns nil if src.Copy has the content that was copied. It reads the copy unless its store has
-// computed a checksum. Prove also returns nil if there is nothing to compare with, because that version of
-// the source is gone and its checksum is unknown. With src.CopyMayBeGone, a copy that the move has written to
-// an SFTP mailbox is accepted by its size.
+// Prove verifies that src.Copy has the content that was copied. It reads the copy unless the store computed a checksum.
+// It also returns nil if there is nothing to compare with, because that source version is gone and its checksum is
+// unknown. With src.CopyMayBeGone, a copy that the move wrote to a delete-on-read SFTP server is verified only by size.
 //
-// The error has the cause [ErrCopyLost] or [ErrDamaged], or is temporary, or says that the copy cannot be
-// read.
+// The error wraps [ErrCopyLost] or [ErrDamaged], is temporary, or reports that the copy cannot be read.
 func Prove(ctx context.Context, src Copied) error {
 	if src.Version.Kind != content.Regular {
 		return nil
@@ -35,10 +32,9 @@ func Prove(ctx context.Context, src Copied) error {
 	if err != nil {
 		return err
 	}
-	// An outbox has written its copy to an SFTP mailbox, which removes a file once it has been read. Reading
-	// the copy back would remove it before the recipient gets it. The missing copy would then count as
-	// collected, and the source would be removed too. So the copy stays unopened, and an equal size is
-	// enough. TestOutboxLeavesItsCopyInAMailbox in cmd/godwit/systemtest shows this.
+	// An outbox may write to an SFTP server that deletes files once they are read. Reading the copy back would delete
+	// it before the recipient gets it, and the source would then be removed as if the copy had been collected. So leave
+	// the copy unopened and compare only sizes. See TestOutboxLeavesItsCopyInAMailbox in cmd/godwit/systemtest.
 	dst.KeepUnopened = src.CopyMayBeGone && src.Written != nil && src.Written.Compare(now) != content.Unequal
 	c := filecompare.Comparison{Need: evidence.Proof, Copy: dst}
 	c.WithinStore = src.Written != nil && src.At.SharesStore(src.Copy.At.End)
@@ -46,7 +42,7 @@ func Prove(ctx context.Context, src Copied) error {
 		return err
 	}
 	result, err := c.Run(ctx)
-	// If the source cannot be read again, the checksum that was computed during the copy stands in for it.
+	// If the source cannot be read again, use the checksum computed during the copy.
 	if c.Source.Failed && !isTemporary(err) && src.HasCRC64 {
 		c.Source = src.recorded()
 		result, err = c.Run(ctx)
@@ -64,10 +60,9 @@ func Prove(ctx context.Context, src Copied) error {
 		return Unreadable(errcode.Errorf(errcode.NotRemoved, "access denied, and no verified checksum is available"))
 	case src.Written == nil, src.Written.Compare(now) == content.Unequal, dst.Size != src.Version.Size:
 		return errCopyLost()
-	// The move has written its copy, and now finds other content of the same size. The copy may be damaged,
-	// or another program may have replaced it just after the write. Removing the file as a damaged copy would
-	// destroy that program's data. So both files stay, unless the file is known to be the move's own.
-	// TestFileThatReplacesANewCopyIsKept in cmd/godwit/systemtest shows this.
+	// The copy has the right size but different content. It may be corrupt, or another program may have replaced it
+	// right after the write, and removing it would destroy that program's data. Keep both files unless this move is
+	// known to have written it. See TestFileThatReplacesANewCopyIsKept in cmd/godwit/systemtest.
 	case !src.hasWritten(dst, now):
 		return errDamaged(errcode.DestExists, "source not removed: %s does not match the data sent "+
 			"(corrupted in transit or replaced by another program); check it, then remove it or run the command again with --if-exists overwrite",
@@ -76,10 +71,9 @@ func Prove(ctx context.Context, src Copied) error {
 	return src.discardDamaged(ctx, now)
 }
 
-// hasWritten reports whether the file at the destination is known to be the one that this move has written.
-// Only a bucket names the version in its response to the write. Elsewhere, c.Written may describe the file
-// of another writer, so the file must have the content that was received, or the time of the source. That
-// time counts only if it is over a minute old.
+// hasWritten reports whether this move is known to have written the destination file. Only buckets return the version
+// in the write response. Elsewhere, c.Written may describe another writer's file, so the file must also match the
+// received content or the source's modification time. The time counts only if it is over a minute old.
 func (c *Copied) hasWritten(dst *filecompare.File, now *content.Version) bool {
 	if c.Copy.At.Scheme().HasBuckets() {
 		return c.Written.ETag != "" && c.Written.ETag == now.ETag
@@ -88,8 +82,8 @@ func (c *Copied) hasWritten(dst *filecompare.File, now *content.Version) bool {
 	return asReceived || evidence.TimeShowsCopy(&c.Version, now, time.Now())
 }
 
-// examineCopy returns the copy for a comparison, and its version. It makes no request if the store has
-// confirmed the checksum during the write.
+// examineCopy prepares the copy for a comparison and returns its version. It sends no request if the store confirmed
+// the checksum during the write.
 func (c *Copied) examineCopy(ctx context.Context) (*filecompare.File, *content.Version, error) {
 	if c.Verified && c.HasCRC64 {
 		dst := c.Copy.unread(*c.Written)
@@ -119,22 +113,20 @@ func (c *Copied) examineSource(ctx context.Context) (*filecompare.File, error) {
 		return c.examineObject(ctx)
 	case !c.HasCRC64:
 		return c.comparable(c.Version), nil
-	// A local source may be read again. That saves downloading the copy if its store reports another kind of
-	// checksum than the CRC-64.
+	// Allow rereading a local source, which avoids downloading the copy if its store reports a checksum other than
+	// CRC-64.
 	case scheme.IsLocal():
 		src := c.comparable(c.Version, content.CRC64Checksum(c.CRC64))
 		src.SetCRC64(c.CRC64)
 		return src, nil
 	}
-	// The source is not downloaded for the proof, because the removal reads it anyway to see whether it has
-	// changed.
+	// Do not download the source here, because the removal reads it anyway to check for changes.
 	return c.recorded(), nil
 }
 
-// examineObject is examineSource for an object in a bucket. The object may have been damaged during its
-// download, and its removal would not notice that, because it compares only the ETag. So the CRC-64 of the
-// downloaded bytes stands for the object only if the download was checked against a checksum of the store, or
-// if that version of the object cannot be found any more.
+// examineObject is examineSource for an object in a bucket. The download may have been corrupted, which the removal
+// would not detect because it compares only ETags. The CRC-64 of the downloaded data is therefore trusted only if the
+// download was verified against the store's checksum, or if that version of the object is gone.
 func (c *Copied) examineObject(ctx context.Context) (*filecompare.File, error) {
 	info, now, err := c.describe(ctx)
 	switch {
@@ -153,20 +145,19 @@ func (c *Copied) examineObject(ctx context.Context) (*filecompare.File, error) {
 	return nil, refusal("source not removed: cannot compare it with its copy", err)
 }
 
-// recorded returns a stand-in for the content that was copied. It has the recorded CRC-64, and is never read.
+// recorded returns a placeholder for the copied content. It has the recorded CRC-64 and is never read.
 func (c *Copied) recorded() *filecompare.File {
 	src := c.unread(content.Version{Size: content.UnknownSize})
 	src.SetCRC64(c.CRC64)
 	return src
 }
 
-// mayBeWriteOnly reports whether the copy counts as present although its store refuses to describe it. That
-// holds for a bucket that has just confirmed the write, because a user may be allowed to write but not to
-// read.
+// mayBeWriteOnly reports whether the copy can be assumed to exist even if its store denies a stat. This applies to a
+// bucket that just confirmed the write, because the user may have write-only access.
 func (c *Copied) mayBeWriteOnly() bool { return c.Fresh && c.Copy.At.Scheme().HasBuckets() }
 
-// Unreadable returns the error of a move whose copy cannot be examined because of err. A temporary error or a
-// failed login is returned unchanged.
+// Unreadable wraps err to report that a move's copy cannot be read. Temporary errors and login failures are returned
+// unchanged.
 func Unreadable(err error) error {
 	if isTemporary(err) || errcode.Has(err, errcode.Login) {
 		return err
@@ -175,7 +166,7 @@ func Unreadable(err error) error {
 		"run the command again, or copy the file and remove the source manually", causeOf(err))
 }
 
-// explainUnread returns the error for a copy that was described, and then could not be read.
+// explainUnread returns the error for a copy whose stat succeeded but whose read failed.
 func (f File) explainUnread(ctx context.Context, err error) error {
 	if errcode.Has(err, errcode.SourceChanged) {
 		return errCopyLost()
@@ -183,7 +174,7 @@ func (f File) explainUnread(ctx context.Context, err error) error {
 	if !isMissing(err) {
 		return Unreadable(err)
 	}
-	// An FTP server has one reply for a missing and for a protected file.
+	// FTP servers send the same reply for missing and protected files.
 	switch now, statErr := f.stat(ctx, content.Regular); {
 	case statErr != nil:
 		return Unreadable(statErr)
@@ -193,20 +184,18 @@ func (f File) explainUnread(ctx context.Context, err error) error {
 	return Unreadable(errcode.Errorf(errcode.NotRemoved, "file exists on the server, but cannot be downloaded"))
 }
 
-// causeOf returns the message of an error without its advice.
+// causeOf returns an error's message without its hint.
 func causeOf(err error) string { return errcode.WithoutAdvice(backend.AsError(err).Message) }
 
-// discardDamaged removes the version of the copy that was written with the wrong content, unless that is all
-// that is left of the file.
+// discardDamaged removes a corrupt copy, unless the source is gone and the copy is all that remains.
 func (c *Copied) discardDamaged(ctx context.Context, now *content.Version) error {
 	const damage = "copy was corrupted in transit"
 	remains, err := c.remains(ctx)
 	if err != nil {
 		return refusal(damage+", and the source cannot be checked", err)
 	}
-	// The copy has arrived damaged, and the source has since been removed or replaced. The file cannot be
-	// copied again, so removing the damaged copy would destroy all that is left of it. The copy stays, and
-	// the user is told to check it. TestDamagedCopyStaysIfItsSourceIsGone shows this.
+	// The source was removed or replaced, so the file cannot be copied again. Keep the corrupt copy, which is all that
+	// remains, and tell the user to check it. See TestDamagedCopyStaysIfItsSourceIsGone.
 	if !remains {
 		return errDamaged(errcode.DestExists, "%s, and the source was changed or removed; check %s", damage, c.Copy.redacted())
 	}
@@ -226,7 +215,8 @@ func (c *Copied) discardDamaged(ctx context.Context, now *content.Version) error
 		damage, causeOf(err), c.Copy.redacted())
 }
 
-// remains reports whether the source seems to have the version that was copied, or is set aside.
+// remains reports whether the copied version of the source appears to still exist, under its original or temporary
+// name.
 func (c *Copied) remains(ctx context.Context) (bool, error) {
 	now, err := c.stat(ctx, content.Regular)
 	if err != nil || (now != nil && !c.differs(now)) {
@@ -243,7 +233,7 @@ func errDamaged(code errcode.Code, format string, args ...any) error {
 	return e
 }
 
-// Proof says that an existing file has the content of a source.
+// Proof records that an existing file has the same content as a source.
 type Proof struct {
 	// Source describes the source before it was read.
 	Source, Copy backend.Info
@@ -252,16 +242,15 @@ type Proof struct {
 	HasCRC64 bool
 }
 
-// FindCopy compares an existing destination with a source, which must also have the given checksums. It
-// returns nil if it finds no destination, and fails with dest.exists if that is not a copy. Unless the source
-// stays, the caller must have used [Probe.CheckDistinct].
+// FindCopy compares an existing destination with a source, which must also match the given checksums. It returns nil if
+// the destination is not found, and fails with dest.exists if it is not a copy. Unless src.Stays is set, the caller
+// must call [Probe.CheckDistinct] first.
 func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Proof, error) {
 	to, err := dst.stat(ctx, content.Regular)
 	if isTemporary(err) {
 		return nil, err
 	}
-	// The destination is missing, or the server refuses to describe it. The write will show whether the name
-	// is free.
+	// The destination is missing, or the server denied the stat. The write will reveal whether it exists.
 	if to == nil {
 		return nil, nil
 	}
@@ -278,8 +267,7 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	if isTemporary(err) {
 		return nil, err
 	}
-	// A link is not accepted as a copy. It may lead to the source, and would then break when the source is
-	// removed.
+	// Do not accept a link as a copy: it may point to the source and would break when the source is removed.
 	if entry != nil && entry.Kind == content.Link {
 		return nil, errcode.Errorf(errcode.DestExists, "%s exists and is a symlink", dst.redacted())
 	}
@@ -287,14 +275,13 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 		return nil, err
 	}
 	p.Source.Size = from.Size
-	// The source is in an SFTP mailbox, which removes a file once it has been read, and the destination has
-	// an older file of the same name and size. Comparing the two would consume the source. If they then
-	// differ, the move may not replace the destination, and the source's content is lost. A file that is
-	// older than the source is unlikely to be its copy, so the mailbox's file is not opened, unless a move
-	// has checksums to verify. TestMailboxKeepsAFileWhoseNameIsTaken_Long in cmd/godwit/systemtest shows this,
-	// in the case "mv FILE DST".
+	// The source may be on an SFTP server that deletes files once they are read, so comparing would consume it. If the
+	// files then differ and the destination may not be replaced, the source's content is lost. A destination older than
+	// the source is unlikely to be its copy, so leave the source unopened, unless a move has checksums to verify. See
+	// "mv FILE DST" in TestMailboxKeepsAFileWhoseNameIsTaken_Long in cmd/godwit/systemtest.
 	src.keepUnopened = (len(sums) == 0 || src.Stays) && from.NewerThan(to)
-	// A destination in a mailbox would be gone before its recipient collects it, and a copy would still succeed.
+	// On a delete-on-read server, comparing would delete the destination before its recipient collects it, yet the copy
+	// would report success.
 	dst.keepUnopened = src.Stays
 	c, err := checkEqual(ctx, src, from, dst, to, sums...)
 	if err != nil {
@@ -308,16 +295,16 @@ func FindCopy(ctx context.Context, src, dst File, sums ...content.Checksum) (*Pr
 	return &p, nil
 }
 
-// checkEqual fails with dest.exists unless two files with these versions have the same content. It makes an
-// equal destination durable.
+// checkEqual fails with dest.exists unless the given versions of two files have the same content. If they do, it
+// flushes the destination to disk.
 func checkEqual(ctx context.Context, src File, from *content.Version, dst File, to *content.Version, sums ...content.Checksum) (filecompare.Comparison, error) {
 	differ := errcode.Errorf(errcode.DestExists, "%s exists with different content", dst.redacted())
 	c := filecompare.Comparison{Need: evidence.Proof, Source: src.comparable(*from, sums...), Copy: dst.comparable(*to)}
 	if from.Kind != content.Regular || to.Kind != content.Regular {
 		return c, differ
 	}
-	// The user's checksums are verified only while the source is read. So the checksums that its store
-	// reports are dropped, because they could end the comparison without a read.
+	// The user's checksums are verified only when the source is read, so drop the store's checksums, which could
+	// complete the comparison without a read.
 	if len(sums) > 0 {
 		c.Source.Forget()
 	}
@@ -335,8 +322,7 @@ func checkEqual(ctx context.Context, src File, from *content.Version, dst File, 
 	return c, Flush(ctx, dst)
 }
 
-// Flush writes a local file and its folder entry to the disk, for a file that another program has written. It
-// does nothing in other places.
+// Flush syncs a local file written by another program, along with its folder entry. It does nothing for remote files.
 func Flush(ctx context.Context, f File) error {
 	local, ok := f.Backend.(backend.FileSystem)
 	if !ok {

@@ -19,7 +19,7 @@ import (
 // Copied describes a source file that has been copied. The copy must be durable.
 type Copied struct {
 	File
-	// Version is the version that was read, including the time at which it was seen.
+	// Version is the version that was read, including when it was observed.
 	Version content.Version
 	// CRC64 is the CRC-64/NVME of the copy, if HasCRC64 is set.
 	CRC64    uint64
@@ -27,28 +27,27 @@ type Copied struct {
 	// Copy is the file at the destination, and is optional. It is read if the checksum is needed and not
 	// known. The source is kept if Copy turns out to be the source itself under another name.
 	Copy File
-	// CopyMayBeGone allows the removal although Copy is missing, because its recipient may have taken it.
+	// CopyMayBeGone allows removing the source even if Copy is missing, because its recipient may have collected it.
 	CopyMayBeGone bool
-	// Written is the version of the copy if this move has written it, and otherwise nil. A damaged copy is
-	// removed only if Written is set.
+	// Written is the copy's version if this move wrote it, and nil otherwise. A corrupt copy is removed only if Written
+	// is set.
 	Written *content.Version
-	// Fresh means that the write has only just ended, and Verified that the store has also confirmed a
-	// checksum of the content. Both need Written.
+	// Fresh is set if the write just finished, and Verified if the store also confirmed the content's checksum. Both
+	// require Written.
 	Fresh, Verified bool
-	// StaysAside applies if a source that is set aside cannot be removed, and a new file has taken its name.
-	// The source then stays aside, instead of getting a name like "report~1a2b3c4d.csv". The caller must
-	// repeat the removal later.
+	// StaysAside keeps a source under its temporary name if it cannot be removed and a new file has taken its original
+	// name, instead of renaming it to a name like "report~1a2b3c4d.csv". The caller must retry the removal later.
 	StaysAside bool
-	// OnlyAside restricts the call to a file that an earlier call has set aside. A file that has the source's
-	// own name is left alone.
+	// OnlyAside restricts the call to a file that an earlier call set aside. A file under the source's original name is
+	// not touched.
 	OnlyAside bool
 
-	// raced means that the file has vanished during an attempt to remove it.
+	// raced is set if the file disappeared during a removal attempt.
 	raced bool
 }
 
-// CanRemove returns an error if a file is in a place from which nothing may be removed, or is open for
-// writing. It asks no server.
+// CanRemove returns an error if a file's location does not allow removal, or if the file is open for writing. It does
+// not contact a server.
 func CanRemove(ctx context.Context, f File) error {
 	remover, ok := f.Backend.(backend.Remover)
 	if !ok {
@@ -68,13 +67,12 @@ func CanRemove(ctx context.Context, f File) error {
 	return nil
 }
 
-// Remove removes the version that was copied, and returns nil if it is gone. The caller must have proven the
-// copy; see [Prove]. Remove fails with source.changed if the file has another version, and with
-// source.not_removed if the server refuses. After a temporary error the file may be set aside, and the call
-// must be repeated.
+// Remove removes the version that was copied, and returns nil if it is already gone. The caller must first verify the
+// copy with [Prove]. Remove fails with source.changed if the file has a different version, and with source.not_removed
+// if the server rejects the removal. After a temporary error, the file may be left under its temporary name, and the
+// call must be retried.
 //
-// Of a symbolic link, only the link is removed. A bucket with versioning keeps the object behind a delete
-// marker.
+// For a symbolic link, only the link is removed. A versioned bucket keeps the object behind a delete marker.
 func Remove(ctx context.Context, src Copied) error {
 	return refusal("copied the file, but failed to remove the source", src.take(ctx, unlessOpen(remove)))
 }
@@ -83,11 +81,11 @@ func Remove(ctx context.Context, src Copied) error {
 // shows no change. A larger file is not read again, to save time.
 const alwaysRead = 16 << 20
 
-// A disposal is the last step of a move: it removes or archives f. The caller has checked that f, whose
-// current version is now, has the content that was copied.
+// A disposal is the last step of a move: it removes or archives f, whose current version is now. The caller has already
+// verified that f has the content that was copied.
 type disposal func(ctx context.Context, f File, now *content.Version) error
 
-// take calls dispose for the source if that still has the version that was copied.
+// take calls dispose on the source if it still has the version that was copied.
 func (c *Copied) take(ctx context.Context, dispose disposal) error {
 	unlock, err := c.lockInode(ctx)
 	if err != nil {
@@ -96,10 +94,9 @@ func (c *Copied) take(ctx context.Context, dispose disposal) error {
 	defer unlock()
 	for range maxRaces {
 		err = c.takeLocked(ctx, dispose)
-		// Two moves share a source folder. This move has set a file aside, and the other move removes it or
-		// renames it back while this one is comparing it. The removal then starts over, and finds the file
-		// gone or under its own name. Otherwise the move would fail although the file has been copied.
-		// TestSourceThatAnotherMoverTakes in cmd/godwit/systemtest shows this.
+		// A concurrent move from the same folder may remove or restore the file while this one is comparing it. Start
+		// over, and find the file either gone or under its original name, instead of failing a move whose copy
+		// succeeded. See TestSourceThatAnotherMoverTakes in cmd/godwit/systemtest.
 		if !errors.Is(err, errTaken) {
 			break
 		}
@@ -108,10 +105,10 @@ func (c *Copied) take(ctx context.Context, dispose disposal) error {
 	return err
 }
 
-// maxRaces is how often a removal starts over because another move has taken the file from it.
+// maxRaces is the maximum number of attempts for a removal that races with another move.
 const maxRaces = 5
 
-// errTaken is the cause of the error for a file that another move has removed, set aside or restored.
+// errTaken indicates that another move removed, renamed or restored the file.
 var errTaken = errors.New("file was claimed by another move")
 
 func errVanished() error {
@@ -120,9 +117,8 @@ func errVanished() error {
 	return e
 }
 
-// explainRace replaces a permanent error with one whose cause is errTaken, if the file has vanished. The
-// error of the step is then probably only a result of that. It returns any other error unchanged, including
-// nil.
+// explainRace replaces a permanent error with one that wraps errTaken if the file has disappeared, since that is
+// probably the cause. Other errors, and nil, are returned unchanged.
 func (f File) explainRace(ctx context.Context, err error) error {
 	if err == nil || isTemporary(err) || errors.Is(err, ErrCopyLost) {
 		return err
@@ -130,19 +126,18 @@ func (f File) explainRace(ctx context.Context, err error) error {
 	if now, statErr := f.stat(ctx, content.Regular); now != nil || statErr != nil {
 		return err
 	}
-	// Some servers also report a protected file as missing, so the listing must lack the file too.
+	// Some servers report a protected file as missing, so confirm with the listing.
 	if now, listErr := f.entry(ctx); now != nil || listErr != nil {
 		return err
 	}
 	return errVanished()
 }
 
-// takeLocked makes one attempt of take. It sets the source aside if that is possible.
+// takeLocked is a single attempt of take. It first renames the source to its temporary name, if possible.
 func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	renamer, ok := c.Backend.(backend.Renamer)
 	aside := c.sibling(asideName(c.name(), &c.Version))
-	// The name is not shortened to make room for the suffix, because [Restore] derives the original name from
-	// it.
+	// Do not truncate the name to fit the suffix, because [Restore] derives the original name from it.
 	if !ok || len(aside.name()) > maxName {
 		return c.takeInPlace(ctx, dispose)
 	}
@@ -164,31 +159,29 @@ func (c *Copied) takeLocked(ctx context.Context, dispose disposal) error {
 	switch {
 	case isTemporary(err):
 		return err
-	// Nothing seems to be set aside. But the source may be a symbolic link that an earlier call has set
-	// aside, and whose target was removed since. stat follows the link and finds nothing. Without the check
-	// for a broken link, the move would report success and leave the link as NAME.godwit-TAG.moving.
-	// TestBrokenLinkIsNotLeftAside shows this.
+	// An earlier call may have set aside a symbolic link whose target was later removed, which stat reports as missing.
+	// Without the broken link check, the move would succeed and leave the link as NAME.godwit-TAG.moving. See
+	// TestBrokenLinkIsNotLeftAside.
 	case now == nil && !renamed && !c.hasBrokenLink(ctx, aside):
 		return c.takeInPlace(ctx, dispose)
-	// The file was set aside and cannot be found: the server hides the new name, another move has restored
-	// the file, or a link has lost its target. Whatever is there is renamed back and handled under its own
-	// name.
+	// The file was renamed but cannot be found: the server hides the new name, another move restored it, or it is a
+	// broken link. Rename it back, if it exists, and handle it under its original name.
 	case now == nil:
 		if _, err := restore(ctx, aside, maxNames); err != nil {
 			return err
 		}
 		return c.takeInPlace(ctx, dispose)
 	}
-	// A program can rewrite a local file, with the same size and modification time, between the stat and the
-	// rename above. The rename sets the status change time, which hides the only trace of that write. The new
-	// content would be removed without a copy. So only a file above alwaysRead is trusted by its version; a
-	// smaller one is read again. TestOnlyLargeStableFileIsNotRead shows this.
+	// Another program can rewrite a local file, keeping its size and modification time, between the stat and the rename
+	// above. The rename updates the ctime, which hides that write, so the new content would be removed without a copy.
+	// Therefore trust the version only for files larger than alwaysRead, and reread smaller ones. See
+	// TestOnlyLargeStableFileIsNotRead.
 	identified := renamed && now.Size > alwaysRead && c.identifies(before) && onlyRenamed(before, now)
 	return c.takeAside(ctx, aside, now, identified, dispose)
 }
 
-// hasBrokenLink reports whether a name without a file is that of a symbolic link. A server must list the
-// folder for that, so it is asked only if the file has vanished during this removal.
+// hasBrokenLink reports whether a name that stat cannot find is a symbolic link. On a server this requires a folder
+// listing, so it is checked only if the file disappeared during this removal.
 func (c *Copied) hasBrokenLink(ctx context.Context, aside File) bool {
 	if !c.raced && !c.At.Scheme().IsLocal() {
 		return false
@@ -197,25 +190,24 @@ func (c *Copied) hasBrokenLink(ctx context.Context, aside File) bool {
 	return entry != nil && entry.Kind == content.Link
 }
 
-// takeAside disposes of a file that is set aside, or restores it. With identified, the version now proves the
-// content, so the file is not read.
+// takeAside calls dispose on a file that was set aside, or restores it. If identified is set, the version now proves
+// that the content is unchanged, so the file is not read.
 //
-// The function has three parts. It first checks the copy and the content, and calls dispose. If any of that
-// fails permanently, it restores the file. If it was the check of the copy that failed, it then looks for the
-// copy again, to tell a link to the source from a copy that is really gone.
+// It first checks the copy and the content, and calls dispose. After a permanent failure, it restores the file. If the
+// copy check failed, it then looks for the copy again, to distinguish a link to the source from a copy that is really
+// gone.
 func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version, identified bool, dispose disposal) error {
-	// The destination may be a symbolic link to the source, which has equal content in every comparison.
-	// Removing the source would then lose the file. Such a link is broken while the source is set aside, so
-	// this is the moment to look for the copy. TestLinks shows this.
+	// The destination may be a symbolic link to the source, which always compares equal, so removing the source would
+	// lose the file. Such a link is broken while the source is set aside, so check for the copy now. See TestLinks.
 	err := c.findCopy(ctx)
 	if err == nil {
 		err = c.checkNotSuccessor(ctx)
 	}
-	// Any error counts, because some servers answer a broken link with another error than a missing file.
+	// Any error counts, because some servers report a broken link with an error other than "not found".
 	copyGone := err != nil
-	// A program may have written to the source after it was copied and before it was set aside. Removing the
-	// file would lose what that program wrote. The comparison then fails with source.changed, and the file is
-	// restored below. TestChangedFileReturnsBesideItsSuccessor shows this.
+	// Another program may have written to the source between the copy and the rename, and removing the file would lose
+	// that data. In that case the comparison fails with source.changed, and the file is restored below. See
+	// TestChangedFileReturnsBesideItsSuccessor.
 	if err == nil && !identified {
 		err = aside.explainRace(ctx, c.compare(ctx, aside, now))
 	}
@@ -226,10 +218,9 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 		return err
 	}
 	names := maxNames
-	// The source has been copied, but its removal is refused, and the sender has stored a new file under the
-	// same name. If the source were restored as "report~1a2b3c4d.csv", the next run would take it for a new
-	// file, and deliver it a second time. So only the original name is tried, and the file stays aside if
-	// that is taken. TestRefusedFileStaysAsideIfItsNameIsTaken shows this.
+	// The source was copied but cannot be removed, and the sender may have stored a new file under its name. If it were
+	// restored as "report~1a2b3c4d.csv", the next run would deliver it again as a new file. Try only the original name,
+	// and leave the file set aside if that is taken. See TestRefusedFileStaysAsideIfItsNameIsTaken.
 	if c.StaysAside && !errcode.Has(err, errcode.SourceChanged) && (c.HasCRC64 || !copyGone) {
 		names = 1
 	}
@@ -238,8 +229,8 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 	switch {
 	case stays && !copyGone:
 		return err
-	// A new file has the name of the source. A link at the destination leads to that file, so the check below
-	// works without the restored source.
+	// A new file has the source's name. A link at the destination resolves to that file, so the check below works
+	// without restoring the source.
 	case stays:
 	case restoreErr != nil:
 		return restoreErr
@@ -258,8 +249,8 @@ func (c *Copied) takeAside(ctx context.Context, aside File, now *content.Version
 	if !errors.Is(err, ErrCopyLost) || !c.CopyMayBeGone {
 		return err
 	}
-	// The copy is really gone, and its recipient was allowed to take it. The removal starts over without the
-	// check of the copy.
+	// The copy is really gone, but its recipient was allowed to collect it. Retry the removal without checking the
+	// copy.
 	c.Copy = File{}
 	return c.takeLocked(ctx, dispose)
 }
@@ -273,13 +264,12 @@ func (c *Copied) findCopy(ctx context.Context) error {
 	return err
 }
 
-// checkNotSuccessor fails unless the copy has the copied content, if a new file (the "successor") has taken
-// the name of the source. It is called while the source is set aside.
+// checkNotSuccessor verifies the copy's content if a new file (the "successor") has taken the source's name while the
+// source is set aside.
 //
-// The copy on a file server may be a link to the source, which findCopy notices because the link is broken.
-// But if the sender has just stored a new file under the source's name, the link leads to that file and
-// passes for a copy. The source would be removed without having been copied. So the copy is read again.
-// TestMoveModelWithLinkToSuccessor in actors/syncactor shows this.
+// On a file server, the copy may be a link to the source, which findCopy detects because the link is broken. But if the
+// sender just stored a new file under that name, the link resolves and looks like a copy, and the source would be
+// removed without one. See TestMoveModelWithLinkToSuccessor in actors/syncactor.
 func (c *Copied) checkNotSuccessor(ctx context.Context) error {
 	scheme := c.Copy.At.Scheme()
 	if c.Copy.Backend == nil || !c.HasCRC64 || !scheme.HasHost() || scheme.HasBuckets() {
@@ -303,9 +293,8 @@ func (c *Copied) checkNotSuccessor(ctx context.Context) error {
 	return nil
 }
 
-// statCopy returns the version of the copy. If the server answers with an error, the copy does not count as
-// present, because some servers answer a broken link with "access denied". The exception is a bucket that has
-// just confirmed the write; see mayBeWriteOnly.
+// statCopy returns the copy's version. After any error, the copy is not assumed to exist, because some servers return
+// "access denied" for a broken link. The exception is a bucket that just confirmed the write; see mayBeWriteOnly.
 func (c *Copied) statCopy(ctx context.Context) (*content.Version, error) {
 	now, err := c.Copy.stat(ctx, c.Version.Kind)
 	switch {
@@ -319,7 +308,7 @@ func (c *Copied) statCopy(ctx context.Context) (*content.Version, error) {
 	return now, nil
 }
 
-// takeInPlace disposes of the source under its own name.
+// takeInPlace calls dispose on the source without renaming it first.
 func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 	if c.OnlyAside {
 		return nil
@@ -328,8 +317,7 @@ func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 	if err != nil {
 		return err
 	}
-	// Some servers also report a protected file as missing, so the listing decides whether the source is
-	// gone.
+	// Some servers report a protected file as missing, so confirm with the listing that the source is gone.
 	if now == nil && !c.At.Scheme().HasBuckets() {
 		now, err = c.entry(ctx)
 	}
@@ -349,19 +337,18 @@ func (c *Copied) takeInPlace(ctx context.Context, dispose disposal) error {
 			return c.explainRace(ctx, err)
 		}
 	}
-	// A server without conditional requests removes whichever file has the name, including one that is stored
-	// after the comparison above. AfterCheck keeps that interval short: the request does not queue behind
-	// other transfers.
+	// Without conditional requests, the server removes whichever file has the name, even one stored after the
+	// comparison above. AfterCheck shortens this race window, because the request does not queue behind other
+	// transfers.
 	return c.explainRace(ctx, dispose(hostgate.WithClass(ctx, hostgate.AfterCheck), c.File, now))
 }
 
-// checkNoAlias fails if the copy of a source that cannot be set aside may be a link to that source.
+// checkNoAlias fails if the copy may be a link to a source that cannot be renamed.
 //
-// The move has found an equal file at the destination, on the WebDAV server that also has the source. That
-// file may be a link to the source, but WebDAV shows no links, and without a rename the link cannot be
-// exposed by breaking it. Removing the source would lose the file. The server gives both names the same
-// entity tag and time, so the source is kept if those are equal. TestMoveOntoALinkToTheSource in cmd/godwit/systemtest
-// shows this, in the case "long name".
+// An equal file on the same WebDAV server may be a link to the source. WebDAV does not report links, and without a
+// rename the link cannot be detected by breaking it, so removing the source would lose the file. The server reports the
+// same ETag and time for both names, so the source is kept if these match. See "long name" in
+// TestMoveOntoALinkToTheSource in cmd/godwit/systemtest.
 func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) error {
 	oneServer := c.Copy.Backend != nil && c.At.Scheme() == c.Copy.At.Scheme() && c.At.Host() == c.Copy.At.Host()
 	if !oneServer || c.At.Scheme().IsStore() || source.ETag == "" || c.Written != nil {
@@ -382,7 +369,7 @@ func (c *Copied) checkNoAlias(ctx context.Context, source *content.Version) erro
 func (c *Copied) differs(now *content.Version) bool {
 	v := *now
 	if c.At.Scheme().IsLocal() && v.Kind == content.Regular {
-		// These also change with a rename, and when another hard link is removed.
+		// Ignore the ETag and ctime, which also change on a rename or when another hard link is removed.
 		v.ETag = ""
 		v.Changed = time.Time{}
 	}
@@ -395,22 +382,23 @@ func (c *Copied) identifies(now *content.Version) bool {
 	switch {
 	case now.Kind != content.Regular, !c.Version.Same(now):
 		return false
-	// The tag of a local file is derived from its times, which two writes in quick succession can share. Like
-	// the tag of a web server, it counts only if the last change was some time before the version was seen.
+	// A local file's ETag is derived from its timestamps, which two rapid writes can share. Like a web server's ETag,
+	// it is trusted only if the last change was some time before the version was observed.
 	case scheme.IsLocal():
 		changed := content.Version{ETag: now.ETag, ModTime: now.Changed, Seen: c.Version.Seen}
 		return !changed.Seen.IsZero() && changed.Stable(place.Scheme{})
 	}
-	// A file server has only the size and a time that the writer can set, or a tag that is made of them.
+	// A file server reports only a size and a modification time that the writer can set, or an ETag derived from them,
+	// so trust only buckets.
 	return scheme.HasBuckets() && now.ETag != "" && c.Version.ETag != ""
 }
 
-// onlyRenamed reports whether the versions before and after a rename are those of one unchanged local file.
+// onlyRenamed reports whether the versions before and after a rename belong to the same, unchanged local file.
 func onlyRenamed(before, after *content.Version) bool {
 	return backend.SameFile(before.ETag, after.ETag) && before.Size == after.Size && before.SameTime(after)
 }
 
-// compare fails with source.changed unless a file, whose version is now, has the content of the copy.
+// compare fails with source.changed unless f, whose current version is now, has the same content as the copy.
 func (c *Copied) compare(ctx context.Context, f File, now *content.Version) error {
 	if now.Kind != content.Regular || c.Version.Kind != content.Regular {
 		if now.Kind == content.Link && c.Version.Same(now) {
@@ -438,8 +426,8 @@ func (c *Copied) compare(ctx context.Context, f File, now *content.Version) erro
 	return f.checkUnchanged(ctx, now)
 }
 
-// checkUnchanged fails unless the file still has the version before. It is called after a step that has taken
-// time, during which another program may have changed the file.
+// checkUnchanged fails if the file's version differs from before. It is called after a slow step, during which another
+// program may have changed the file.
 func (f File) checkUnchanged(ctx context.Context, before *content.Version) error {
 	switch now, err := f.stat(ctx, before.Kind); {
 	case err != nil:
@@ -452,9 +440,9 @@ func (f File) checkUnchanged(ctx context.Context, before *content.Version) error
 	return nil
 }
 
-// remove is the disposal of [Remove].
+// remove deletes f. It is the disposal function for [Remove].
 func remove(ctx context.Context, f File, now *content.Version) error {
-	// The request goes to the front of the server's queue, because the copy could disappear while it waits.
+	// Move the request to the front of the host's queue, because the copy could disappear while it waits.
 	ctx = hostgate.WithClass(ctx, hostgate.Urgent)
 	switch b := f.Backend.(type) {
 	case backend.FileSystem:
@@ -464,8 +452,8 @@ func remove(ctx context.Context, f File, now *content.Version) error {
 		if !errors.Is(err, storage.ErrMismatch) {
 			return err
 		}
-		// The condition also fails if the request was repeated and its first attempt had removed the object.
-		// That is a success.
+		// The precondition also fails if the request was retried after its first attempt removed the object. Treat that
+		// as success.
 		if other, err := f.stat(ctx, now.Kind); other == nil {
 			return err
 		}
@@ -481,7 +469,7 @@ func errChanged() error {
 		"to replace the earlier copy, run the move again with --if-exists overwrite")
 }
 
-// refusal gives a permanent error of a backend the code source.not_removed. The error may be nil.
+// refusal converts a permanent backend error to source.not_removed. err may be nil.
 func refusal(what string, err error) error {
 	if err == nil {
 		return nil

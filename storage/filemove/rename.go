@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// CanRename reports whether two files or folders in one place have backends that rename, and are not known to
-// be on different disks. It asks no server.
+// CanRename reports whether a file or folder can be renamed within one location: the backend supports it, and the paths
+// are not known to be on different disks. It does not contact a server.
 func CanRename(from, to File) bool {
 	_, moves := from.Backend.(backend.Mover)
 	return moves && (!from.At.Scheme().IsLocal() || onOneDevice(from.folder(), to.folder()))
@@ -25,9 +25,9 @@ func (f File) folder() File {
 	return f.parent()
 }
 
-// PlanRename describes a source that is about to be renamed, and which must have the given checksums. It
-// returns nil if the file must be copied instead. That is the case for a symbolic link, a missing source, and
-// an existing destination that must not be replaced, because the code that copies handles all of these.
+// PlanRename stats a source that is about to be renamed and verifies the given checksums. It returns nil if the file
+// must be copied instead: for a symbolic link, a missing source, or an existing destination that must not be replaced.
+// The copy path handles these cases.
 func PlanRename(ctx context.Context, from, to File, replace bool, sums ...content.Checksum) (*backend.Info, error) {
 	if !CanRename(from, to) {
 		return nil, nil
@@ -36,7 +36,7 @@ func PlanRename(ctx context.Context, from, to File, replace bool, sums ...conten
 	if err != nil || info.Size < 0 {
 		return nil, unlessRefusal(err)
 	}
-	if !from.At.Scheme().OverHTTP() { // WebDAV shows no links
+	if !from.At.Scheme().OverHTTP() { // WebDAV does not report links
 		entry, err := from.lstat(ctx)
 		if err != nil || entry.Link || entry.Dir || entry.Special {
 			return nil, unlessRefusal(err)
@@ -75,8 +75,8 @@ func (f File) lstat(ctx context.Context) (backend.Info, error) {
 	return backend.Info{}, nil
 }
 
-// IsFolder reports whether a folder is known to exist, and to be neither a symbolic link nor the root or home
-// folder of its disk or server.
+// IsFolder reports whether f is known to be an existing folder, other than a symbolic link or the root or home folder
+// of its disk or server.
 func IsFolder(ctx context.Context, f File) (bool, error) {
 	if path := f.At.Path(); path == "/" || path == "/~/" || path == "" {
 		return false, nil
@@ -85,7 +85,7 @@ func IsFolder(ctx context.Context, f File) (bool, error) {
 	return err == nil && info.Dir, unlessRefusal(err)
 }
 
-// unlessRefusal returns err if it is temporary or concerns the login, and otherwise nil.
+// unlessRefusal returns err if it is temporary or a login failure, and nil otherwise.
 func unlessRefusal(err error) error {
 	if isTemporary(err) || errcode.Has(err, errcode.Login) {
 		return err
@@ -93,10 +93,10 @@ func unlessRefusal(err error) error {
 	return nil
 }
 
-// Rename moves a file, a symbolic link or a folder within one place, and creates the folders above its new
-// name. It replaces only a file with a file, and only if replace is set. It fails with source.not_renamed if
-// the place refuses. After any error, [IsRenamed] tells what has happened, because a backend may have repeated a
-// request whose response was lost.
+// Rename moves a file, symbolic link or folder within one disk or server, creating parent folders as needed. It
+// replaces only a file with a file, and only if replace is set. It fails with source.not_renamed if the rename is
+// rejected. After any error, use [IsRenamed] to determine the outcome, because a backend may have retried a request
+// whose response was lost.
 func Rename(ctx context.Context, from, to File, replace bool) error {
 	err := rename(ctx, from, to)
 	if replace && errcode.Has(err, errcode.DestExists) {
@@ -108,9 +108,9 @@ func Rename(ctx context.Context, from, to File, replace bool) error {
 	return errcode.Errorf(errcode.NotRenamed, "%s", backend.AsError(err).Message)
 }
 
-// renameOver replaces a file, after it has checked that the file is not the source under another name. A
-// WebDAV server removes the destination first, which would then remove the source. On a disk, a rename
-// between two hard links of one file does nothing.
+// renameOver replaces a file after checking that it is not the source under another name. A WebDAV server removes the
+// destination first, which would remove the source. On a disk, renaming between two hard links to the same file does
+// nothing.
 func renameOver(ctx context.Context, from, to File) error {
 	source, err := from.stat(ctx, content.Regular)
 	if err != nil {
@@ -144,9 +144,8 @@ func (f File) mayBeOneFile(a, b *content.Version) bool {
 	return a.EqualAfterRename(b)
 }
 
-// IsRenamed reports whether an interrupted [Rename] has moved the version planned. If so, it flushes a local
-// destination folder. It fails with source.changed if the file was moved and another file has taken the
-// former name.
+// IsRenamed reports whether an interrupted [Rename] moved the planned version. If so, it syncs a local destination
+// folder. It fails with source.changed if the file was moved and another file now has its old name.
 func IsRenamed(ctx context.Context, from, to File, planned content.Version) (bool, error) {
 	there, err := to.stat(ctx, planned.Kind)
 	if there == nil || !to.mayBeOneFile(&planned, there) {
@@ -167,7 +166,7 @@ func IsRenamed(ctx context.Context, from, to File, planned content.Version) (boo
 	return true, nil
 }
 
-// CloneParents creates the missing folders above to that have the same names as those above from, with their
+// CloneParents creates the destination's missing parent folders that have the same names as the source's, copying their
 // owners and modes.
 func CloneParents(ctx context.Context, from, to File) error {
 	cloner, ok := to.Backend.(backend.FolderCloner)
@@ -203,8 +202,8 @@ func rename(ctx context.Context, from, to File) error {
 		return err
 	}
 	again := renamer.Rename(ctx, from.At, to.At)
-	// The first rename may have succeeded in spite of its temporary error, and the second then fails because
-	// the source is gone. The temporary error is returned, so that the caller retries and finds out.
+	// The first rename may have succeeded despite its temporary error, so that the second fails because the source is
+	// gone. Return the temporary error, so that the caller retries and checks.
 	if again != nil && isTemporary(err) {
 		return err
 	}

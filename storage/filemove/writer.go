@@ -10,14 +10,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A writer gets half a second to close its file.
+// Wait up to half a second for a writer to close the file.
 const (
 	closeChecks   = 10
 	closeInterval = 50 * time.Millisecond
 )
 
-// IsOpen reports whether a program is known to keep a file open for writing. Only local file systems can
-// tell.
+// IsOpen reports whether a file is known to be open for writing. This can be detected only on local file systems.
 func IsOpen(ctx context.Context, f File) bool {
 	local, ok := f.Backend.(backend.FileSystem)
 	if !ok {
@@ -34,16 +33,15 @@ func IsOpen(ctx context.Context, f File) bool {
 	return true
 }
 
-// unlessOpen returns a disposal that keeps a file which is being written.
+// unlessOpen wraps dispose so that it fails if the file is open for writing.
 func unlessOpen(dispose disposal) disposal {
 	return func(ctx context.Context, f File, now *content.Version) error {
 		if !f.At.Scheme().IsLocal() {
 			return dispose(ctx, f, now)
 		}
-		// A program such as a logger has the source open, and is between two writes. The file equals its copy
-		// at this moment. If it were removed, the program would continue to write to a file without a name,
-		// and that data would be lost. So the source is kept. TestFileThatIsOpenedAfterItsCopyStays shows
-		// this.
+		// A program such as a logger may have the source open between two writes, so that it currently equals its copy.
+		// If the file were removed, later writes would go to an unlinked file and be lost. See
+		// TestFileThatIsOpenedAfterItsCopyStays.
 		if IsOpen(ctx, f) {
 			return errOpen()
 		}

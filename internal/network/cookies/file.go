@@ -13,8 +13,7 @@ import (
 	"unicode/utf8"
 )
 
-// httpOnlyPrefix begins the line of an HttpOnly cookie. Other lines that begin with "#" are
-// comments.
+// httpOnlyPrefix marks an HttpOnly cookie's line. Other lines that start with "#" are comments.
 const httpOnlyPrefix = "#HttpOnly_"
 
 // Load adds the cookies of a file in Netscape format. Each line has one cookie with tab-separated
@@ -53,7 +52,7 @@ func parseLine(line string) (cookie, bool) {
 		return parseSetCookie(value, time.Now())
 	}
 	cells := strings.Split(line, "\t")
-	if len(cells) == 1 { // an editor has replaced the tabs
+	if len(cells) == 1 { // an editor replaced the tabs with spaces
 		cells = strings.Fields(line)
 	}
 	if len(cells) == 6 { // the value is empty

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// maxCookie is the limit for the name and the value of a cookie together, and maxHeader for a Cookie
-	// header, in bytes.
+	// maxCookie limits the combined size of a cookie's name and value, and maxHeader the size of a Cookie header, in
+	// bytes.
 	maxCookie = 4 << 10
 	maxHeader = 8 << 10
 	// maxPerDomain and maxDomains bound what servers can store.
@@ -30,7 +30,7 @@ const (
 type cookie struct {
 	name, value  string
 	domain, path string
-	// subdomains is set if hosts below the domain get the cookie too.
+	// subdomains is set if the cookie is also sent to subdomains.
 	subdomains, secure, httpOnly bool
 	// expires is zero for a session cookie.
 	expires time.Time
@@ -40,9 +40,9 @@ func (c *cookie) pair() string { return c.name + "=" + c.value }
 
 func (c *cookie) expired(now time.Time) bool { return !c.expires.IsZero() && !c.expires.After(now) }
 
-// Jar stores cookies. The zero value is empty, and safe for concurrent use.
+// Jar stores cookies. The zero value is an empty jar that is safe for concurrent use.
 type Jar struct {
-	// Stored, if not nil, is called with the arguments of each Store that has cookies.
+	// Stored, if not nil, is called with the arguments of each Store call that has cookies.
 	Stored func(u *url.URL, setCookie []string)
 	// Shared makes all requests and their redirects use this jar directly, instead of a copy each.
 	// See [Jar.ForChain].
@@ -50,17 +50,16 @@ type Jar struct {
 
 	mu       sync.Mutex
 	byDomain map[string][]cookie
-	// loaded has the NAME=VALUE of each cookie from a file.
+	// loaded holds the NAME=VALUE pair of each cookie loaded from a file.
 	loaded map[string]bool
 	// borrowed is set if byDomain belongs to another jar. The map is then copied before the first
 	// change.
 	borrowed bool
 }
 
-// ForChain returns the jar for one request and its redirects. Unless j.Shared is set, the result is
-// a copy of j. The reason is that a server may remember the requested file in a session cookie,
-// which concurrent downloads must not share. If j.Shared is not set, j must not change after the
-// first call. j may be nil.
+// ForChain returns the jar for one request and its redirects. Unless j.Shared is set, it is a copy of j, because a
+// server may store the requested file in a session cookie, which concurrent downloads must not share. In that case j
+// must not be modified after the first call. j may be nil.
 func (j *Jar) ForChain() *Jar {
 	switch {
 	case j == nil:
@@ -143,7 +142,7 @@ func (j *Jar) Header(u *url.URL, given string) string {
 	for _, c := range found {
 		size += len("; ") + len(c.pair())
 	}
-	for size > maxHeader && len(found) > 0 { // the oldest of those with the shortest path is left out
+	for size > maxHeader && len(found) > 0 { // drop the oldest cookie with the shortest path
 		i := slices.IndexFunc(found, func(c cookie) bool { return len(c.path) == len(found[len(found)-1].path) })
 		size -= len("; ") + len(found[i].pair())
 		found = slices.Delete(found, i, i+1)
@@ -154,7 +153,7 @@ func (j *Jar) Header(u *url.URL, given string) string {
 	return strings.Join(pairs, "; ")
 }
 
-// Names returns the names of the cookies for a URL, and of those that have expired.
+// Names returns the names of the valid and the expired cookies that match a URL.
 func (j *Jar) Names(u *url.URL) (valid, expired []string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

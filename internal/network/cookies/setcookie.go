@@ -71,8 +71,8 @@ func parseDate(text string) time.Time {
 	return time.Time{}
 }
 
-// bind fills in the default domain and path of a cookie that a response for u has set. It reports
-// whether that server may set the cookie.
+// bind fills in the default domain and path of a cookie set by a response for u. It reports whether that server may set
+// the cookie.
 func (c *cookie) bind(u *url.URL) bool {
 	host := hostOf(u)
 	if c.path == "" {

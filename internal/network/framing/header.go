@@ -16,9 +16,9 @@ type responseHeader struct {
 	// length is -1 without a Content-Length.
 	length  int64
 	chunked bool
-	// digests names the digests that are announced for the trailer.
+	// digests lists the digest fields declared in the Trailer header.
 	digests []string
-	// fields are all fields that do not concern the framing.
+	// fields holds all fields unrelated to framing.
 	fields []field
 }
 
@@ -161,7 +161,7 @@ func (h *responseHeader) parseLengths(values []string) error {
 // appendTo appends the strict form of the header, without the reason phrase.
 func (h *responseHeader) appendTo(out []byte) []byte {
 	version := "HTTP/1.1 "
-	if h.http10 && !h.chunked { // net/http would take the chunks of HTTP/1.0 for content
+	if h.http10 && !h.chunked { // net/http ignores chunked encoding in HTTP/1.0
 		version = "HTTP/1.0 "
 	}
 	out = append(strconv.AppendInt(append(out, version...), int64(h.status), 10), " \r\n"...)

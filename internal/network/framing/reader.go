@@ -22,7 +22,7 @@ import (
 // maxChunkLine is the length limit in bytes for the line that starts a chunk.
 const maxChunkLine = 4 << 10
 
-// Error says why a response is not valid HTTP.
+// Error describes why a response is not valid HTTP.
 type Error struct{ Reason string }
 
 // Error implements the error interface.
@@ -45,32 +45,32 @@ type Reader struct {
 	maxHeader int
 	toHEAD    atomic.Bool
 
-	// Read first delivers the bytes in rewritten. It then passes input through unchanged; left is
-	// the number of such bytes. After that it parses the part of the response that next names.
+	// Read first returns the bytes in rewritten, then passes left bytes of input through unchanged, and then parses the
+	// part of the response indicated by next.
 	rewritten []byte
 	left      int64
 	next      part
 	// informational is set if the last header had a 1xx status, so the final response is still to
 	// come.
 	informational bool
-	// buffer is the reused memory of rewritten.
+	// buffer is the reusable backing array of rewritten.
 	buffer []byte
-	// lines is the memory for a header of the usual size.
+	// lines is preallocated space for a typical header.
 	lines [1 << 10]byte
 	err   error
 }
 
-// NewReader returns a Reader with a buffer of bufferSize bytes, which larger reads bypass. A header
-// may have maxHeader bytes.
+// NewReader returns a Reader with a buffer of bufferSize bytes, which larger reads bypass. Headers are limited to
+// maxHeader bytes.
 func NewReader(conn io.Reader, bufferSize, maxHeader int) *Reader {
 	return &Reader{in: bufio.NewReaderSize(conn, bufferSize), maxHeader: maxHeader}
 }
 
-// Expect announces a request. A response to HEAD has no body, whatever its header says. Expect may be
-// called during a Read.
+// Expect tells the Reader whether the next response is to a HEAD request, which has no body regardless of its header.
+// It may be called during a Read.
 func (r *Reader) Expect(isHEAD bool) { r.toHEAD.Store(isHEAD) }
 
-// Complete reports whether the last Read has reached the end of a response.
+// Complete reports whether the last Read reached the end of a response.
 func (r *Reader) Complete() bool {
 	return len(r.rewritten) == 0 && r.left == 0 && r.next == header && !r.informational
 }
@@ -119,7 +119,7 @@ func (r *Reader) readHeader() error {
 	case h.length >= 0:
 		r.left = h.length
 	default:
-		r.left = math.MaxInt64 // until the connection ends
+		r.left = math.MaxInt64 // until the connection closes
 	}
 	return nil
 }

@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// maxTrailer is how many bytes of a trailer are passed on. Package net/http refuses a trailer that does
-// not fit into its buffer.
+// maxTrailer is the maximum size of a forwarded trailer in bytes. Package net/http rejects a trailer that does not fit
+// in its buffer.
 const maxTrailer = 2 << 10
 
-// isDigest reports whether a field has a digest of the content.
+// isDigest reports whether a header field holds a content digest.
 func isDigest(name string) bool {
 	return slices.Contains([]string{"repr-digest", "content-digest", "digest", "content-md5"}, strings.ToLower(name))
 }

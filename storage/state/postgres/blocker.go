@@ -6,8 +6,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// selectBlocker describes what other sessions of this user are waiting for. A commit that waits for a standby keeps
-// its locks, so the standby takes precedence.
+// selectBlocker reports what this user's other sessions are waiting for. A commit that is waiting for a standby keeps
+// its locks, so the standby is reported first.
 const selectBlocker = `SELECT CASE wait_event WHEN 'SyncRep' THEN 'commits are waiting for a synchronous standby'
 		ELSE 'statements are waiting for a lock' END
 	FROM pg_stat_activity WHERE usename = session_user AND datname = current_database()
@@ -22,8 +22,8 @@ func findBlocker(ctx context.Context, conn *pgconn.PgConn) string {
 	return ""
 }
 
-// Blocker returns why requests time out, or "". It reports what the last new connection found, because a blocked
-// connection cannot ask and is replaced after its timeout.
+// Blocker returns the reason that requests are timing out, or "". It reports what the most recent new connection found,
+// because a blocked connection cannot run the query and is replaced after its timeout.
 func (s *Store) Blocker() string {
 	blocker, _ := s.pool.cfg.blocker.Load().(string)
 	return blocker

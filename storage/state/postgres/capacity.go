@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// idleConnections is what a node needs at least: one connection in each lane.
+	// idleConnections is the minimum that a node needs: one connection per lane.
 	idleConnections = 2
-	// maxReserve bounds the connections that are left to starting nodes and other programs.
+	// maxReserve is the maximum number of connections reserved for starting nodes and other programs.
 	maxReserve = 24
 )
 
-// selectLimits returns the limits that apply to this user, the one with the fewest free connections first. Every user
-// may see the database and the user of a session, but not its type.
+// selectLimits returns this user's connection limits, tightest first. It filters sessions by database and user, which
+// any user can see, unlike the backend type.
 const selectLimits = `WITH sessions AS (SELECT datname, usename FROM pg_stat_activity WHERE datid IS NOT NULL AND usesysid IS NOT NULL)
 	SELECT * FROM (
 		SELECT 'max_connections', current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
@@ -29,13 +29,13 @@ const selectLimits = `WITH sessions AS (SELECT datname, usename FROM pg_stat_act
 			FROM pg_database d WHERE datname = current_database()
 	) limits (name, allowed, used) WHERE allowed >= 0 ORDER BY allowed - used`
 
-// limit is a limit of the server on connections.
+// limit is a server-side connection limit.
 type limit struct {
 	name          string
 	allowed, used int
 }
 
-// crowded reports whether the free connections should be left to those who have none.
+// crowded reports whether so few connections are free that they should be reserved for clients that have none.
 func (l limit) crowded() bool { return l.allowed-l.used < min(l.allowed/4, maxReserve) }
 
 // readLimits returns at least one limit, or an error.
@@ -59,7 +59,7 @@ func readLimits(ctx context.Context, conn *pgconn.PgConn) ([]limit, error) {
 	return limits, nil
 }
 
-// crowded reports whether a server is short of connections. A server that hides its sessions is not.
+// crowded reports whether a server is short of connections. It returns false if the server hides its sessions.
 func crowded(ctx context.Context, conn *pgconn.PgConn) (bool, error) {
 	limits, err := readLimits(ctx, conn)
 	if err != nil && conn.IsClosed() {
@@ -68,8 +68,8 @@ func crowded(ctx context.Context, conn *pgconn.PgConn) (bool, error) {
 	return slices.ContainsFunc(limits, limit.crowded), nil
 }
 
-// Capacity describes the server's tightest limit on connections, and reports whether another busy node would get all
-// the connections that it may use.
+// Capacity describes the server's tightest connection limit, and reports whether it leaves enough connections for
+// another node under full load.
 func (s *Store) Capacity(ctx context.Context) (description string, enough bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -84,7 +84,7 @@ func (s *Store) Capacity(ctx context.Context) (description string, enough bool, 
 	}
 	conn.Release()
 	tightest := limits[0]
-	tightest.used-- // by this request
+	tightest.used-- // exclude this request's connection
 	busy := cap(s.pool.others.permits) + leaseConnections
 	description = fmt.Sprintf("%s allows %d connections (%d in use); a node needs %d, and up to %d under load",
 		tightest.name, tightest.allowed, tightest.used, idleConnections, busy)

@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// connectTimeout is the default for each host. It leaves a request the time to try the next host.
+	// connectTimeout is the default timeout per host. It leaves a request enough time to try the next host.
 	connectTimeout = 4 * time.Second
 	closeTimeout   = time.Second
 )
 
-// keepAlive makes the server free the connections and locks of a lost machine after 20 s instead of two hours.
-// Poolers refuse these settings as startup parameters.
+// keepAlive makes the server free a dead client's connections and locks after 20s instead of two hours. It is sent as
+// SQL because poolers reject these settings as startup parameters.
 const keepAlive = `SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 5`
 
-// connecting marks the context of a new connection.
+// connecting is the context key that marks a dial for a new connection.
 type connecting struct{}
 
 // connect opens a connection to the first host that accepts writes and has the cluster's timeline. It reads the password
@@ -54,8 +54,8 @@ func (c *Config) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	return conn, err
 }
 
-// dial refuses the connection with which pgx cancels a request that has timed out. Canceling a commit that waits for
-// a synchronous standby makes it visible, so a node would rely on a write that a failover can lose.
+// dial opens new connections, but blocks the connection that pgx uses to cancel a timed-out request. Canceling a commit
+// that is waiting for a synchronous standby makes it visible, so a node would rely on a write that a failover can lose.
 func dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if ctx.Value(connecting{}) == nil {
 		return nil, errors.ErrUnsupported

@@ -13,7 +13,7 @@ import (
 	"godwit/storage"
 )
 
-// SQLSTATE codes, and classes of them.
+// SQLSTATE codes and classes.
 const (
 	codeProtocol           = "08P01"
 	classLogin             = "28"
@@ -34,7 +34,7 @@ var errReadOnly = errors.New("database is read-only or a standby; specify the pr
 
 var errIncomplete = errors.New("incomplete response from server")
 
-// isFull reports whether a server or PgBouncer has refused a connection because it has too many.
+// isFull reports whether the server or PgBouncer rejected a connection because it has too many.
 func isFull(err error) bool {
 	refusal, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && (refusal.Code == codeTooManyConnections || strings.Contains(refusal.Message, "no more connections allowed"))
@@ -46,12 +46,12 @@ type failure struct {
 	err  error
 }
 
-// of returns the error of an operation.
+// of converts the failure to a storage error for an operation.
 func (f *failure) of(op, key string) error {
 	return &storage.Error{Op: op, Name: key, Kind: f.kind, Err: f.err}
 }
 
-// at returns the failure with the URL of its database.
+// at returns the failure with the database URL added to its message.
 func (f *failure) at(database string) *failure {
 	return &failure{f.kind, fmt.Errorf("%s: %w", database, f.err)}
 }
@@ -59,7 +59,7 @@ func (f *failure) at(database string) *failure {
 // connectFailure classifies an error that occurred before a request was sent.
 func connectFailure(err error) *failure {
 	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok {
-		// PgBouncer has one code for all errors.
+		// PgBouncer uses the same code for all errors.
 		poolerSays := func(text string) bool { return refusal.Code == codeProtocol && strings.Contains(refusal.Message, text) }
 		switch {
 		case strings.HasPrefix(refusal.Code, classLogin), poolerSays("authentication failed"):
@@ -81,10 +81,10 @@ func connectFailure(err error) *failure {
 	if _, ok := errors.AsType[*pgconn.ConnectError](err); !ok {
 		return &failure{storage.ErrUnavailable, fmt.Errorf("cannot connect to the database: %w", err)}
 	}
-	// There is a line for each attempt, with and without TLS.
+	// The error has one line per attempt, with and without TLS.
 	attempts := slices.Compact(strings.Split(errors.Unwrap(err).Error(), "\n"))
 	text := strings.Join(attempts, "; ")
-	if errors.Is(err, errFormerPrimary) { // the cause comes first, because long messages are cut
+	if errors.Is(err, errFormerPrimary) { // put the cause first, because long messages are truncated
 		return &failure{storage.ErrUnavailable, fmt.Errorf("refusing a former primary, and no other host is usable (%s)", text)}
 	}
 	if errors.Is(err, pgconn.ErrReadOnlyConnection) {

@@ -16,11 +16,11 @@ import (
 
 // Concurrent writes share a transaction (group commit), which costs the server little more than a single write.
 //
-// A group only tries to apply its writes. It reports no conflicts, and gives up if a row is locked or rejected. Each
-// write that certainly was not applied is then repeated in its own transaction, which yields its own error. If a group
-// may have been committed, nothing is repeated, and all its writes fail with [storage.ErrUnknown].
+// A group commit is best effort: it reports no conflicts, and aborts if a row is locked or rejected. Each write that
+// was definitely not applied is then retried in its own transaction to get its own error. If the group may have been
+// committed, nothing is retried, and all its writes fail with [storage.ErrUnknown].
 
-// The statements of a group return the keys that they changed.
+// The group statements return the keys that they changed.
 const (
 	groupRows     = `unnest($1::text[], $2::text[], $3::bytea[], $4::text[]) w (key, version, body, old_version)`
 	groupMatches  = ` WHERE r.key = w.key AND r.version = w.old_version RETURNING r.key`
@@ -50,7 +50,7 @@ type groupedWrite struct {
 	key, version, body, oldVersion string
 
 	ctx context.Context
-	// done is closed when applied and failure are set.
+	// done is closed once applied and failure are set.
 	done    chan struct{}
 	applied bool
 	failure *failure
@@ -58,7 +58,7 @@ type groupedWrite struct {
 
 // groupQueue passes writes to the goroutine that commits the groups.
 type groupQueue struct {
-	// writes is unbuffered, so a caller knows whether its write was taken.
+	// writes is unbuffered, so a sender knows whether its write was received.
 	writes chan *groupedWrite
 	// active counts the running writes that may join a group.
 	active atomic.Int32
@@ -96,7 +96,8 @@ func (q *groupQueue) next() (group []*groupedWrite) {
 	return group
 }
 
-// apply performs a write in a group, or else by calling alone. Leases and the writes of an idle node join no group.
+// apply performs a write as part of a group commit, falling back to calling alone. Lease writes and writes on an
+// otherwise idle node are never grouped.
 func (s *Store) apply(ctx context.Context, w *groupedWrite, alone func() *failure) *failure {
 	if !s.prepared.Load() || len(w.body) > maxGroupedSize || storage.PriorityOf(ctx) == storage.PriorityLease {
 		return alone()
@@ -134,12 +135,12 @@ func (s *Store) commitGroup(group []*groupedWrite) {
 			close(w.done)
 		}
 	}()
-	// Nodes that lock rows in the same order seldom deadlock.
+	// Lock rows in a consistent order to make deadlocks between nodes rare.
 	slices.SortStableFunc(group, func(a, b *groupedWrite) int { return strings.Compare(a.key, b.key) })
 	byKey := map[string]*groupedWrite{}
 	bySQL := map[string][]*groupedWrite{}
 	for _, w := range group {
-		if byKey[w.key] == nil { // the results could not tell two writes of a key apart
+		if byKey[w.key] == nil { // the results cannot distinguish two writes to one key
 			byKey[w.key] = w
 			bySQL[w.sql] = append(bySQL[w.sql], w)
 		}
@@ -168,7 +169,7 @@ func (s *Store) commitGroup(group []*groupedWrite) {
 	}
 }
 
-// wasRejected reports whether the server rolled a transaction back because of one of its statements.
+// wasRejected reports whether the server rolled back a transaction because one of its statements failed.
 func wasRejected(f *failure) bool {
 	refusal, ok := errors.AsType[*pgconn.PgError](f.err)
 	if !ok || refusal.SeverityUnlocalized != "ERROR" {
@@ -179,7 +180,7 @@ func wasRejected(f *failure) bool {
 
 // columnsOf returns the arguments of groupRows, in the binary format of arrays.
 func columnsOf(writes []*groupedWrite) (columns []string) {
-	const text, bytea = 25, 17 // the object IDs of the types
+	const text, bytea = 25, 17 // PostgreSQL type OIDs
 	for i, elementType := range []uint32{text, text, bytea, text} {
 		var array []byte
 		// The header has the number of dimensions, whether there are nulls, the type, the length and the first index.

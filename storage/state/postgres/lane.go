@@ -15,7 +15,7 @@ import (
 const (
 	// growDelay is how long requests queue before a lane grows, so that a few simultaneous requests open no connection.
 	growDelay = 25 * time.Millisecond
-	// shrinkInterval is how often a lane closes the connections that it has not needed.
+	// shrinkInterval is how often a lane closes its unused connections.
 	shrinkInterval = 3 * time.Second
 )
 
@@ -27,24 +27,24 @@ type connector[C any] struct {
 	crowded func(context.Context, C) (bool, error)
 }
 
-// lane is a queue of requests with its own connections. It keeps one connection, and has spare ones only while
-// requests need them and the server is not crowded.
+// lane is a request queue with its own connection pool. It always keeps one connection, and opens more only while
+// requests need them and the server has enough to spare.
 type lane[C any] struct {
 	connector[C]
 	conns *puddle.Pool[C]
-	// permits has a token for each further request that may run now.
+	// permits is a semaphore that limits concurrent requests.
 	permits chan struct{}
-	// waiting counts the requests without a turn, and wanted signals a new one.
+	// waiting counts the requests that are waiting for a permit. wanted signals a new one.
 	waiting atomic.Int32
 	wanted  chan struct{}
 	stop    context.CancelFunc
 
 	mu sync.Mutex
-	// size is the number of turns, and peak the most that were in use since the last call of shrink.
+	// size is the total number of permits, and peak the most in use at once since the last shrink.
 	size, peak int
 }
 
-// spareKey marks the context of a connection that the lane can do without.
+// spareKey is the context key that marks an optional connection.
 type spareKey struct{}
 
 // newLane returns a lane of at most limit connections, which the caller must close.
@@ -81,7 +81,7 @@ func (l *lane[C]) open(ctx context.Context) (C, error) {
 	return conn, err
 }
 
-// borrowed is a connection together with its turn.
+// borrowed is an acquired connection and its permit.
 type borrowed[C any] struct {
 	*puddle.Resource[C]
 	permits chan<- struct{}
@@ -99,7 +99,8 @@ func (b borrowed[C]) Destroy() {
 	b.permits <- struct{}{}
 }
 
-// acquire returns a connection. If the server has none left, the request waits for the lane's other connections.
+// acquire returns a connection. If the server is at its connection limit, it waits for one of the lane's existing
+// connections.
 func (l *lane[C]) acquire(ctx context.Context) (borrowed[C], error) {
 	for {
 		if err := l.awaitPermit(ctx); err != nil {
@@ -157,7 +158,7 @@ func (l *lane[C]) addPermit() {
 	l.permits <- struct{}{}
 }
 
-// dropPermit removes the caller's turn from the lane, unless it is the only one.
+// dropPermit discards the caller's permit, unless it is the lane's only one.
 func (l *lane[C]) dropPermit() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -174,7 +175,7 @@ func (l *lane[C]) currentSize() int {
 	return l.size
 }
 
-// resize adapts the lane to its requests and to the server until ctx ends.
+// resize adjusts the lane's size to demand and server capacity until ctx is done.
 func (l *lane[C]) resize(ctx context.Context) {
 	ticker := time.NewTicker(shrinkInterval)
 	defer ticker.Stop()
@@ -195,7 +196,7 @@ func (l *lane[C]) resize(ctx context.Context) {
 	}
 }
 
-// grow opens one connection after another while requests wait.
+// grow opens connections one at a time while requests are waiting.
 func (l *lane[C]) grow(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithValue(ctx, spareKey{}, true), requestTimeout)
 	defer cancel()
@@ -203,7 +204,7 @@ func (l *lane[C]) grow(ctx context.Context) error {
 		return err
 	}
 	for l.waiting.Load() > 0 && l.currentSize() < cap(l.permits) {
-		// A canceled request may have left the connection that was being opened for it.
+		// A canceled request may have left a newly opened connection unused.
 		if l.surplus() <= 0 {
 			if err := l.conns.CreateResource(ctx); err != nil {
 				return err
@@ -214,7 +215,7 @@ func (l *lane[C]) grow(ctx context.Context) error {
 	return nil
 }
 
-// surplus returns the number of connections minus the number of turns.
+// surplus returns the number of connections minus the number of permits.
 func (l *lane[C]) surplus() int { return int(l.conns.Stat().TotalResources()) - l.currentSize() }
 
 // shrink closes the connections that were not needed since its last call.
@@ -238,7 +239,8 @@ func (l *lane[C]) shrink() {
 	}
 }
 
-// freeCapacity closes a spare connection if the server is crowded, so that more nodes can start while this one is busy.
+// freeCapacity closes a spare connection if the server is short of connections, so that more nodes can start while this
+// one is busy.
 func (l *lane[C]) freeCapacity(ctx context.Context) {
 	if l.currentSize() == 1 {
 		return

@@ -12,8 +12,8 @@ var libpqParameters = []string{
 	"sslnegotiation", "sslpassword", "sslrootcert", "sslsni", "target_session_attrs", "user",
 }
 
-// foreignParameters are common in URLs for other clients. An unknown name is not shown, because it may be
-// the rest of a password that contains "&".
+// foreignParameters are common in other clients' URLs and can safely be named in errors. Unknown names are not shown,
+// because they may be part of a password that contains "&".
 var foreignParameters = []string{
 	"connection_limit", "currentSchema", "default_query_exec_mode", "pgbouncer", "pool_min_conns", "pool_timeout",
 	"prepareThreshold", "socket_timeout", "statement_cache_size", "statement_timeout",
@@ -26,7 +26,7 @@ const (
 	tlsVersions  = "godwit uses TLS 1.3, falling back to 1.2"
 )
 
-// ignoredParameters are the parameters of libpq that have no effect, each with what happens instead.
+// ignoredParameters maps each libpq parameter that has no effect to an explanation.
 var ignoredParameters = map[string]string{
 	"client_encoding":           "records are stored as bytes",
 	"fallback_application_name": "application_name defaults to godwit",
@@ -47,7 +47,7 @@ var ignoredParameters = map[string]string{
 	"tcp_user_timeout":          ownTimeouts,
 }
 
-// Warnings has a sentence for each parameter of the URL that is ignored. It never contains a value.
+// Warnings returns a message for each ignored URL parameter. The messages never contain values.
 func (c *Config) Warnings() []string {
 	var warnings []string
 	for _, name := range slices.Sorted(maps.Keys(c.ignored)) {

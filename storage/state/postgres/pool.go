@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// leaseConnections is the limit of the lane for requests with [storage.PriorityLease].
+	// leaseConnections is the maximum number of connections for [storage.PriorityLease] requests.
 	leaseConnections = 2
 	// requestTimeout limits the wait for a connection, and then the wait for the response.
 	requestTimeout = 8 * time.Second
@@ -38,7 +38,7 @@ func newPool(cfg *Config) (p pool, err error) {
 	return p, err
 }
 
-// acquire returns a connection that has worked recently.
+// acquire returns a connection that was recently used or pinged.
 func (p pool) acquire(ctx context.Context) (borrowed[*pgconn.PgConn], error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -48,7 +48,7 @@ func (p pool) acquire(ctx context.Context) (borrowed[*pgconn.PgConn], error) {
 	}
 	for {
 		conn, err := from.acquire(ctx)
-		if isFull(err) && from == p.leases { // a pooler hides its limit, so the other lane may have used it up
+		if isFull(err) && from == p.leases { // a pooler hides its limit, so the other lane may have exhausted it
 			conn, err = p.others.acquire(ctx)
 		}
 		if err != nil || conn.IdleDuration() < pingAfter {
@@ -67,8 +67,8 @@ func ping(ctx context.Context, conn *pgconn.PgConn) error {
 	return conn.Ping(ctx)
 }
 
-// discard closes a connection that has failed. After a restart or a failover the others would fail one by one, so
-// they are replaced too, unless the caller or the statement is the cause.
+// discard closes a failed connection. After a restart or failover, the other connections would fail one by one, so they
+// are reset too, unless the caller or the statement caused the failure.
 func (p pool) discard(ctx context.Context, conn borrowed[*pgconn.PgConn], cause error) {
 	broken := conn.Value().IsClosed() && ctx.Err() == nil
 	conn.Destroy()

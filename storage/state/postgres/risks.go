@@ -2,7 +2,7 @@ package postgres
 
 import "context"
 
-// risks are conditions on the server's settings that a transaction cannot correct.
+// risks lists unsafe server settings that a transaction cannot override.
 var risks = []struct{ condition, text string }{
 	{`current_setting('fsync') = 'off'`, "fsync is off: a power failure can corrupt the state"},
 	{`current_setting('autovacuum') = 'off'`, "autovacuum is off: the table will grow with every write"},
@@ -13,7 +13,7 @@ var risks = []struct{ condition, text string }{
 	},
 }
 
-// Risks describes the settings of the server that endanger the state.
+// Risks describes the server settings that put the stored state at risk.
 func (s *Store) Risks(ctx context.Context) ([]string, error) {
 	var found []string
 	for _, risk := range risks {

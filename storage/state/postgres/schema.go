@@ -9,25 +9,25 @@ import (
 	"godwit/storage"
 )
 
-// migrations holds the statements that lead to each version of the schema, from 1. Released entries never change,
-// and a new entry must keep the statements of running nodes working.
+// migrations holds the statements for each schema version, starting at 1. Released entries must never change, and new
+// ones must stay compatible with running nodes.
 var migrations = [][]string{{
 	`CREATE TABLE {schema}.godwit_migrations (version integer PRIMARY KEY, applied timestamptz NOT NULL DEFAULT now())`,
-	// The collation sorts by bytes. The free space lets most updates leave the index alone.
+	// The collation sorts by bytes. The fill factor lets most updates avoid modifying the index.
 	`CREATE TABLE {schema}.godwit_records (key text COLLATE "C" PRIMARY KEY, version text NOT NULL, body bytea NOT NULL)
 		WITH (fillfactor = 70)`,
 }}
 
-// noSchema is the version if even the schema is missing. An empty schema has version 0.
+// noSchema is the version when the schema does not exist. An empty schema has version 0.
 const noSchema = -1
 
-// query returns a statement in the store's schema, whose name ParseURL has checked.
+// query returns a statement with {schema} replaced by the store's schema name, which ParseURL has validated.
 func (s *Store) query(sql string, args ...string) statement {
 	return query(strings.ReplaceAll(sql, "{schema}", `"`+s.schema+`"`), args...)
 }
 
-// prepare brings the tables up to date, once, and reports whether they exist. Only writes set create, so
-// that a command that reads leaves no trace in a wrong database.
+// prepare runs pending migrations once and reports whether the tables exist. Only writes set create, so that a
+// read-only command does not create tables in the wrong database.
 func (s *Store) prepare(ctx context.Context, create bool) (bool, *failure) {
 	if s.prepared.Load() {
 		return true, nil
@@ -72,8 +72,8 @@ func (s *Store) schemaVersion(ctx context.Context) (int, *failure) {
 	return len(applied[0].Rows), nil
 }
 
-// migrate applies the migration that follows a version, and returns the new version. Of the nodes that try at the
-// same time one commits, and the others fail on a duplicate name or key and then find its result.
+// migrate applies the next migration and returns the new version. If several nodes migrate concurrently, one commits,
+// and the others fail on a duplicate name or key and then reread the version.
 func (s *Store) migrate(ctx context.Context, from int) (int, *failure) {
 	var steps []statement
 	if from == noSchema { // IF NOT EXISTS would need the privilege even if the schema exists

@@ -20,7 +20,7 @@ const (
 	deleteRecord = `DELETE FROM {schema}.godwit_records WHERE key = $1 AND version = $2`
 	findRecord   = `SELECT key FROM {schema}.godwit_records WHERE key = $1`
 	selectRecord = `SELECT version, body FROM {schema}.godwit_records WHERE key = $1`
-	// All characters of a key sort before the tilde.
+	// All key characters sort before the tilde.
 	listRecords = `SELECT key, version FROM {schema}.godwit_records WHERE key >= $1 AND key < $1 || '~' AND key > $2
 		ORDER BY key LIMIT $3::text::bigint`
 )
@@ -30,7 +30,7 @@ type Store struct {
 	pool       pool
 	schema     string
 	migrations [][]string
-	// preparing admits one caller to the migrations. prepared is set once they are applied.
+	// preparing is a semaphore that serializes migrations. prepared is set once they are applied.
 	preparing chan struct{}
 	prepared  atomic.Bool
 	groups    *groupQueue
@@ -180,7 +180,7 @@ func (s *Store) read(ctx context.Context, q statement) ([][][]byte, *failure) {
 	return results[0].Rows, nil
 }
 
-// versionOf returns a hash. A counter would repeat its values after a deletion or a restore of the database.
+// versionOf returns a hash of the body. A counter would repeat values after a deletion or a database restore.
 func versionOf(body []byte) string {
 	sum := sha256.Sum256(body)
 	return hex.EncodeToString(sum[:16])

@@ -25,7 +25,7 @@ const selectTimeline = `SELECT system_identifier, left(pg_walfile_name(pg_curren
 		EXISTS (SELECT FROM pg_stat_activity WHERE usename = session_user AND datname = current_database() AND query = 'COMMIT')
 	FROM pg_control_system() WHERE pg_backend_pid() = %d`
 
-// surveyTimeout is how long a survey waits for each host.
+// surveyTimeout is the per-host timeout for survey.
 const surveyTimeout = 2 * time.Second
 
 var (
@@ -39,7 +39,7 @@ type candidate struct{ address, system, timeline, rank string }
 
 // timelines tracks the newest timeline of each database system that this process has used. It is safe for concurrent use.
 type timelines struct {
-	// current is false at the start and after a connection broke, when a failover may have gone unnoticed.
+	// current is false initially and after a connection breaks, when a failover may have occurred unnoticed.
 	current atomic.Bool
 	// chosen is the timeline that the last survey selected, or nil.
 	chosen atomic.Pointer[string]

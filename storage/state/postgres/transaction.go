@@ -23,12 +23,12 @@ func query(sql string, args ...string) statement {
 	return s
 }
 
-// localSettings makes a commit durable whatever the server's default is, and keeps a stricter default. Its timeout
-// is shorter than requestTimeout, so that the server ends a blocked statement before the node abandons it.
+// localSettings makes commits durable regardless of the server's default, but keeps a stricter default. Its timeout is
+// shorter than requestTimeout, so that the server aborts a blocked statement before the node gives up on it.
 const localSettings = `SELECT current_setting('transaction_read_only'), set_config('statement_timeout', '6s', true),
 	CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`
 
-// read runs statements that change nothing, and returns a result for each.
+// read runs read-only statements and returns a result for each.
 func (p pool) read(ctx context.Context, statements ...statement) ([]*pgconn.Result, *failure) {
 	results, f := p.write(ctx, statements...)
 	if f != nil && f.kind == storage.ErrUnknown {

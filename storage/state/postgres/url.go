@@ -25,9 +25,9 @@ const (
 var errEncoding = errors.New("expected postgres://user@host:port/database?name=value with special characters " +
 	"percent-encoded (%40 for @, %2F for /, %25 for %); or set the password in PGPASSWORD")
 
-// Config is a parsed URL of a store.
+// Config is a parsed store URL.
 type Config struct {
-	// Spool is the parameter spool, which says where the nodes keep content that is too large for a database.
+	// Spool is the spool parameter: the location where nodes keep content that is too large for the database.
 	Spool string
 
 	schema      string
@@ -37,14 +37,13 @@ type Config struct {
 	parameters    url.Values
 	ignored       map[string]bool
 
-	// timelines and blocker are what the connections found on the servers.
+	// timelines and blocker hold server state discovered while connecting.
 	timelines timelines
 	blocker   atomic.Value
 }
 
-// ParseURL parses a connection URI of libpq, with the additional parameters schema, pool_max_conns and spool.
-// It reads no file. The error contains no part of the URL but known names, because any part of a malformed URL
-// may be the password.
+// ParseURL parses a libpq connection URI, with the additional parameters schema, pool_max_conns and spool. It reads no
+// files. Errors quote only known parameter names, because any part of a malformed URL may be the password.
 func ParseURL(raw string) (*Config, error) {
 	_, rest, isURL := strings.Cut(raw, "://")
 	c := &Config{schema: defaultSchema, connections: defaultConnections, parameters: url.Values{}, ignored: map[string]bool{}}
@@ -118,7 +117,7 @@ func (c *Config) SecretFiles() []string {
 	}
 }
 
-// resolve adds the PG* variables and the files that they name.
+// resolve returns the pgconn configuration, including the PG* environment variables and the files that they name.
 func (c *Config) resolve() (*pgconn.Config, error) {
 	query := strings.ReplaceAll(c.parameters.Encode(), "+", "%20")
 	resolved, err := pgconn.ParseConfig("postgres://" + c.user + c.address + "?" + query)

@@ -12,8 +12,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// Parts tests whether objects can be built, are published whole and only once, and can be
-// deleted. It uses the given location, which must be free, and removes the object.
+// Parts checks that multipart uploads work, are published atomically and only once, and can be aborted. It writes to
+// the given location, which must be unused, and removes the object afterwards.
 func Parts(ctx context.Context, store backend.PartWriter, at backend.Location) Report {
 	p := &objectProbe{store: store, at: at}
 	defer p.cleanup(ctx)
@@ -53,7 +53,7 @@ type testUpload struct {
 	opts  backend.CompleteOptions
 }
 
-// build begins an object and stores its only part.
+// build starts an upload and stores its only part.
 func (p *objectProbe) build(ctx context.Context) (testUpload, error) {
 	body := []byte("probe " + rand.Text())
 	b := testUpload{opts: backend.CompleteOptions{
@@ -100,7 +100,7 @@ func (p *objectProbe) publish(ctx context.Context) finding {
 		return failed("stored object does not match the uploaded data")
 	case info.Token != b.opts.Token:
 		return failed("store does not preserve the object's writer token")
-	case !info.HasCRC64 && p.at.Scheme().HasBuckets(): // no folder keeps one
+	case !info.HasCRC64 && p.at.Scheme().HasBuckets(): // folders never store checksums
 		return warned("store does not keep checksums; to verify copies, use 'godwit check --content'")
 	}
 	return passed("object became visible only after the upload completed")

@@ -13,20 +13,19 @@ import (
 	"godwit/storage"
 )
 
-// Prefix is the folder of a state store for temporary records, which are no part of the state.
+// Prefix is the state store folder for temporary probe records, which are not part of the state.
 const Prefix = "probe"
 
-// ClockSkewer is a store that knows its server's clock.
+// ClockSkewer is a store that can read its server's clock.
 type ClockSkewer interface {
 	// ClockSkew returns the server's clock minus ours.
 	ClockSkew(ctx context.Context) (time.Duration, error)
 }
 
-// Outcome is the result of one check of a probe.
+// Outcome is the result of a single check.
 type Outcome string
 
-// These are the outcomes of a check. A store is safe only if no check results in ProbeFail or
-// ProbeUnknown.
+// Check outcomes. A store is safe only if no check results in Fail or Unknown.
 const (
 	Pass Outcome = "pass"
 	// Warn is a weakness that godwit can handle.
@@ -37,34 +36,33 @@ const (
 	Unknown Outcome = "unknown"
 )
 
-// Check is one named check of a probe.
+// Check is a named check and its result.
 type Check struct {
 	Name    string
 	Outcome Outcome
-	// Detail describes for users what was observed.
+	// Detail is a user-facing description of the result.
 	Detail string
-	// Err is the error of the store if the outcome is ProbeUnknown.
+	// Err is the store's error if the outcome is Unknown.
 	Err error
 }
 
 // Report is the result of a probe.
 type Report struct {
 	Checks []Check
-	// Safe reports whether all promises that were tested hold. A store that is not safe must not
-	// hold records.
+	// Safe reports whether all tested guarantees hold. An unsafe store must not be used for records.
 	Safe bool
 }
 
-// Rounds and sizes of the two probes.
+// Iteration counts for the full probe, and the number of concurrent writers in a race.
 const (
 	fullRounds, fullReads = 20, 200
 	racers                = 32
 )
 
-// cleanupTimeout bounds the removal of what a probe left.
+// cleanupTimeout is the timeout for cleaning up after a probe.
 const cleanupTimeout = 30 * time.Second
 
-// Clock skews that are reported; S3 signatures fail at 15 minutes.
+// Clock skew thresholds. S3 signatures fail at 15 minutes.
 const (
 	skewWarn = 5 * time.Minute
 	skewFail = 15 * time.Minute
@@ -78,7 +76,7 @@ func Records(ctx context.Context, rs storage.RecordStore, prefix string) Report 
 	return probeRecords(ctx, rs, prefix, fullRounds, fullReads)
 }
 
-// RecordsQuick is Probe with one round of each check, for start-up.
+// RecordsQuick is like [Records] with one round of each check, for use at startup.
 func RecordsQuick(ctx context.Context, rs storage.RecordStore, prefix string) Report {
 	return probeRecords(ctx, rs, prefix, 1, 1)
 }
@@ -146,7 +144,7 @@ func unknown(err error) finding {
 	return finding{Unknown, detail, err}
 }
 
-// repeat runs a check up to rounds times, and stops as soon as the check does not pass.
+// repeat runs a check up to rounds times, stopping at the first result that does not pass.
 func repeat(ctx context.Context, rounds int, run func(context.Context) finding) finding {
 	var f finding
 	for range rounds {

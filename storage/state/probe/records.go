@@ -40,11 +40,11 @@ func (p *recordProbe) key() string {
 	return key
 }
 
-// body returns a body unlike any other.
+// body returns a unique record body.
 func (p *recordProbe) body() []byte { return fmt.Appendf(nil, "%s body %d", p.folder, p.unique()) }
 
-// cleanup removes all records of the probe, even if ctx has ended. Errors are ignored, because
-// leftover records are small and have unique names.
+// cleanup removes all of the probe's records, even if ctx is done. Errors are ignored, because leftover records are
+// small and have unique names.
 func (p *recordProbe) cleanup(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
@@ -61,14 +61,14 @@ func (p *recordProbe) cleanup(ctx context.Context) {
 	}
 }
 
-// errFalseRejection is the error for a rejected write whose record is still as the condition requires.
+// errFalseRejection indicates that the store rejected a write whose precondition holds.
 var errFalseRejection = errors.New("store rejects valid conditional writes")
 
-// maxFalseRejections is the number of consecutive false rejections that prove an incompatibility. A single one may
-// come from a replica that lags.
+// maxFalseRejections is the number of consecutive false rejections after which a store is considered incompatible. A
+// single one may come from a lagging replica.
 const maxFalseRejections = 4
 
-// repeatRejected calls request until it returns something other than errFalseRejection, or has done so too often.
+// repeatRejected retries request while it returns errFalseRejection, up to maxFalseRejections attempts.
 func repeatRejected(ctx context.Context, request func() error) error {
 	return retry.Do(ctx, retry.Policy{
 		Retries:   maxFalseRejections - 1,
@@ -106,7 +106,7 @@ func (p *recordProbe) writeOnce(ctx context.Context, key string, body []byte, ol
 	return version, err
 }
 
-// holds checks that a key has a body and a version.
+// holds checks that a key has the given body and version.
 func (p *recordProbe) holds(ctx context.Context, key string, body []byte, version storage.Version) (finding, bool) {
 	rec, err := p.store.Get(ctx, key)
 	switch {
@@ -287,7 +287,8 @@ func (p *recordProbe) race(ctx context.Context, key string, old storage.Version)
 	case winners > 1:
 		return failed("%d of %d concurrent writers succeeded", winners, racers)
 	case winners == 0:
-		// The check fails only if all were rejected, because a write with another error may have blocked them.
+		// Fail the check only if all writes were rejected, because a write with a different error may have blocked the
+		// others.
 		i := max(0, slices.IndexFunc(errs[:], func(err error) bool { return !errors.Is(err, errFalseRejection) }))
 		return unknown(fmt.Errorf("no writer succeeded: %w", errs[i]))
 	}

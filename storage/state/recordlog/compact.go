@@ -55,8 +55,8 @@ func (l *Log) compactIfDue() {
 	})
 }
 
-// Tidy is like [Log.Compact] if obsolete entries are more than a fifth of the log. A command calls it before it exits,
-// because each later command reads the whole log, and ends too soon for a compaction in the background.
+// Tidy is like [Log.Compact], but only if obsolete entries make up more than a fifth of the log. Commands call it
+// before exiting, because every later command reads the whole log and exits too soon for a background compaction.
 func (l *Log) Tidy() error {
 	l.background.Wait()
 	l.mu.RLock()
@@ -68,8 +68,8 @@ func (l *Log) Tidy() error {
 	return l.Compact()
 }
 
-// Compact removes the obsolete entries from the file now. It does nothing if entries of unknown keys are
-// missing from the log.
+// Compact immediately removes obsolete entries from the file. It does nothing if the log has a gap, that is, missing
+// entries with unknown keys.
 func (l *Log) Compact() error {
 	l.background.Wait()
 	if err := l.refresh(); err != nil {
@@ -178,7 +178,7 @@ func claim(f *os.File, path string) (os.FileInfo, error) {
 	return info, nil
 }
 
-// removeAbandoned removes the file of a compaction that has crashed.
+// removeAbandoned removes the file left by a crashed compaction.
 func removeAbandoned(path string) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -208,8 +208,7 @@ func (c *compaction) copyLive(end int64) error {
 	})
 }
 
-// copyDamage adds an entry for each key that is known to be damaged. The caller guards the old
-// view.
+// copyDamage adds an entry for each key that is known to be damaged. The caller must hold mu.
 func (c *compaction) copyDamage() error {
 	hashes := make(map[uint64]uint64, len(c.old.damage.hashes))
 	maps.Copy(hashes, c.old.damage.hashes)
@@ -222,7 +221,7 @@ func (c *compaction) copyDamage() error {
 		return true
 	})
 	for hash, seq := range hashes {
-		if seq > 0 { // otherwise the key was deleted
+		if seq > 0 { // 0 means that the key was deleted
 			c.addDamage("", hash, seq)
 		}
 	}
@@ -246,8 +245,8 @@ func (c *compaction) addDamage(key string, hash, seq uint64) {
 	})
 }
 
-// isLive reports whether e is the newest entry of its key. Newly found damage is an error, because
-// the compaction must not hide it. The caller guards the old view.
+// isLive reports whether e is its key's newest entry. Newly found damage is an error, because compaction must not hide
+// it. The caller must hold mu.
 func (c *compaction) isLive(e scanned) (bool, error) {
 	s, ok := c.old.keys.get(e.key)
 	pointed := ok && s.offset == e.off

@@ -13,19 +13,19 @@ import (
 	"godwit/storage"
 )
 
-// The log of records is a header, twice, and entries. Integers are little
-// endian, checksums CRC-64/NVME.
+// The log consists of two copies of the header, followed by entries. Integers are little-endian, and checksums are
+// CRC-64/NVME.
 //
 //	header: magic [8] | generation u64 | base u64 | length u64 |
 //	        marks [16] | checksum u64
 //	entry:  mark [8] | kind u8 | 0 u8 | key length u16 | body length u32 |
 //	        sequence u64 | random u64 | durable u64 | body checksum u64 |
-//	        checksum of all before and of the key u64 | key | body | footer
+//	        checksum of the preceding fields and the key u64 | key | body | footer
 //	footer: mark [8] | key hash u64 | sequence u64 | entry length u32 | 0 u32 |
 //	        checksum u64
 //
-// The marks are random bytes that the store keeps, so that no body can look like an
-// entry. If the head of an entry is damaged, its footer still tells the key.
+// The marks are random bytes chosen per store, so that a body cannot be mistaken for an entry. If an entry's header is
+// damaged, its footer still identifies the key.
 const (
 	logMagic   = "godwitr1"
 	headerSize = 56
@@ -58,9 +58,9 @@ var (
 		lockName + " from that backup, or delete that file to roll back to the backup")
 )
 
-// logHeader is the beginning of a log file.
+// logHeader is the header of a log file.
 type logHeader struct {
-	// generation counts the compactions of the store.
+	// generation is incremented by each compaction.
 	generation uint64
 	// base is the sequence number up to which all entries had been synced when this file was
 	// renamed to become the log.
@@ -70,7 +70,7 @@ type logHeader struct {
 	marks  logMarks
 }
 
-// logMarks are the random bytes that entries and footers of a store begin with.
+// logMarks are the store's random byte sequences that start each entry and footer.
 type logMarks struct {
 	entry, foot [markSize]byte
 }
@@ -94,8 +94,7 @@ func (h logHeader) encode() []byte {
 	return append(b, b...)
 }
 
-// decodeLogHeader reads the header from the first logStart bytes of a file,
-// from whichever copy is whole.
+// decodeLogHeader decodes the header from a file's first logStart bytes, using whichever copy is intact.
 func decodeLogHeader(b []byte) (logHeader, error) {
 	for ; len(b) >= headerSize; b = b[headerSize:] {
 		sum := binary.LittleEndian.Uint64(b[headerSize-8:])
@@ -114,7 +113,7 @@ func decodeLogHeader(b []byte) (logHeader, error) {
 	return logHeader{}, errBadHeader
 }
 
-// entryHeader is the head of an entry without its key.
+// entryHeader is an entry's fixed-size header, excluding the key.
 type entryHeader struct {
 	kind         entryKind
 	keyLen       int
@@ -137,8 +136,7 @@ func version(seq, random uint64) storage.Version {
 	return storage.Version(hex.EncodeToString(b[:]))
 }
 
-// appendEntry appends an entry to b. The lengths and the checksum of the body
-// in h are set here.
+// appendEntry appends an entry to b. It computes the lengths and body checksum itself, ignoring those in h.
 func appendEntry(b []byte, m logMarks, h entryHeader, key string, body []byte) []byte {
 	start := len(b)
 	b = append(b, m.entry[:]...)
@@ -187,7 +185,7 @@ func decodeHead(b []byte, m logMarks) (h entryHeader, need int, ok bool) {
 	return h, need, headChecksum(b[:need]) == binary.LittleEndian.Uint64(b[entryHead-8:])
 }
 
-// footer is the end of an entry.
+// footer is the trailer of an entry.
 type footer struct {
 	hash uint64
 	seq  uint64
@@ -204,7 +202,7 @@ func appendFooter(b []byte, m logMarks, f footer) []byte {
 	return binary.LittleEndian.AppendUint64(b, crc64nvme.Checksum(b[start:]))
 }
 
-// decodeFooter reads the footer that b begins with.
+// decodeFooter decodes the footer at the start of b.
 func decodeFooter(b []byte, m logMarks) (footer, bool) {
 	if len(b) < entryFoot || !bytes.Equal(b[:markSize], m.foot[:]) ||
 		crc64nvme.Checksum(b[:entryFoot-8]) != binary.LittleEndian.Uint64(b[entryFoot-8:]) {
@@ -221,5 +219,5 @@ func decodeFooter(b []byte, m logMarks) (footer, bool) {
 	}, true
 }
 
-// hashKey returns the hash of a key by which entries name it.
+// hashKey returns the hash that identifies a key in entry footers.
 func hashKey(key string) uint64 { return xxhash.Sum64String(key) }

@@ -22,19 +22,19 @@ type location struct {
 	size   uint32
 	// damaged is set if the entry's body cannot be read.
 	damaged bool
-	// seq and random make the version.
+	// seq and random form the version.
 	seq, random uint64
 }
 
-// index holds all keys in order, as a list of sorted blocks. That needs less memory than a map and
-// a sorted list, and never has to be sorted. Its owner guards it.
+// index holds all keys in order, as a list of sorted blocks. It uses less memory than a map plus a sorted list, and
+// never needs sorting. It is not safe for concurrent use.
 type index struct {
 	blocks [][]location
 	len    int
 }
 
-// unsortedKeys collects the entries of a whole log, by the first bytes of their keys. A size of 0 stands for a
-// deletion. Sorting each such part within the processor's cache is several times faster than inserting each entry.
+// unsortedKeys collects a whole log's entries, grouped by key prefix. A size of 0 marks a deletion. Sorting each group
+// within the CPU cache is several times faster than inserting entries one by one.
 type unsortedKeys map[string][]location
 
 func (u unsortedKeys) add(s location) {

@@ -5,9 +5,8 @@ import (
 	"os"
 )
 
-// notes are two numbers that are kept in the lock file, and that all processes read and write; see
-// read for their meaning. They are never synced. After a power loss an old number is still valid,
-// and a missing number only makes the next reader check more.
+// notes are two counters in the lock file that all processes share; see read for their meaning. They are never synced:
+// after a power loss, a stale value is still valid, and a missing one only makes the next reader check more.
 type notes struct {
 	f *os.File
 }
@@ -19,8 +18,7 @@ const (
 	notesSize    = 32
 )
 
-// openNotes reserves the space of the notes, so that they can be written when the
-// disk is full.
+// openNotes preallocates space for the notes, so that they can be written when the disk is full.
 func openNotes(f *os.File) (notes, error) {
 	_, err := f.WriteAt([]byte{0}, notesSize)
 	return notes{f}, err
@@ -28,12 +26,11 @@ func openNotes(f *os.File) (notes, error) {
 
 // read returns the two notes; a note that was never written is 0.
 //
-// durable is the sequence number up to which everything has been synced. The caller must read it
-// before reading the log, so that the log contains all entries up to that number.
+// durable is the sequence number up to which everything is synced. The caller must read it before reading the log, so
+// that the log contains all entries up to that number.
 //
-// failedGeneration is the generation of a log whose sync has failed. Data that can still be read
-// from that file may not be on the disk even if later syncs succeed, so nothing in the file is
-// acknowledged any more.
+// failedGeneration is the generation of a log whose sync failed. Data that is still readable from that file may not be
+// on disk even if later syncs succeed, so no more of its entries are acknowledged.
 func (n notes) read() (durable, failedGeneration uint64) {
 	b := make([]byte, notesSize)
 	// A short file means that no note was written yet.
@@ -41,9 +38,8 @@ func (n notes) read() (durable, failedGeneration uint64) {
 	return decodeNote(b[durableAt:]), decodeNote(b[syncFailedAt:])
 }
 
-// setDurable records that everything up to seq has been synced. It does nothing if noted, the
-// number that was last read from the note, is not lower. If two processes race, the lower number
-// may win, which is still correct.
+// setDurable records that everything up to seq is synced, unless noted, the last value read, is already that high. If
+// two processes race, the lower value may win, which is still correct.
 func (n notes) setDurable(seq, noted uint64) error {
 	if seq <= noted {
 		return nil
@@ -51,8 +47,7 @@ func (n notes) setDurable(seq, noted uint64) error {
 	return n.write(durableAt, seq)
 }
 
-// setSyncFailed records the generation of a log whose sync has failed: its entries are not
-// acknowledged any more.
+// setSyncFailed records the generation of a log whose sync failed, so that no more of its entries are acknowledged.
 func (n notes) setSyncFailed(generation uint64) error { return n.write(syncFailedAt, generation) }
 
 func (n notes) write(at int64, value uint64) error {

@@ -30,7 +30,7 @@ type op struct {
 	kind      opKind
 	body      []byte
 	old       storage.Version
-	// run is the function of opRun; ran is set when it was called.
+	// run is the function for opRun. ran is set once it is called.
 	run func() error
 	ran bool
 
@@ -44,7 +44,7 @@ type op struct {
 	done    chan struct{}
 }
 
-// queue holds the operations of this process that wait for the lock.
+// queue holds this process's operations that are waiting for the lock.
 type queue struct {
 	mu sync.Mutex
 	// waiting is guarded by mu, as are the flags.
@@ -58,9 +58,8 @@ type queue struct {
 
 var errClosed = errors.New("store is closed")
 
-// submit queues o, waits until it was executed and returns its outcome. One goroutine executes all
-// waiting operations together, with one sync. If ctx ends before o is executed, nothing has
-// happened (ErrUnavailable).
+// submit queues o, waits for it to be executed, and returns its result. One goroutine executes all queued operations as
+// a batch with a single sync. If ctx is done first, o has no effect and submit returns ErrUnavailable.
 func (l *Log) submit(ctx context.Context, o *op) error {
 	o.done = make(chan struct{})
 	start, err := l.queue.add(o)
@@ -107,7 +106,7 @@ func (q *queue) remove(o *op) bool {
 	return true
 }
 
-// batchBytes is the total size of record bodies at which a batch is full.
+// batchBytes is the total record body size at which a batch is full.
 const batchBytes = 4 << 20
 
 // nextBatch removes and returns the operations to execute next.
@@ -130,8 +129,7 @@ func (q *queue) nextBatch() []*op {
 	return batch
 }
 
-// stopIfEmpty reports whether no operation waits. The goroutine then ends, and the next call of
-// add starts another.
+// stopIfEmpty reports whether the queue is empty. If so, the goroutine must exit, and the next add starts a new one.
 func (q *queue) stopIfEmpty() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -142,8 +140,8 @@ func (q *queue) stopIfEmpty() bool {
 	return true
 }
 
-// close fails the waiting operations and all later ones, and returns when none is being executed.
-// It returns false if the queue was closed before.
+// close fails all queued and future operations, and waits for the running batch to finish. It returns false if the
+// queue was already closed.
 func (q *queue) close() bool {
 	q.mu.Lock()
 	if q.closed {
@@ -162,7 +160,7 @@ func (q *queue) close() bool {
 	return true
 }
 
-// finish reports the failure of an operation.
+// finish completes an operation with an error.
 func (o *op) finish(kind storage.Kind, err error) {
 	o.err = disk.Error(o.name, o.key, kind, err)
 	close(o.done)

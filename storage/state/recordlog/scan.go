@@ -33,16 +33,16 @@ type scanned struct {
 	size int64
 	// seq is the sequence number of the entry or, for a gap, of the following entry.
 	seq uint64
-	// head is the entry's head, if it is readable.
+	// head is the entry's header, if it is readable.
 	head entryHeader
 	key  string
 	// hash is the hash of the key.
 	hash uint64
-	// raw is the whole entry, valid until the scanner moves on.
+	// raw is the whole entry, valid until the scanner's next read.
 	raw []byte
 }
 
-// body returns the body of a valid entry that sets a body, and nil for other entries.
+// body returns the body of a valid put entry, and nil for other entries.
 func (e *scanned) body() []byte {
 	if e.kind != foundEntry || e.head.kind != entryPut {
 		return nil
@@ -58,12 +58,12 @@ type scanner struct {
 	marks logMarks
 	// size is where the log ends, in bytes.
 	size int64
-	// buf holds the bytes from bufAt on.
+	// buf holds the file's bytes starting at offset bufAt.
 	buf   []byte
 	bufAt int64
 }
 
-// scanChunk is how many bytes are read at a time, if that many are left. They should fit into the processor's cache.
+// scanChunk is the read size in bytes. It should fit in the CPU cache.
 const scanChunk = 256 << 10
 
 // bytes returns n bytes at off, fewer at the end of the log. They are valid until the next call.
@@ -106,8 +106,8 @@ func (s *scanner) at(off int64) (scanned, error) {
 	return scanned{kind: foundGap, off: off, size: next.off - off, seq: next.seq}, nil
 }
 
-// entry reads the entry at off. whole is false if the head is unreadable or if the log ends within
-// the entry. In the second case e.head is set.
+// entry reads the entry at off. whole is false if its header is unreadable or the entry is truncated. In the latter
+// case, e.head is set.
 func (s *scanner) entry(off int64) (e scanned, whole bool, err error) {
 	b, err := s.bytes(off, entryHead)
 	if err != nil {

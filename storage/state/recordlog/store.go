@@ -45,7 +45,7 @@ type Log struct {
 	// mu guards view and its contents.
 	mu   sync.RWMutex
 	view *view
-	// spare has the buffers of an earlier batch. mu guards it.
+	// spare holds buffers from an earlier batch for reuse. It is guarded by mu.
 	spare appender
 	// durable is the newest sequence number known to be synced.
 	durable atomic.Uint64
@@ -137,7 +137,7 @@ func (l *Log) open(own bool) error {
 	return l.reload()
 }
 
-// create writes a log without entries, unless another process was faster.
+// create writes an empty log, unless another process already created one.
 func (l *Log) create() error {
 	if err := disk.Lock(l.lock); errors.Is(err, errors.ErrUnsupported) {
 		return &storage.Error{Op: "lock", Name: l.root, Kind: storage.ErrUnsupported, Err: err}
@@ -227,7 +227,7 @@ func (l *Log) Get(ctx context.Context, key string) (storage.Record, error) {
 	return storage.Record{Key: key, Body: body, Version: version(st.location.seq, st.random)}, nil
 }
 
-// lookup reads what other processes have written and returns the state and the body of key.
+// lookup catches up with other processes' writes and returns key's state and body.
 func (l *Log) lookup(key string) (state, []byte, error) {
 	if err := l.refresh(); err != nil {
 		return state{}, nil, err
@@ -269,7 +269,7 @@ func (l *Log) ListVersions(ctx context.Context, prefix, startAfter string, limit
 	return listKeys(&l.view.keys, prefix, startAfter, limit, l.view.listed), nil
 }
 
-// prepareList checks the arguments of a listing and reads what other processes have written.
+// prepareList validates a listing's arguments and catches up with other processes' writes.
 func (l *Log) prepareList(ctx context.Context, prefix string, limit int) error {
 	if !storage.ValidPrefix(prefix) || limit < 1 {
 		return disk.Invalid("list", prefix, "invalid prefix or limit")
@@ -298,7 +298,7 @@ func (l *Log) Close() error {
 	return l.lock.Close()
 }
 
-// check returns an error for ended contexts and invalid keys.
+// check returns an error if ctx is done or the key is invalid.
 func check(ctx context.Context, op, key string) error {
 	if err := ctx.Err(); err != nil {
 		return &storage.Error{Op: op, Name: key, Kind: storage.ErrUnavailable, Err: err}

@@ -37,21 +37,20 @@ type view struct {
 	syncFailed bool
 }
 
-// damage describes entries that were acknowledged and cannot be read any more. Keys whose newest
-// entry may be among them are reported as damaged, so that an older entry is never returned
-// instead.
+// damage describes acknowledged entries that have become unreadable. Keys whose newest entry may be among them are
+// reported as damaged, so that an older entry is never returned instead.
 type damage struct {
 	// hashes records the entries whose head is unreadable. It maps the hash of each entry's key to
 	// the entry's sequence number.
 	hashes map[uint64]uint64
-	// gap means that entries of unknown keys are missing. They may belong to any key whose newest
-	// known entry has a sequence number of at most gapSeq.
+	// gap is set if entries with unknown keys are missing. They may belong to any key whose newest known entry has a
+	// sequence number of at most gapSeq.
 	gap    bool
 	gapSeq uint64
-	// tail means that acknowledged entries are missing from the end of the log.
+	// tail is set if acknowledged entries are missing from the end of the log.
 	tail bool
-	// inFile means that this file itself is damaged. It is false for a compacted log, which only
-	// carries entries that describe earlier damage.
+	// inFile is set if this file itself is damaged. It is false for a compacted log, which only contains entries that
+	// describe earlier damage.
 	inFile bool
 }
 
@@ -68,8 +67,8 @@ func (d *damage) mayHide(key string, seq uint64) bool {
 	return ok && damaged > seq
 }
 
-// clearKey notes that a key was deleted after its damaged entry. It returns the sequence number of that entry.
-// The hash stays, because the entry is still in the file.
+// clearKey records that a key was deleted after its damaged entry, and returns that entry's sequence number. The hash
+// is kept, because the entry is still in the file.
 func (d *damage) clearKey(key string) (seq uint64) {
 	if len(d.hashes) == 0 {
 		return 0
@@ -114,7 +113,7 @@ func openView(path string, flag int) (*view, error) {
 	return newView(f, info, header), nil
 }
 
-// newView returns the view of a log of which only the header was read. It owns f.
+// newView returns a view of a log whose entries have not been read yet. It takes ownership of f.
 func newView(f *os.File, info os.FileInfo, header logHeader) *view {
 	v := &view{f: f, info: info, header: header, end: logStart, seq: header.base, durable: header.base}
 	v.users.Store(1)
@@ -138,7 +137,7 @@ func (v *view) isCurrent(info os.FileInfo) bool {
 	return os.SameFile(v.info, info) && info.Size() <= v.end
 }
 
-// readAll is like advance, but faster, for a view of which only the header was read.
+// readAll is a faster version of advance for a newly opened view.
 func (v *view) readAll(size int64, noted uint64) error {
 	v.unsorted = unsortedKeys{}
 	err := v.advance(size, noted)
@@ -271,7 +270,7 @@ type state struct {
 	present bool
 	// kind is storage.ErrCorrupt when the key's newest entry is damaged.
 	kind storage.Kind
-	// removable means that the damage is known to affect this key, so that a deletion ends it.
+	// removable is set if the damage is known to affect this key, so that deleting the key clears it.
 	removable bool
 	// cause explains kind.
 	cause error
@@ -279,8 +278,8 @@ type state struct {
 	seq uint64
 }
 
-// listed returns a key as it is listed. A damaged record does not get the version of its
-// last readable entry, because a caller that knows that version would take the record to be unchanged.
+// listed returns the listing entry for a key. A damaged record is not given its last readable version, because a caller
+// that knows that version would assume the record is unchanged.
 func (v *view) listed(s location) storage.Listed {
 	if s.damaged || v.damage.mayHide(s.key, s.seq) {
 		return storage.Listed{Key: s.key, Version: storage.Unversioned}
@@ -305,7 +304,7 @@ func (v *view) lookup(key string) state {
 	return st
 }
 
-// read returns the body of an entry after it has verified all of it.
+// read verifies an entry and returns its body.
 func (v *view) read(s location) ([]byte, error) {
 	sc := &scanner{f: v.f, marks: v.header.marks, size: s.offset + int64(s.size)}
 	sc.buf = make([]byte, 0, s.size)

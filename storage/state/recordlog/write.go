@@ -15,11 +15,11 @@ import (
 
 var errSyncFailed = errors.New("failed to sync the record log")
 
-// drain executes operations until none waits.
+// drain executes operations until the queue is empty.
 func (l *Log) drain() {
 	for {
-		// A batch takes ten system calls, so goroutines that are ready to run may add to it first.
-		// They may also empty the queue or close the log.
+		// A batch takes ten system calls, so yield first to let runnable goroutines add to it. They may also empty the
+		// queue or close the log.
 		runtime.Gosched()
 		if l.queue.stopIfEmpty() {
 			return
@@ -36,7 +36,7 @@ func (l *Log) runBatch(lockErr error) {
 	defer l.queue.busy.Unlock()
 	batch := l.queue.nextBatch()
 	if len(batch) == 0 {
-		// The log may have been closed during the wait for the lock, which is then not held any more.
+		// Ignore the error: the log may have been closed while waiting for the lock, which released it.
 		_ = disk.Unlock(l.lock)
 		return
 	}
@@ -58,7 +58,7 @@ func (l *Log) runBatch(lockErr error) {
 	l.compactIfDue()
 }
 
-// runAll runs the functions of all operations of the kind opRun.
+// runAll runs the batch's opRun operations.
 func (l *Log) runAll(batch []*op) {
 	for _, o := range batch {
 		if o.kind != opRun {
@@ -123,8 +123,8 @@ func (l *Log) prepare() error {
 	return l.view.f.Truncate(l.view.end)
 }
 
-// stat returns the info of the log. A missing log is ErrGone, because it must not be mistaken for a
-// missing record.
+// stat returns the log's file info. A missing log is reported as ErrGone, so that it is not mistaken for a missing
+// record.
 func (l *Log) stat() (os.FileInfo, error) {
 	info, err := os.Stat(l.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -133,7 +133,7 @@ func (l *Log) stat() (os.FileInfo, error) {
 	return info, err
 }
 
-// refresh reads what other processes have written.
+// refresh reads any entries that other processes appended.
 func (l *Log) refresh() error {
 	info, err := l.stat()
 	if err != nil {
@@ -196,7 +196,7 @@ func (l *Log) reload() error {
 	return nil
 }
 
-// replace makes v the view. mu is held.
+// replace makes v the current view. The caller must hold mu.
 func (l *Log) replace(v *view) {
 	if l.view != nil {
 		l.view.release()
@@ -258,9 +258,8 @@ func (a *appender) add(o *op) {
 	}
 }
 
-// decide determines the outcome of an operation on a key in state st. It returns the kind of error
-// if the operation is refused, and otherwise reports whether an entry must be written. Deleting a
-// missing key is not refused and writes nothing.
+// decide determines the outcome of an operation on a key in state st. It returns an error kind if the operation is
+// rejected, and otherwise reports whether an entry must be written. Deleting a missing key succeeds without a write.
 func decide(kind opKind, st state, old storage.Version) (refusal storage.Kind, write bool) {
 	switch {
 	case kind == opCreate && st.present:
@@ -399,8 +398,8 @@ func (l *Log) makeDurable(batch []*op) {
 func (l *Log) sync(v *view, upto uint64) error {
 	var err error
 	if l.onFAT {
-		// Linux syncs the size of a file before the allocation table, so a power cut could leave the log longer than its
-		// clusters, and unreadable. The sync of any other file writes the table first.
+		// Linux syncs a file's size before the allocation table, so a power failure could leave the log longer than its
+		// clusters and unreadable. Syncing any other file beforehand writes the table first.
 		err = l.sys.sync(l.lock)
 	}
 	if err == nil {
@@ -420,7 +419,7 @@ func (l *Log) sync(v *view, upto uint64) error {
 	return nil
 }
 
-// markSyncFailed prevents all processes from acknowledging entries in the file of v.
+// markSyncFailed prevents all processes from acknowledging entries in v's file.
 func (l *Log) markSyncFailed(v *view) {
 	l.mu.Lock()
 	v.syncFailed = true
