@@ -8,12 +8,12 @@ import (
 	"godwit/cmd/godwit/internal/root"
 )
 
-// versionFile has the version of the project. deploy/version.sh changes it.
+// versionFile holds the project version. It is updated by deploy/version.sh.
 //
 //go:embed VERSION
 var versionFile string
 
-// version and revision are set with -ldflags "-X main.version=…" where a program is packaged.
+// version and revision are set by packagers with -ldflags "-X main.version=…".
 var version, revision string
 
 func main() {

@@ -15,11 +15,11 @@ import (
 // Complete converts an address without a scheme, such as example.com/a, to a URL, because other
 // tools accept such addresses. The path of an existing file is returned unchanged.
 func Complete(arg string) string {
-	return CompleteExact(strings.TrimSpace(arg)) // pasted with the URL
+	return CompleteExact(strings.TrimSpace(arg)) // pasted URLs may include whitespace
 }
 
-// CompleteExact is like [Complete], but keeps trailing spaces, which may be part of a file name.
-// Only the URL of a web server is trimmed.
+// CompleteExact is like [Complete], but keeps trailing spaces, which may be part of a file name. Only web server URLs
+// are trimmed.
 func CompleteExact(arg string) string {
 	if !IsFile(arg) {
 		if hostPrefix().MatchString(arg) {

@@ -15,7 +15,7 @@ import (
 type Folder struct {
 	// current is the absolute current folder.
 	current string
-	// isFolder tells whether a path is an existing folder.
+	// isFolder reports whether a path is an existing folder.
 	isFolder func(path string) bool
 }
 
@@ -47,7 +47,7 @@ func (f Folder) ResolveAs(dest, name string) (string, error) {
 	}
 }
 
-// TakesName reports whether DEST is a folder, to which the name of the source is added.
+// TakesName reports whether DEST is a folder, in which case the source name is appended to it.
 func (f Folder) TakesName(dest string) bool {
 	a, _ := f.ResolveAs(dest, "a")
 	b, _ := f.ResolveAs(dest, "b")
@@ -59,8 +59,8 @@ func (f Folder) file(dest, name string) string {
 		return filepath.Join(f.current, name)
 	}
 	if !filepath.IsAbs(dest) || strings.Contains(dest, "/..") {
-		// A node refuses "..", which scripts use as in "$DIR/../data/". It is allowed here, because
-		// the user typed the path.
+		// Nodes reject "..", but scripts use it, as in "$DIR/../data/". It is safe to resolve here because the user
+		// typed the path.
 		slash := strings.HasSuffix(dest, "/")
 		dest = abspath.Join(f.current, dest)
 		if slash {
@@ -70,7 +70,7 @@ func (f Folder) file(dest, name string) string {
 	return f.named(dest, name)
 }
 
-// named adds the source's name to a folder.
+// named appends name to path if path is a folder.
 func (f Folder) named(path, name string) string {
 	if strings.HasSuffix(path, "/") || f.isFolder(path) {
 		return strings.TrimSuffix(path, "/") + "/" + name
@@ -78,7 +78,7 @@ func (f Folder) named(path, name string) string {
 	return path
 }
 
-// object adds the source's name to a bucket or a prefix.
+// object appends name to key if key is a bucket or ends with a slash.
 func object(key, name string) string {
 	if !strings.Contains(key, "/") {
 		key += "/"
@@ -98,12 +98,11 @@ func CurrentFolder() (Folder, error) {
 	return Folder{current: current, isFolder: new(folderCheck).isFolder}, nil
 }
 
-// folderCheck remembers its last answer, because several questions about one destination follow each
-// other.
+// folderCheck caches its last result, because the same destination is checked several times in a row.
 type folderCheck struct {
 	path   string
 	answer bool
-	// parent is the folder of the last path. If that folder is missing, its files need no look.
+	// parent is the parent folder of the last path. If it is missing, paths inside it need no stat call.
 	parent        string
 	parentMissing bool
 }

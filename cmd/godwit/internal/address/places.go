@@ -18,24 +18,23 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Places converts the places of a command to endpoints: it resolves NAME:PATH and applies the flags
-// for S3. Remotes are recognized only after [Places.Connect]. Places is not safe for concurrent
-// use.
+// Places converts a command's location arguments to endpoints: it resolves NAME:PATH and applies the S3 flags. Remotes
+// are recognized only after [Places.Connect]. Places is not safe for concurrent use.
 type Places struct {
-	// Endpoint, Profile, Payer and Unsigned are the values of the flags for S3 without a remote.
+	// Endpoint, Profile, Payer and Unsigned hold the S3 flags, which apply to locations without a remote.
 	Endpoint, Profile, Payer string
 	Unsigned                 bool
-	// TypedEndpoint and TypedProfile report that the flag is on the command line. Its environment variable
-	// applies only to S3, whose server must not receive the token for another store.
+	// TypedEndpoint and TypedProfile report whether the flag was given on the command line. A value from the
+	// environment applies only to S3, so that an S3 server never receives another store's token.
 	TypedEndpoint, TypedProfile bool
 
 	get func(name string) (*pb.Remote, error)
-	// known has the result of each lookup, nil for a name that no remote has.
+	// known caches remote lookups by name. The value is nil if no such remote exists.
 	known map[string]*pb.Remote
 }
 
-// Connect lets p look remotes up. The session is opened only if a place may name a remote. The caller
-// must call the returned function when the command ends.
+// Connect enables remote lookups. The session is opened lazily, when a location may refer to a remote. The caller must
+// call the returned function when the command finishes.
 func (p *Places) Connect(ctx context.Context, a *cli.App, t *session.Target) (leave func()) {
 	p.known = map[string]*pb.Remote{}
 	p.get = func(name string) (*pb.Remote, error) {
@@ -48,7 +47,7 @@ func (p *Places) Connect(ctx context.Context, a *cli.App, t *session.Target) (le
 	return t.Leave
 }
 
-// lookup returns the remote with a name, or nil.
+// lookup returns the named remote, or nil if it does not exist.
 func (p *Places) lookup(name string) (*pb.Remote, error) {
 	if r, ok := p.known[name]; ok || p.get == nil {
 		return r, nil
@@ -61,7 +60,7 @@ func (p *Places) lookup(name string) (*pb.Remote, error) {
 	return r, nil
 }
 
-// Locate is [Places.Resolve] for a place that may be a local path. It fails if [Places.Check] does.
+// Locate is like [Places.Resolve] for a location that may be a local path. It calls [Places.Check] first.
 func (p *Places) Locate(place string) (*pb.Endpoint, error) {
 	if err := p.Check(place); err != nil {
 		return nil, err
@@ -72,9 +71,9 @@ func (p *Places) Locate(place string) (*pb.Endpoint, error) {
 // timeStamped matches a path whose first colon belongs to a time of day, such as db-2026-12-26T03:00.sql.
 var timeStamped = lazyregexp.New(`^([^:]*(\dT|[-_.]))?([01]\d|2[0-3]):[0-5]\d(\D|$)`)
 
-// Check refuses NAME:PATH if NAME could be a remote and is none, so that a mistyped remote does not
-// become a local folder. It accepts the place if its first element exists in the current folder, or if
-// the colon belongs to a time of day.
+// Check rejects NAME:PATH if NAME looks like a remote but no such remote exists, so that a mistyped remote does not
+// become a local folder. It accepts the location if its first element exists in the current folder, or if the colon is
+// part of a time of day.
 func (p *Places) Check(place string) error {
 	name, _, ok := remote.Cut(place)
 	if !ok || p.get == nil || timeStamped().MatchString(place) {
@@ -94,8 +93,8 @@ func (p *Places) Check(place string) error {
 	return cli.WithAdvice(remote.NotFound(name), "See 'godwit remote ls'. Use "+local+" for a local file or folder, or USER@HOST:PATH for SFTP.")
 }
 
-// Resolve returns the URL and the remote of NAME:PATH. Any other place becomes the URL of the endpoint
-// unchanged.
+// Resolve converts NAME:PATH to an endpoint with a URL and a remote. Any other location is used unchanged as the
+// endpoint's URL.
 func (p *Places) Resolve(place string) (*pb.Endpoint, error) {
 	name, path, ok := remote.Cut(place)
 	if !ok {
@@ -112,8 +111,8 @@ func (p *Places) Resolve(place string) (*pb.Endpoint, error) {
 	return &pb.Endpoint{Url: url, Remote: name, S3: proto.CloneOf(r.GetS3())}, nil
 }
 
-// Names reports whether a place is NAME:PATH with the name of a remote. If the lookup fails it reports
-// true, so that Resolve returns the error.
+// Names reports whether place has the form NAME:PATH and NAME is a remote. If the lookup fails, it reports true so that
+// Resolve returns the error.
 func (p *Places) Names(place string) bool {
 	name, _, ok := remote.Cut(place)
 	if !ok {
@@ -123,7 +122,7 @@ func (p *Places) Names(place string) bool {
 	return r != nil || err != nil
 }
 
-// Advise adds advice to the error about a place that looks like NAME:PATH, but names no remote.
+// Advise adds a hint to err if place looks like NAME:PATH but no such remote exists.
 func (p *Places) Advise(err error, place string) error {
 	if name, _, ok := remote.Cut(place); ok && err != nil && !p.Names(place) {
 		return cli.WithAdvice(err, "There is no remote named "+name+"; see 'godwit remote ls'. For a URL, include the scheme.")
@@ -144,16 +143,16 @@ func (p *Places) Short(m *pb.Endpoint) string {
 	return r.GetName() + ":" + path
 }
 
-// TakesFlags reports whether the flags for object stores apply to an endpoint.
+// TakesFlags reports whether the object store flags apply to an endpoint.
 func TakesFlags(m *pb.Endpoint) bool {
 	return m.GetRemote() == "" && place.SchemeOf(m.GetUrl()).HasBuckets()
 }
 
-// ApplyFlags adds the flags for S3 to a source and a destination, each of which may be nil.
+// ApplyFlags applies the S3 flags to a source and a destination, either of which may be nil.
 func (p *Places) ApplyFlags(source, destination *pb.Endpoint) error {
 	from := place.S3{Endpoint: p.Endpoint, Profile: p.Profile, Unsigned: p.Unsigned, RequesterPays: p.Payer != ""}
 	to := place.S3{Unsigned: p.Unsigned && !TakesFlags(source), RequesterPays: from.RequesterPays}
-	from.RequesterPays = from.RequesterPays && !(from.Unsigned && TakesFlags(destination)) // then only the destination is paid for
+	from.RequesterPays = from.RequesterPays && !(from.Unsigned && TakesFlags(destination)) // requester pays only for the destination
 	first := place.SchemeOf(source.GetUrl())
 	if !first.S3 && !p.TypedEndpoint {
 		from.Endpoint = ""
@@ -162,7 +161,7 @@ func (p *Places) ApplyFlags(source, destination *pb.Endpoint) error {
 		from.Profile = ""
 	}
 	if TakesFlags(source) && TakesFlags(destination) && first != place.SchemeOf(destination.GetUrl()) {
-		// Between two kinds of stores, only the first end that can be paid for is.
+		// Between different kinds of stores, requester pays applies only to the first endpoint that supports it.
 		from.RequesterPays = from.RequesterPays && first.RequesterPays
 		to.RequesterPays = to.RequesterPays && !from.RequesterPays
 	}

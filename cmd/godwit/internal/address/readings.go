@@ -8,9 +8,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// LiteralURLs returns the other URLs that an argument may mean if it is on a file server and has percent
-// escapes. [CompleteExact] decodes those, but a name that was copied from a listing is not encoded. Such
-// names may follow an encoded folder, so there is one reading for each name with an escape.
+// LiteralURLs returns alternative interpretations of a file server URL that contains percent escapes. [CompleteExact]
+// treats them as escapes, but a name copied from a listing is not encoded. Such a name may follow an encoded folder, so
+// one URL is returned for each path element with an escape.
 func LiteralURLs(arg string) (urls []string) {
 	if _, err := url.PathUnescape(arg); err != nil || !place.SchemeOf(CompleteExact(arg)).ServesFiles() {
 		return nil
@@ -18,7 +18,7 @@ func LiteralURLs(arg string) (urls []string) {
 	names := strings.Split(arg, "/")
 	first := 0
 	if strings.Contains(arg, "://") {
-		first = 3 // after the scheme, an empty name and the host
+		first = 3 // skip the scheme, an empty element and the host
 	}
 	for i := len(names) - 1; i >= first; i-- {
 		if strings.Contains(names[i], "%") {

@@ -18,7 +18,7 @@ type Wildcard struct {
 	// Name is the rest of the path, unescaped. It is needed if the path turns out to be the literal
 	// name of a file.
 	Name string
-	// HasStar reports whether * is among the wildcards.
+	// HasStar reports whether the pattern contains *.
 	HasStar bool
 
 	// pattern is the rest of the path in the syntax of [filter.Filter].
@@ -34,8 +34,8 @@ var (
 		"%5C", `\\`, "%5c", `\\`, "%7B", `\{`, "%7b", `\{`, "%7D", `\}`, "%7d", `\}`)
 )
 
-// CutWildcard returns the wildcard in a URL; nil if there is none. The URL of a web server has one
-// only if it contains * and has neither a query nor a fragment.
+// CutWildcard returns the wildcard in a URL, or nil if there is none. A web server URL counts as a wildcard only if it
+// contains * and has neither a query nor a fragment.
 func CutWildcard(url string) *Wildcard {
 	scheme := place.SchemeOf(url)
 	_, rest, _ := strings.Cut(url, "://")
@@ -54,8 +54,8 @@ func CutWildcard(url string) *Wildcard {
 	return w
 }
 
-// CutBucketWildcard returns the wildcard in the URL of an object store, which may also be in the name of
-// the bucket; nil if there is none.
+// CutBucketWildcard returns the wildcard in an object store URL, or nil if there is none. The wildcard may be in the
+// bucket name.
 func CutBucketWildcard(url string) *Wildcard {
 	if !place.SchemeOf(url).HasBuckets() {
 		return nil
@@ -79,7 +79,7 @@ func CutPathWildcard(path string) *Wildcard {
 	return w
 }
 
-// cutWildcard splits an argument that ends with a path.
+// cutWildcard splits arg at the first wildcard element in path, which must be a suffix of arg.
 func cutWildcard(arg, path string) *Wildcard {
 	first := strings.IndexAny(path, "*?[")
 	if first < 0 {
@@ -98,7 +98,7 @@ func cutWildcard(arg, path string) *Wildcard {
 // matching folders. Only ** matches a slash.
 func (w *Wildcard) Filter(recursive bool) *filter.Filter {
 	pattern := w.pattern
-	if last, size := utf8.DecodeLastRuneInString(pattern); unicode.IsSpace(last) { // or it would pass for a mistake
+	if last, size := utf8.DecodeLastRuneInString(pattern); unicode.IsSpace(last) { // filters treat trailing space as a typo
 		pattern = pattern[:len(pattern)-size] + "[" + string(last) + "]"
 	}
 	f := &filter.Filter{Include: []string{"/" + pattern}}
@@ -108,8 +108,7 @@ func (w *Wildcard) Filter(recursive bool) *filter.Filter {
 	return f
 }
 
-// FolderName returns the name for a copy of the folder at a URL, which is the name of the folder,
-// repository, bucket or host.
+// FolderName returns the name to use for a copy of the folder at url: the folder, repository, bucket or host name.
 func FolderName(url string) string {
 	if p, e := place.ParseRepoPath(url, ""); place.SchemeOf(url).Repositories && e == nil {
 		return place.SafeName(path.Base(path.Join(p.ID, p.Path)))

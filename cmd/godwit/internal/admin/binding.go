@@ -14,7 +14,7 @@ import (
 
 const bindingExample = "  godwit binding create -n ml --issuer k8s --subject 'system:serviceaccount:ml:*' --role writer"
 
-// NewBinding returns the command binding.
+// NewBinding returns the "binding" command.
 func NewBinding(a *cli.App) *cobra.Command {
 	return cli.Group("binding", "Grant roles to OIDC and Kubernetes tokens", bindingExample+"\n  godwit binding ls",
 		newBindingCreate(a), newBindingLs(a),

@@ -21,7 +21,7 @@ const healthTimeout = 5 * time.Second
 // defaultServer is the default API address of a node on this machine.
 const defaultServer = "http://" + config.DefaultAPIAddr
 
-// NewHealth makes the command that asks servers whether they are ready.
+// NewHealth returns the "health" command, which checks whether servers are ready.
 func NewHealth(a *cli.App) *cobra.Command {
 	var t session.Target
 	timeout := healthTimeout
@@ -48,7 +48,7 @@ and its state store, run 'godwit status'.`,
 	return cmd
 }
 
-// serverHealth is the response of one server in JSON.
+// serverHealth is the JSON output for one server.
 type serverHealth struct {
 	Server string `json:"server"`
 	Ready  bool   `json:"ready"`

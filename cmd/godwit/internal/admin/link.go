@@ -14,7 +14,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// NewLink makes the commands for network links.
+// NewLink returns the "link" command, which manages network links.
 func NewLink(a *cli.App) *cobra.Command {
 	return cli.Group("link", "List network links and override their schedules",
 		`  godwit link ls --server http://127.0.0.1:7480

@@ -14,7 +14,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// NewNamespace returns the command namespace.
+// NewNamespace returns the "namespace" command.
 func NewNamespace(a *cli.App) *cobra.Command {
 	return cli.Group("namespace", "Manage namespaces, which isolate teams on a shared server",
 		"  godwit namespace create ml --root /srv/ml --weight 2\n  godwit namespace ls",
@@ -32,7 +32,7 @@ func NewNamespace(a *cli.App) *cobra.Command {
 	)
 }
 
-// namespaceFlags are the flags of the settings, with their names in an update mask.
+// namespaceFlags maps each namespace flag to its field name in an update mask.
 var namespaceFlags = [][2]string{
 	{"root", "roots"},
 	{"egress-allow", "egress_allow"},
@@ -42,7 +42,7 @@ var namespaceFlags = [][2]string{
 	{"max-queued", "max_queued"},
 }
 
-// addNamespaceFlags adds the flags of the settings, and returns a function that reads them.
+// addNamespaceFlags registers the namespace flags and returns a function that builds a namespace from them.
 func addNamespaceFlags(cmd *cobra.Command) func(name string) (*pb.Namespace, error) {
 	fs := cmd.Flags()
 	n := &pb.Namespace{}
@@ -143,7 +143,7 @@ func newNamespaceLs(a *cli.App) *cobra.Command {
 	})
 }
 
-// numberText returns "" for 0.
+// numberText formats n, or returns "" if n is 0.
 func numberText(n int32) string {
 	if n == 0 {
 		return ""

@@ -13,7 +13,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// NewNode makes the commands for the nodes of a cluster.
+// NewNode returns the "node" command, which manages cluster nodes.
 func NewNode(a *cli.App) *cobra.Command {
 	return cli.Group("node", "List, inspect, drain, cordon and remove cluster nodes",
 		`  godwit node ls --server http://127.0.0.1:7480

@@ -17,13 +17,14 @@ import (
 )
 
 const (
-	// maxNamed is how many of the records that a drain waits for are named.
+	// maxNamed is the maximum number of non-resumable jobs listed in the drain progress.
 	maxNamed = 10
-	// remainingTimeout bounds a request for the remaining work. The last one comes after --timeout.
+	// remainingTimeout limits each request for a node's remaining jobs. The last request is sent after --timeout
+	// expires.
 	remainingTimeout = 2 * time.Second
 )
 
-// drainCommand is one invocation of node drain.
+// drainCommand holds the state of the "node drain" command.
 type drainCommand struct {
 	a       *cli.App
 	target  session.Target
@@ -75,14 +76,14 @@ func (d *drainCommand) run(ctx context.Context, s *session.Session, name string)
 	return printNode(d.a, drained)
 }
 
-// drainer has the client methods for a drain.
+// drainer is the subset of the client needed to drain a node.
 type drainer interface {
 	Node(ctx context.Context, name string) (*pb.Node, error)
 	Drain(ctx context.Context, name string) (*pb.Node, error)
 }
 
-// followDrain drains a node and periodically prints the remaining work. The result begun reports
-// whether the drain may have started.
+// followDrain drains a node and periodically prints its remaining load. begun reports whether the drain may have
+// started.
 func followDrain(ctx context.Context, c drainer, name string, out io.Writer) (drained *pb.Node, begun bool, err error) {
 	before, err := c.Node(ctx, name)
 	if err != nil {
@@ -109,8 +110,7 @@ func followDrain(ctx context.Context, c drainer, name string, out io.Writer) (dr
 	}
 }
 
-// printRemaining prints the remaining work of a node. Errors are ignored, because the drain itself
-// reports them.
+// printRemaining prints a node's remaining shards and jobs. Errors are ignored because the drain itself reports them.
 func printRemaining(ctx context.Context, c drainer, name string, out io.Writer) {
 	ctx, cancel := context.WithTimeout(ctx, remainingTimeout)
 	defer cancel()
@@ -128,7 +128,7 @@ func printRemaining(ctx context.Context, c drainer, name string, out io.Writer) 
 	}
 }
 
-// printNextSteps prints how to wait for the drain or to end it, after the command was interrupted.
+// printNextSteps tells the user how to wait for or cancel the drain after the command was interrupted.
 func (d *drainCommand) printNextSteps(s *session.Session, name string, err error) {
 	if !cli.StoppedWaiting(err) || d.quiet.Quiet || d.a.Format == cli.JSON {
 		return

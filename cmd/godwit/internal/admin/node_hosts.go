@@ -57,7 +57,7 @@ func hostTable(w io.Writer, hosts []*pb.Host) {
 	table.Print(w)
 }
 
-// usedOfAllowed returns a text such as "3/4", or "3/-" without a limit.
+// usedOfAllowed formats usage as "3/4", or as "3/-" if there is no limit.
 func usedOfAllowed(used, allowed float64) string {
 	if allowed == 0 {
 		return shortNumber(used) + "/-"
@@ -65,7 +65,7 @@ func usedOfAllowed(used, allowed float64) string {
 	return shortNumber(used) + "/" + shortNumber(allowed)
 }
 
-// shortNumber rounds to one decimal, or to three below 1.
+// shortNumber formats x with at most one decimal place, or three if x is less than 1.
 func shortNumber(x float64) string {
 	scale := 10.0
 	if x < 1 {
@@ -74,7 +74,7 @@ func shortNumber(x float64) string {
 	return strconv.FormatFloat(math.Round(x*scale)/scale, 'f', -1, 64)
 }
 
-// waitingByNamespace returns a text such as "default: 3, ml: 12".
+// waitingByNamespace formats queue lengths by namespace, such as "default: 3, ml: 12".
 func waitingByNamespace(queues []*pb.HostQueue) string {
 	counts := map[string]int32{}
 	for _, q := range queues {

@@ -39,7 +39,7 @@ func nodeTable(a *cli.App, w io.Writer, nodes []*pb.Node) {
 	}
 }
 
-// freeSlots returns the free and the total slots of a node, "" if it reports no load.
+// freeSlots formats a node's slots as "free/total". It returns "" if the node reports no load.
 func freeSlots(n *pb.Node) string {
 	if n.GetLoad() == nil {
 		return ""
@@ -47,7 +47,7 @@ func freeSlots(n *pb.Node) string {
 	return fmt.Sprintf("%d/%d", n.GetLoad().GetFreeSlots(), n.GetLoad().GetSlots())
 }
 
-// nodeStateText returns the state of a node, whether the node is cordoned, and its impairment.
+// nodeStateText formats a node's state, followed by whether it is cordoned or degraded.
 func nodeStateText(n *pb.Node) string {
 	text := n.GetState().String()
 	if n.GetCordoned() {
@@ -59,8 +59,8 @@ func nodeStateText(n *pb.Node) string {
 	return text
 }
 
-// shownState is like nodeStateText, but shows a finished drain as DRAINED on a terminal. Scripts get the state
-// of the API.
+// shownState is like nodeStateText, but shows a finished drain as DRAINED on a terminal. Scripts get the unmodified API
+// state.
 func shownState(w io.Writer, n *pb.Node) string {
 	if progress.Drained(n) && cli.IsTerminal(w) {
 		return strings.Replace(nodeStateText(n), pb.Node_DRAINING.String(), "DRAINED", 1)
@@ -103,7 +103,7 @@ func printNode(a *cli.App, n *pb.Node) error {
 	})
 }
 
-// nodeLoad describes the shards and transfers of a node.
+// nodeLoad summarizes a node's shard and transfer counts.
 func nodeLoad(n *pb.Node) string {
 	return fmt.Sprintf("%s, %d running, %d queued",
 		cli.Counted(int(n.GetShards()), "shard", "shards"), n.GetTransfers().GetRunning(), n.GetTransfers().GetQueued())

@@ -26,7 +26,7 @@ Cluster roles:
   monitor   can read metrics and node status
   operator  can also drain nodes, and view, pause and cancel in all namespaces; no file contents`
 
-// wholeCluster is shown in place of the namespace of a role for the cluster.
+// wholeCluster is shown in the namespace column for cluster-wide roles.
 const wholeCluster = "(cluster)"
 
 var errNoRole = cli.Usagef("--role is required; choose viewer, writer, admin, monitor or operator")
@@ -35,7 +35,7 @@ func addRole(cmd *cobra.Command) *string {
 	return cmd.Flags().String("role", "", "`role` to grant: viewer, writer or admin for a namespace; monitor or operator for the cluster")
 }
 
-// NewToken returns the command token.
+// NewToken returns the "token" command.
 func NewToken(a *cli.App) *cobra.Command {
 	return cli.Group("token", "Create and revoke API tokens with roles",
 		"  godwit token create ci -n ml --role writer --expires 90d > ci.token\n  godwit token revoke ci -n ml",
@@ -111,7 +111,7 @@ func newTokenLs(a *cli.App) *cobra.Command {
 	})
 }
 
-// NewWhoami returns the command whoami.
+// NewWhoami returns the "whoami" command.
 func NewWhoami(a *cli.App) *cobra.Command {
 	return new(session.Target).ClusterCommand(a, &cobra.Command{
 		Use:     "whoami",

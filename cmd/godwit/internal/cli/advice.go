@@ -9,10 +9,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Scope says with which form of a command that has -r a flag works; "" is both.
+// Scope specifies whether a flag applies with or without -r. The empty Scope applies to both.
 type Scope string
 
-// The scopes of flags.
+// Flag scopes.
 const (
 	ForFiles   Scope = "files"
 	ForFolders Scope = "folders"
@@ -20,9 +20,9 @@ const (
 
 const scopeAnnotation = "scope"
 
-// SetScope keeps a flag out of the advice for the other form of its command.
+// SetScope sets a flag's scope, so that hints suggest the flag only where it applies.
 func SetScope(fs *pflag.FlagSet, name string, scope Scope) {
-	_ = fs.SetAnnotation(name, scopeAnnotation, []string{string(scope)}) // no advice names a missing flag
+	_ = fs.SetAnnotation(name, scopeAnnotation, []string{string(scope)}) // a missing flag is never suggested
 }
 
 func (a *App) scopeOf(name string) Scope {
@@ -41,7 +41,7 @@ func (a *App) flagArguments() []string {
 	return slices.Clone(a.Args)
 }
 
-// Given reports whether the user has set a flag of the command, even if parsing has stopped before it.
+// Given reports whether the user set the named flag, even if parsing stopped before reaching it.
 func (a *App) Given(name string) bool {
 	if a.Command == nil || a.Command.Flag(name) == nil {
 		return false
@@ -79,8 +79,8 @@ func (a *App) movesFolder() bool {
 	return a.Given("remove-source") || a.Given("archive-dir") || (a.isOneOf("mv") && a.Given("recursive"))
 }
 
-// adviceWithout has the codes whose advice names a flag, with the advice for a command that does not
-// offer that flag.
+// adviceWithout lists the error codes whose hint mentions a flag, along with an alternative hint for commands that do
+// not offer that flag.
 var adviceWithout = map[errcode.Code]struct{ flag, advice string }{
 	errcode.DestExists:     {"if-exists", "Choose a different destination, or move the existing file."},
 	errcode.DestChanged:    {"compare", "To replace the modified file, use 'godwit sync --compare checksum'."},
@@ -101,7 +101,7 @@ var adviceWithout = map[errcode.Code]struct{ flag, advice string }{
 	errcode.UploadRename:   {"inplace", "Ask the server administrator to allow renames."},
 }
 
-// fitAdvice replaces the general advice of a code if it names a flag that the command does not offer.
+// fitAdvice replaces an error code's default hint if it mentions a flag that the command does not offer.
 func (a *App) fitAdvice(code errcode.Code, advice string) string {
 	if other, found := adviceWithout[code]; found && !a.Offers(other.flag) {
 		return strings.Replace(advice, code.Info().Advice, other.advice, 1)

@@ -9,14 +9,14 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// targetFlags say where a command finds its state.
+// targetFlags are the flags that select the server or data folder a command uses.
 var targetFlags = []string{"server", "namespace", "data-dir", "keys-dir", "api-token-file", "tls-ca", "tls-cert", "tls-key"}
 
 // advisedCommand matches a subcommand in quotes or after a colon, up to the punctuation that follows it.
 var advisedCommand = lazyregexp.New(`(?m)('|: |then )godwit ([a-z]+ [a-z]+(?: [^\s',;]+)*)('|[,;] |$)`)
 
-// WithTarget adds to the subcommands that a text advises the flags with which they reach the same server or
-// data folder as this command.
+// WithTarget adds this command's target flags to every subcommand suggested in text, so that the suggestions use the
+// same server or data folder.
 func (a *App) WithTarget(text string) string {
 	if a.Command == nil || a.RootFor == nil {
 		return text
@@ -31,8 +31,8 @@ func (a *App) WithTarget(text string) string {
 	})
 }
 
-// CommandLine returns the command line of a subcommand, such as "transfer", "retry", ID, with the flags with
-// which it reaches the same server or data folder as this command.
+// CommandLine formats a subcommand, such as "transfer", "retry", ID, and adds the flags needed to use the same server
+// or data folder as this command.
 func (a *App) CommandLine(words ...string) string {
 	if a.Command != nil {
 		words = slices.Concat(words, a.givenTargetFlags(a.Command, words))
@@ -48,7 +48,8 @@ func (a *App) missingTargetFlags(words []string) []string {
 	return a.givenTargetFlags(advised, words)
 }
 
-// givenTargetFlags returns the target flags of this command line that a command accepts and that words lack.
+// givenTargetFlags returns the target flags from the current command line that advised accepts and that are not already
+// in words.
 func (a *App) givenTargetFlags(advised *cobra.Command, words []string) (flags []string) {
 	args := a.flagArguments() // parsing may have failed
 	for i, arg := range args {
@@ -66,7 +67,7 @@ func (a *App) givenTargetFlags(advised *cobra.Command, words []string) (flags []
 		if flag == nil || !slices.Contains(targetFlags, name) || slices.Contains(words, "--"+name) || slices.Contains(words, "-"+flag.Shorthand) {
 			continue
 		}
-		if name == "server" && strings.ContainsAny(value, "@?") { // it may have a secret
+		if name == "server" && strings.ContainsAny(value, "@?") { // the URL may contain a secret
 			value = "URL"
 		}
 		flags = append(flags, typed, value)

@@ -15,14 +15,13 @@ import (
 	"golang.org/x/term"
 )
 
-// These errors are the causes with which a command's context ends.
+// Cancellation causes for a command's context.
 var (
 	ErrInterrupted = errors.New("interrupted")
 	ErrTimedOut    = errors.New("timed out")
 )
 
-// WithTimeout returns a context that ends after the command's --timeout. A timeout of 0 means no
-// limit.
+// WithTimeout returns a context that expires after the command's --timeout. A timeout of 0 means no limit.
 func WithTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	if timeout <= 0 {
 		return ctx, func() {}
@@ -30,37 +29,38 @@ func WithTimeout(ctx context.Context, timeout time.Duration) (context.Context, c
 	return context.WithTimeoutCause(ctx, timeout, timeoutError(timeout))
 }
 
-// timeoutError is ErrTimedOut with the duration.
+// timeoutError wraps ErrTimedOut and adds the duration to the message.
 type timeoutError time.Duration
 
 func (e timeoutError) Error() string { return "timed out after " + time.Duration(e).String() }
 func (e timeoutError) Unwrap() error { return ErrTimedOut }
 
-// StoppedWaiting reports whether an error only says that a command was interrupted or timed out.
+// StoppedWaiting reports whether err indicates that the command was interrupted or timed out.
 func StoppedWaiting(err error) bool {
 	return errors.Is(err, ErrInterrupted) || errors.Is(err, ErrTimedOut) || errors.Is(err, context.Canceled)
 }
 
-// App has the streams, the environment and the output format of a command.
+// App holds a command's I/O streams, environment and output format.
 type App struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Lookup         func(string) (string, bool)
 	Args           []string
-	// Command is the command that runs, once its flags are parsed.
+	// Command is the running command. It is set once the flags are parsed.
 	Command *cobra.Command
-	// RootFor returns a root that has the command of other arguments. The root of Command lacks the other top commands.
+	// RootFor builds a root command that includes the subcommand selected by args. It is needed because Command's root
+	// omits the other top-level commands.
 	RootFor func(args []string) *cobra.Command
-	// Version is that of this program.
+	// Version is the program version.
 	Version string
 	// Format is the value of -o: Table, JSON or YAML. Commands bind the flag to this field.
 	Format string
 	// HTTPClient sends the requests to --server. It is nil except in a simulation.
 	HTTPClient *http.Client
 
-	// files has a function for each path that ReadOnce was called with.
+	// files caches ReadOnce results, as one function per path.
 	files sync.Map
-	// layouts has the layouts that SetHelpLayout was called with.
+	// layouts holds the layouts registered with SetHelpLayout.
 	layouts map[*cobra.Command]HelpLayout
 }
 
@@ -84,8 +84,7 @@ func IsTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// Columns returns the width for text on a stream: the value of the variable COLUMNS, else the width
-// of the terminal, else 0.
+// Columns returns the output width for a stream: $COLUMNS if set, otherwise the terminal width, otherwise 0.
 func (a *App) Columns(stream any) int {
 	value, _ := a.Lookup("COLUMNS")
 	if columns, err := strconv.Atoi(value); err == nil && columns > 0 {
@@ -104,8 +103,7 @@ func TerminalWidth(stream any) int {
 	return 0
 }
 
-// Colored tells whether words on the stream may have colours; see
-// https://no-color.org.
+// Colored reports whether output to the stream may use color. See https://no-color.org.
 func (a *App) Colored(stream any) bool {
 	value, set := a.Lookup("NO_COLOR")
 	kind, _ := a.Lookup("TERM")

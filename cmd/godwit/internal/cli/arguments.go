@@ -11,10 +11,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxSuggestions is how many similar commands an error names.
+// maxSuggestions is the maximum number of similar commands suggested in an error.
 const maxSuggestions = 2
 
-// synonyms has the words that users try for subcommands. The first row whose command exists applies.
+// synonyms lists other words that users might type for each subcommand. The first row whose command exists applies.
 var synonyms = []struct{ command, words string }{
 	{"show", "status info describe inspect get view stat"},
 	{"rm", "delete del remove destroy forget"},
@@ -28,7 +28,7 @@ var synonyms = []struct{ command, words string }{
 	{"create", "add"},
 }
 
-// Synonym returns the subcommand for which a word is another name, or "".
+// Synonym returns the subcommand that word is a synonym for, or "" if there is none.
 func Synonym(cmd *cobra.Command, word string) string {
 	for _, s := range synonyms {
 		isMeant := func(sub *cobra.Command) bool { return sub.Name() == s.command }
@@ -39,8 +39,8 @@ func Synonym(cmd *cobra.Command, word string) string {
 	return ""
 }
 
-// SimilarCommands returns the subcommands of which a word may be a synonym or a misspelling. A misspelling must keep
-// the first letter, because all short words are within two edits of each other.
+// SimilarCommands returns the subcommands for which word may be a synonym or a misspelling. The first letter of a
+// misspelling must match, because all short words are within two edits of each other.
 func SimilarCommands(cmd *cobra.Command, word string) []string {
 	if meant := Synonym(cmd, word); meant != "" {
 		return []string{meant}
@@ -51,8 +51,7 @@ func SimilarCommands(cmd *cobra.Command, word string) []string {
 	})
 }
 
-// UnknownCommand returns the error for a word that is not a subcommand, with the most similar ones. rest has
-// the arguments after the word.
+// UnknownCommand returns an unknown-command error that suggests similar commands. rest holds the arguments after word.
 func UnknownCommand(cmd *cobra.Command, word string, rest ...string) error {
 	for _, c := range foreignCommands {
 		if !cmd.HasParent() && hasWord(c.names, word) {
@@ -84,10 +83,10 @@ func UnknownCommand(cmd *cobra.Command, word string, rest ...string) error {
 	return Usagef("unknown command %q; %s", word, hint)
 }
 
-// CorrectedCommand returns the command line of a subcommand. It keeps a single name among the arguments if the
-// subcommand accepts that; other arguments may have secrets.
+// CorrectedCommand returns the command line to suggest for the named subcommand. It keeps args only if they are a
+// single ID that the subcommand accepts; other arguments may contain secrets.
 func CorrectedCommand(cmd *cobra.Command, name string, args []string) string {
-	sub, _, _ := cmd.Find([]string{name}) // the caller has found it
+	sub, _, _ := cmd.Find([]string{name}) // the caller already found the subcommand
 	list, _, _ := cmd.Find([]string{"ls"})
 	switch {
 	case !cmd.HasParent():

@@ -10,7 +10,8 @@ import (
 	"godwit/internal/panics"
 )
 
-// Confirm asks a question, and returns nil if the user agrees. Otherwise the error has the message declined.
+// Confirm asks a yes/no question and returns nil if the user agrees. Otherwise it returns an error with declined as its
+// message.
 func (a *App) Confirm(ctx context.Context, question, declined string) error {
 	fmt.Fprintf(a.Stderr, "%s [y/N] ", question)
 	answered := panics.Start(ctx, func() error {

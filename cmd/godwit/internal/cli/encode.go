@@ -16,7 +16,7 @@ import (
 func encode(m proto.Message) []byte {
 	text, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(m)
 	if err != nil {
-		panic(fmt.Sprintf("encode %T: %v", m, err)) // only for invalid UTF-8, which the codec refuses in responses
+		panic(fmt.Sprintf("encode %T: %v", m, err)) // only on invalid UTF-8, which the codec rejects in responses
 	}
 	return text
 }
@@ -26,7 +26,7 @@ func encode(m proto.Message) []byte {
 func CompactJSON(m proto.Message) string {
 	var b bytes.Buffer
 	if err := json.Compact(&b, encode(m)); err != nil {
-		panic(err) // the library made it
+		panic(err) // protojson output is always valid
 	}
 	return string(escapeHidden(b.Bytes()))
 }
@@ -61,8 +61,8 @@ func escapeHidden(doc []byte) []byte {
 	return b.Bytes()
 }
 
-// isTerminalControl reports whether a terminal interprets a character. Line ends are excluded: the
-// document itself has them.
+// isTerminalControl reports whether r is a terminal control character. Newlines are excluded because they are part of
+// the document's formatting.
 func isTerminalControl(r rune) bool {
 	return r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r))
 }

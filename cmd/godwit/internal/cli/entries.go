@@ -19,22 +19,22 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// flushDelay is how long a line of a listing may wait for others.
+// flushDelay is the maximum time a line of a listing stays buffered.
 const flushDelay = 10 * time.Millisecond
 
-// ListStyle has the options of [App.PrintEntries].
+// ListStyle holds the options for [App.PrintEntries].
 type ListStyle struct {
-	// Total adds a line with the totals, and Human gives sizes a unit.
+	// Total adds a line with totals. Human prints sizes with units.
 	Total, Human bool
-	// Buckets means that the folders are buckets.
+	// Buckets reports whether the listed folders are buckets.
 	Buckets bool
 }
 
 // Structured reports whether the output is JSON or YAML.
 func (a *App) Structured() bool { return a.Format == JSON || a.Format == YAML }
 
-// PrintEntries writes a listing as it arrives, and the errors of its entries to standard error. It
-// ends without an error if the reader closes the pipe.
+// PrintEntries streams a listing to standard output and per-entry errors to standard error. It returns nil if the
+// reader closes the pipe.
 func (a *App) PrintEntries(entries iter.Seq2[*pb.Entry, error], style ListStyle) error {
 	return a.stream(func(out *lineBuffer) error {
 		failed := 0
@@ -45,7 +45,7 @@ func (a *App) PrintEntries(entries iter.Seq2[*pb.Entry, error], style ListStyle)
 			}
 			if entry.GetError() != nil {
 				failed++
-				_ = out.flush() // the error is kept
+				_ = out.flush() // a later flush returns the error again
 				a.PrintEntryError(entry)
 				continue
 			}
@@ -69,15 +69,14 @@ func (a *App) PrintEntries(entries iter.Seq2[*pb.Entry, error], style ListStyle)
 	})
 }
 
-// Stream calls produce with a function that writes lines to standard output. It ends without an
-// error if the reader closes the pipe.
+// Stream calls produce with a function that writes lines to standard output. It returns nil if the reader closes the
+// pipe.
 func (a *App) Stream(produce func(write func(line string) error) error) error {
 	return a.stream(func(out *lineBuffer) error { return produce(out.write) })
 }
 
 func (a *App) stream(produce func(*lineBuffer) error) error {
-	// Without a handler, SIGPIPE would end the process, whose node may be working for other
-	// commands.
+	// Without a handler, SIGPIPE would kill the process, whose node may be serving other commands.
 	broken := make(chan os.Signal, 1)
 	signal.Notify(broken, syscall.SIGPIPE)
 	defer signal.Stop(broken)
@@ -92,7 +91,7 @@ func (a *App) stream(produce func(*lineBuffer) error) error {
 	return ended
 }
 
-// PrintEntryError writes the error of an entry to standard error.
+// PrintEntryError writes an entry's error to standard error.
 func (a *App) PrintEntryError(entry *pb.Entry) {
 	if a.Format == JSON {
 		fmt.Fprintln(a.Stderr, CompactJSON(entry))
@@ -121,7 +120,7 @@ func (a *App) writeTotals(out *lineBuffer, totals *pb.EntryTotals, style ListSty
 		return a.WriteItem(out.write, totals)
 	case style.Buckets:
 		text = Counted(int(totals.GetFolders()), "bucket", "buckets")
-	case totals.GetFolders() > 0: // a recursive listing has none
+	case totals.GetFolders() > 0: // recursive listings contain no folders
 		text += " (use -r to include subfolders)"
 	}
 	return out.write("total: " + text + "\n")
@@ -165,7 +164,7 @@ func ShownPath(path string) string {
 type lineBuffer struct {
 	mu sync.Mutex // guards the fields below
 	w  *bufio.Writer
-	// due is the timer of the next flush, nil if there is none.
+	// due is the timer for the next flush, or nil if none is pending.
 	due *time.Timer
 }
 

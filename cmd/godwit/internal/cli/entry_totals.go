@@ -19,7 +19,8 @@ func CountEntry(totals *pb.EntryTotals, entry *pb.Entry) {
 	}
 }
 
-// TotalsText returns a text such as "2 files (10 bytes) and 1 folder". With human the size has a unit.
+// TotalsText formats totals, such as "2 files (10 bytes) and 1 folder". If human is set, the size is scaled to a
+// readable unit.
 func TotalsText(totals *pb.EntryTotals, human bool) string {
 	size := Counted(int(totals.GetBytes()), "byte", "bytes")
 	if human {

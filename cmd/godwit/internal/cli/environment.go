@@ -59,8 +59,7 @@ func AssignFlag(f *pflag.Flag, values []string) error {
 	return nil
 }
 
-// valueErrorText describes a value that cannot be parsed, without the names of Go functions that errors
-// of strconv contain.
+// valueErrorText describes a parse error, omitting the Go function names that strconv errors contain.
 func valueErrorText(err error) string {
 	var number *strconv.NumError
 	switch {

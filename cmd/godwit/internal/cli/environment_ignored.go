@@ -8,7 +8,8 @@ import (
 
 const selectionFlags = "include exclude include-from exclude-from files-from min-size max-size min-age max-age"
 
-// curlFlags are only for pasted commands. A service's GODWIT_INSECURE must not keep get from verifying certificates.
+// curlFlags exist only so that curl commands can be pasted. They have no environment variables: a GODWIT_INSECURE set
+// for a service must not disable certificate verification in get.
 const curlFlags = "url cookie data-raw data-binary compressed globoff insecure"
 
 // withoutVariable lists, by command, the flags that have no environment variable. Other commands had these
@@ -44,12 +45,12 @@ func (a *App) LookupFor(cmd *cobra.Command) func(string) (string, bool) {
 	for flag := range strings.FieldsSeq(withoutVariable[path]) {
 		ignored[EnvVariable(flag)] = true
 	}
-	// The command of --then gets these variables, and may run godwit. GODWIT_STATUS is then no selection of
-	// transfers, and GODWIT_THEN would make that command run again without end.
+	// A --then command inherits these variables and may itself run godwit. In that case GODWIT_STATUS is not a transfer
+	// filter, and GODWIT_THEN would rerun the command forever.
 	if task, isTask := a.Lookup("GODWIT_TASK_ID"); isTask {
 		ignored[EnvVariable("status")] = true
 		ignored[EnvVariable("then")] = true
-		// The task of a completion group gets the ID of that group, which is no value for --group.
+		// A completion group's task receives the group ID in GODWIT_GROUP, which is not meant as a value for --group.
 		if group, _ := a.Lookup(EnvVariable("group")); group != "" && strings.HasPrefix(task, "task_"+group) {
 			ignored[EnvVariable("group")] = true
 		}

@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// Codes of failures that only the command line has.
+// Error codes specific to the command line.
 const (
 	CodeUsage       = "usage.invalid"
 	CodeUnreadable  = "file.unreadable"
@@ -17,27 +17,27 @@ const (
 	CodeTimedOut    = "wait.timeout"
 	CodeInterrupted = "wait.interrupted"
 
-	// CodeNotAsked is the warning that a download was complete already, and that its source may have changed since.
+	// CodeNotAsked warns that a download was already complete, so its source was not checked for changes.
 	CodeNotAsked = "source.not_asked"
 
-	// Errors of a state store or a copy of one.
+	// Error codes for state stores and their backups.
 	CodeStateDamaged  = "state.damaged"
 	CodeStateCopy     = "state.copy_invalid"
 	CodeStateNotEmpty = "state.not_empty"
 	CodeStateInUse    = "state.in_use"
 	CodeStateMissing  = "state.not_found"
 
-	// CodeDoctor says that a configuration is unsafe.
+	// CodeDoctor indicates an unsafe configuration.
 	CodeDoctor = "doctor.unsafe"
-	// CodeDemo says that the demo failed.
+	// CodeDemo indicates that the demo failed.
 	CodeDemo = "demo.failed"
 )
 
-// Error is an error made by a command itself.
+// Error is an error that originates in a command.
 type Error struct {
 	Code    string
 	Message string
-	// Advice tells the user what to do. If it is "", the advice for the code applies.
+	// Advice tells the user what to do. If it is empty, the default hint for Code is used.
 	Advice string
 	Err    error
 }
@@ -45,12 +45,12 @@ type Error struct {
 func (f *Error) Error() string { return f.Message }
 func (f *Error) Unwrap() error { return f.Err }
 
-// Usagef returns the error of an invalid command line.
+// Usagef returns a formatted usage error.
 func Usagef(format string, args ...any) error {
 	return &Error{Code: CodeUsage, Message: fmt.Sprintf(format, args...)}
 }
 
-// Unreadable returns the error for an unreadable file, with the flag that named the file.
+// Unreadable returns an error for a file that cannot be read. flag is the flag that specified the file.
 func Unreadable(flag string, err error) error {
 	name := "file"
 	if path := (*fs.PathError)(nil); errors.As(err, &path) {

@@ -14,14 +14,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// outcome is the exit code for an error, and what a user can do about it.
+// outcome is the exit code and hint for an error.
 type outcome struct {
 	exit   int
 	advice string
 }
 
-// outcomes maps error codes to their outcomes. It lists the codes that only the command line has,
-// and those that need different advice on the command line.
+// outcomes maps error codes to outcomes. It lists the codes specific to the command line, and codes that need a
+// different hint there.
 var outcomes = map[string]outcome{
 	CodeUsage:               {exit: 2},
 	CodeUnreadable:          {exit: 2},
@@ -53,10 +53,10 @@ func outcomeOf(code, message string) outcome {
 	return outcome{errcode.Code(code).Info().Exit, errcode.Code(code).AdviceFor(message)}
 }
 
-// ExitOf derives the exit code from a stable code.
+// ExitOf returns the exit code for an error code.
 func ExitOf(code string) int { return outcomeOf(code, "").exit }
 
-// adviceError is an error whose advice replaces the default advice for its code.
+// adviceError overrides the default hint for an error.
 type adviceError struct {
 	error
 	advice string
@@ -64,10 +64,10 @@ type adviceError struct {
 
 func (a *adviceError) Unwrap() error { return a.error }
 
-// WithAdvice returns err with advice that replaces the default advice for its code.
+// WithAdvice wraps err with a hint that overrides the default hint for its code.
 func WithAdvice(err error, advice string) error { return &adviceError{err, advice} }
 
-// exitError is an error whose exit code replaces the one for its code.
+// exitError overrides the default exit code for an error.
 type exitError struct {
 	error
 	exit int
@@ -75,7 +75,7 @@ type exitError struct {
 
 func (e *exitError) Unwrap() error { return e.error }
 
-// WithExit returns err with another exit code.
+// WithExit wraps err with a different exit code.
 func WithExit(err error, exit int) error { return &exitError{err, exit} }
 
 // codelessError is an error whose code is printed only in JSON.
@@ -83,7 +83,7 @@ type codelessError struct{ error }
 
 func (c codelessError) Unwrap() error { return c.error }
 
-// WithoutCode keeps the code of an error out of text output, where it would mislead.
+// WithoutCode wraps err so that its code is omitted from text output, where it would be misleading.
 func WithoutCode(err error) error { return codelessError{err} }
 
 // WithLocation annotates an error with its position in a list or a form.
@@ -92,7 +92,8 @@ func WithLocation(err error, where string) error {
 	return &Error{Code: m.GetCode(), Message: where + ": " + m.GetMessage(), Advice: adviceOf(err, m), Err: err}
 }
 
-// adviceOf returns the advice of the error itself or, if it has none, that of its code. The message may name paths.
+// adviceOf returns the hint attached to err, or else the default hint for its code. paths lists file names that may
+// appear in the message; they are ignored when choosing a hint.
 func adviceOf(err error, m *pb.Error, paths ...string) string {
 	if own := (*Error)(nil); errors.As(err, &own) && own.Advice != "" {
 		return own.Advice
@@ -110,8 +111,8 @@ func adviceOf(err error, m *pb.Error, paths ...string) string {
 	return outcomeOf(m.GetCode(), errcode.WithoutNames(m.GetMessage(), paths...)).advice
 }
 
-// certificateAdvice has the advice for a failed handshake with the service; the first match applies. The signs
-// are texts because crypto/tls exports no type for the alerts of a server.
+// certificateAdvice lists hints for failed TLS handshakes with the service. The first match applies. Errors are matched
+// by text because crypto/tls exports no type for server alerts.
 var certificateAdvice = []struct{ sign, advice string }{
 	{"certificate required", "The service requires a client certificate: pass it with --keys-dir, or with --tls-cert and --tls-key."},
 	{"expired certificate", "Your client certificate has expired or is not valid yet: create a new one with 'godwit certs client'."},
@@ -120,7 +121,7 @@ var certificateAdvice = []struct{ sign, advice string }{
 	{"certificate", "Pass the CA that signed the server certificate with --keys-dir or --tls-ca."},
 }
 
-// Describe converts any error of a command to an error of the API.
+// Describe converts any command error to an API error.
 func Describe(err error) *pb.Error {
 	var own *Error
 	var expired timeoutError
@@ -158,7 +159,7 @@ func Describe(err error) *pb.Error {
 	}
 }
 
-// withID returns the message of an error about the state of an object, with the ID of that object.
+// withID returns e's message, prefixed with the object's ID if the error is about that object's state.
 func withID(e *client.Error) string {
 	aboutState := []errcode.Code{errcode.State, errcode.Stale, errcode.IDConflict, errcode.NoResult, errcode.Paused, errcode.Offset}
 	if slices.Contains(aboutState, errcode.Code(e.Code)) && e.ID != "" && !slices.Contains(strings.Fields(e.Message), e.ID) {
@@ -167,7 +168,7 @@ func withID(e *client.Error) string {
 	return e.Message
 }
 
-// ReportError writes the error, if there is one, and returns the exit code.
+// ReportError prints err, if it is not nil, and returns the exit code.
 func (a *App) ReportError(err error) int {
 	if err == nil {
 		return 0
@@ -188,10 +189,10 @@ func (a *App) ReportError(err error) int {
 	return ExitOf(m.GetCode())
 }
 
-// ErrClosedPipe ends a command without a message, because the reader of its output exited.
+// ErrClosedPipe makes a command exit silently because the reader of its output is gone.
 var ErrClosedPipe = errors.New("output closed")
 
-// exitClosedPipe is what a shell reports for a process that SIGPIPE ended.
+// exitClosedPipe is the exit code that shells report for a process killed by SIGPIPE.
 const exitClosedPipe = 141
 
 // printError writes an error as text: message, code, and advice.
@@ -207,8 +208,8 @@ func (a *App) printError(m *pb.Error, advice string, withCode bool) {
 	}
 }
 
-// asksForJSON reports whether errors are wanted as JSON. It looks at the raw arguments, because it
-// is also needed when they could not be parsed.
+// asksForJSON reports whether errors should be printed as JSON. It inspects the raw arguments, so it works even if
+// parsing failed.
 func asksForJSON(args []string, lookup func(string) (string, bool)) bool {
 	for i, arg := range args {
 		switch {
@@ -230,8 +231,8 @@ func LostAccess(err error) bool {
 	return slices.Contains(codes, errcode.Code(client.CodeOf(err)))
 }
 
-// StillRunning adds a hint to an error for which [LostAccess] is true: the job continues, and command follows it.
-// It returns other errors unchanged.
+// StillRunning adds a hint to errors for which [LostAccess] is true, saying that the job is still running and can be
+// followed with command. Other errors are returned unchanged.
 func StillRunning(err error, job, command string) error {
 	if !LostAccess(err) {
 		return err

@@ -10,26 +10,26 @@ import (
 	"godwit/internal/textfile"
 )
 
-// Limits on the size of a file, in bytes. They keep a command from reading an archive that was named by
-// mistake.
+// File size limits in bytes. They prevent a command from reading a large archive that was specified by mistake.
 const (
 	maxFile = 16 << 20
-	// MaxList is the limit for a list of transfers or of checksums, also after decompression.
+	// MaxList is the size limit for transfer and checksum lists. It also applies after decompression.
 	MaxList = 256 << 20
 )
 
-// File is a file that a flag names. Its errors name the flag, and never quote the content.
+// File is a file specified by a flag. Errors mention the flag but never include the file's content.
 type File struct {
 	Flag, Name string
-	// Stdin is read if the name is "-". If Stdin is nil, "-" is a name like any other.
+	// Stdin is read if Name is "-". If Stdin is nil, "-" is an ordinary file name.
 	Stdin io.Reader
-	// MaxSize is the size in bytes above which the file is refused; 0 means 16 MiB.
+	// MaxSize is the maximum file size in bytes. The default is 16 MiB.
 	MaxSize int64
-	// Read, if not nil, returns the content in place of its plain bytes. size is their number, or 0 if that is unknown.
+	// Read, if not nil, replaces the default way of reading the content. size is the raw size in bytes, or 0 if
+	// unknown.
 	Read func(in io.Reader, size int64) ([]byte, error)
 }
 
-// Text returns the text of the file, whatever its encoding and line endings; see [textfile.Decode].
+// Text returns the file's content with its encoding and line endings normalized; see [textfile.Decode].
 func (f File) Text() (string, error) {
 	content, err := f.Bytes()
 	if err != nil {
@@ -42,7 +42,7 @@ func (f File) Text() (string, error) {
 	return string(text), nil
 }
 
-// Names returns the lines of a list of file names; see [textfile.Names].
+// Names reads the file as a list of file names, one per line; see [textfile.Names].
 func (f File) Names() ([]string, error) {
 	content, err := f.Bytes()
 	return textfile.Names(content), err
@@ -54,13 +54,13 @@ func (f File) Lines() ([]string, error) {
 	return strings.Split(text, "\n"), err
 }
 
-// ZeroSeparated returns the items of a list as "find -print0" writes it, without the empty ones.
+// ZeroSeparated reads a NUL-separated list, as written by "find -print0". Empty items are dropped.
 func (f File) ZeroSeparated() ([]string, error) {
 	content, err := f.Bytes()
 	return strings.FieldsFunc(string(content), func(r rune) bool { return r == 0 }), err
 }
 
-// Bytes returns the content unchanged. It is for content that is sent, or that has its own format.
+// Bytes returns the raw content. Use it for data that is sent as is or has its own format.
 func (f File) Bytes() ([]byte, error) {
 	limit := cmp.Or(f.MaxSize, maxFile)
 	tooLarge := Usagef("%s: file is larger than %s", f.Flag, HumanBytes(limit))
@@ -95,7 +95,7 @@ func (f File) Head(n int64) ([]byte, error) {
 	if f.Read != nil {
 		return f.Read(in, size)
 	}
-	content := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead)) // growing would take several times the memory
+	content := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead)) // preallocate; growing would multiply memory use
 	if _, err := content.ReadFrom(in); err != nil {
 		return nil, Unreadable(f.Flag, err)
 	}

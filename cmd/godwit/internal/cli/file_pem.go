@@ -7,8 +7,7 @@ import (
 	"godwit/internal/textfile"
 )
 
-// ReadAuthorities reads the CA certificates in the PEM file that a flag names. It returns "" if no file
-// is named.
+// ReadAuthorities reads CA certificates from the PEM file given by flag. It returns "" if file is empty.
 func ReadAuthorities(flag, file string) (string, error) {
 	if file == "" {
 		return "", nil
@@ -23,7 +22,7 @@ func ReadAuthorities(flag, file string) (string, error) {
 	return string(text), nil
 }
 
-// ReadKeyPair reads the PEM files of a certificate and its key, "" for none.
+// ReadKeyPair reads a certificate and its key from PEM files. It returns empty strings if neither file is specified.
 func ReadKeyPair(certFlag, certFile, keyFlag, keyFile string) (certificate, key string, err error) {
 	if certFile == "" && keyFile == "" {
 		return "", "", nil

@@ -6,7 +6,7 @@ import (
 	"godwit/internal/textfile"
 )
 
-// maxSecretFile is how much of a file with secrets is read, in bytes.
+// maxSecretFile is the maximum number of bytes read from a secret file.
 const maxSecretFile = 64 << 10
 
 // ReadSecret reads the first secret of a file with one secret per line. It returns "" if there is none.

@@ -10,27 +10,28 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// switchLetters are the short flags without a value that users of rsync, rclone, cp and rm combine.
+// switchLetters are the boolean short flags that users of rsync, rclone, cp and rm commonly combine.
 const switchLetters = "acfghilnpqrtuvxyzDHLPR"
 
-// flagShape matches an argument that has the form of a flag, or of the end of flags.
+// flagShape matches an argument that looks like a flag or the "--" terminator.
 var flagShape = lazyregexp.New(`^(--|(--[a-z][a-z0-9-]*|-[A-Za-z]+)(=.*)?)$`)
 
-// curlSwitches matches the switches that users of curl write after its -O, which takes no value. Letters that also
-// make names, such as "svg" and "f4", count only beside L, J or #. "C-" is the end of a group such as -OLC-.
+// curlSwitches matches the switches that curl users write after -O, which takes no value in curl. Letters that could
+// also form a file name, such as "svg" or "f4", match only in combination with L, J or #. "C-" ends a group such as
+// -OLC-.
 var curlSwitches = lazyregexp.New(`^([fksvRS]+|[fksvRS]*C-|[gqIN]|[fgiknqsvINRSZ46]*[JL#][fgiknqsvIJLNRSZ46#]*(C-?)?)$`)
 
-// swallowed is a value of a flag that was probably meant as another flag.
+// swallowed is a flag value that was probably meant to be another flag.
 type swallowed struct {
 	flag  *pflag.Flag
 	value string
-	// attached means that the value follows a short flag directly, as in -un.
+	// attached reports whether the value directly follows a short flag, as in -un.
 	attached bool
-	// afterO means that the value follows -O, which takes no value in curl.
+	// afterO reports whether the value follows -O, which takes no value in curl.
 	afterO bool
 }
 
-// swallowedFlags returns the values that look like flags. A value after "=" never does.
+// swallowedFlags returns the flag values that look like flags. Values given with "=" are never included.
 func swallowedFlags(flags *pflag.FlagSet, args []string) (all []swallowed) {
 	for i := 0; i < len(args) && args[i] != "--"; i++ {
 		flag, rest := valueFlag(flags, args[i])
@@ -49,12 +50,12 @@ func swallowedFlags(flags *pflag.FlagSet, args []string) (all []swallowed) {
 	return all
 }
 
-// isCurlGroup reports whether a flag and its value are switches of curl, as in -OL and -O -L.
+// isCurlGroup reports whether the flag and its value are really curl switches, as in -OL or -O -L.
 func (s swallowed) isCurlGroup() bool {
 	return s.afterO && (s.value == "-C" || curlSwitches().MatchString(strings.TrimPrefix(s.value, "-")))
 }
 
-// valueFlag returns the flag in an argument that needs a value, if any, and the text after that flag.
+// valueFlag returns the flag in arg that requires a value, if any, and the text that follows it.
 func valueFlag(flags *pflag.FlagSet, arg string) (flag *pflag.Flag, rest string) {
 	if name, long := strings.CutPrefix(arg, "--"); long {
 		if flag = flags.Lookup(name); flag == nil || flag.NoOptDefVal != "" {
@@ -73,8 +74,9 @@ func valueFlag(flags *pflag.FlagSet, arg string) (flag *pflag.Flag, rest string)
 	return nil, ""
 }
 
-// checkSwallowed refuses a value that looks like a flag if the command can remove or replace files, because
-// the lost flag may be --dry-run. Other commands refuse only their own flags, and otherwise warn.
+// checkSwallowed checks for flag values that look like flags. Commands that can remove or replace files reject all of
+// them, because the lost flag may be --dry-run. Other commands reject only values that match their own flags, and warn
+// about the rest.
 func (a *App) checkSwallowed() error {
 	destroys := a.isOneOf("cp mv sync") || a.Command.Name() == "rm"
 	for _, s := range swallowedFlags(a.Command.Flags(), a.Args) {
@@ -92,7 +94,8 @@ func (a *App) checkSwallowed() error {
 	return nil
 }
 
-// setSwitches takes the value of -O for the switches that it is in curl. What curl's -O does is the default of get.
+// setSwitches interprets the value of -O as curl switches and sets the corresponding flags. curl's -O itself needs no
+// handling, because get behaves that way by default.
 func (a *App) setSwitches(s swallowed) error {
 	flags := a.Command.Flags()
 	for letter := range strings.SplitSeq(strings.TrimPrefix(s.value, "-"), "") {
@@ -102,14 +105,15 @@ func (a *App) setSwitches(s swallowed) error {
 			return Usagef("unknown flag -%s after -O; %s; to specify a file name, use --out=NAME", letter, advice)
 		}
 	}
-	if s.flag.Value.String() != s.value { // a later -O has named the file
+	if s.flag.Value.String() != s.value { // a later -O set the file name
 		return nil
 	}
 	s.flag.Changed = false
 	return s.flag.Value.Set("")
 }
 
-// checkDashes refuses a flag whose hyphens a word processor has replaced with a dash, because it would be taken for a file.
+// checkDashes rejects a flag whose hyphens were replaced with a Unicode dash by a word processor. It would otherwise be
+// treated as a file name.
 func (a *App) checkDashes() error {
 	isDash := func(r rune) bool { return unicode.Is(unicode.Dash, r) }
 	for _, arg := range a.Command.Flags().Args() {
@@ -125,7 +129,7 @@ func (a *App) checkDashes() error {
 	return nil
 }
 
-// isOwnFlag reports whether an argument is exactly one flag of the command.
+// isOwnFlag reports whether arg is exactly one of the command's flags.
 func (a *App) isOwnFlag(arg string) bool {
 	if name, long := strings.CutPrefix(arg, "--"); long {
 		return a.Command.Flags().Lookup(name) != nil
@@ -141,7 +145,8 @@ func (a *App) swallowedError(s swallowed, isOwn bool) error {
 	return a.foreignError(s.cause(isOwn), advice)
 }
 
-// cause names the value only if it is known to be a flag, because it may be a secret.
+// cause describes the problem. It includes the value only if it is known to be a flag, because other values may be
+// secrets.
 func (s swallowed) cause(isFlag bool) string {
 	switch {
 	case s.attached:

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// ForeignFlags returns the names of the flags of other programs for which there is a hint.
+// ForeignFlags returns the names of other programs' flags that have a hint.
 func ForeignFlags() (names []string) {
 	for _, h := range flagHints {
 		names = append(names, strings.Fields(h.names)...)
@@ -20,7 +20,7 @@ func ForeignFlags() (names []string) {
 	return names
 }
 
-// ForeignCommands returns the commands of other programs for which there is a hint.
+// ForeignCommands returns the names of other programs' commands that have a hint.
 func ForeignCommands() (names []string) {
 	for _, c := range foreignCommands {
 		names = append(names, strings.Fields(c.names)...)
@@ -30,13 +30,13 @@ func ForeignCommands() (names []string) {
 
 func hasWord(words, word string) bool { return slices.Contains(strings.Fields(words), word) }
 
-// isOneOf reports whether the command is among names, in which "sync" includes "sync create".
+// isOneOf reports whether the current command is in the space-separated list names. "sync" also matches "sync create".
 func (a *App) isOneOf(names string) bool {
 	_, path, _ := strings.Cut(a.Command.CommandPath(), " ")
 	return hasWord(names, strings.TrimSuffix(path, " create"))
 }
 
-// foreignFlagAdvice returns the advice for a flag of another program, or "" for an unknown name. The value may be "".
+// foreignFlagAdvice returns the hint for another program's flag, or "" if the flag is unknown. value may be empty.
 func (a *App) foreignFlagAdvice(name, value string) string {
 	none := ""
 	for _, h := range flagHints {
@@ -53,7 +53,7 @@ func (a *App) foreignFlagAdvice(name, value string) string {
 	return none
 }
 
-// adapt returns an advice as it applies to the command line, or "" if it does not apply.
+// adapt adjusts a hint to the current command line. It returns "" if the hint does not apply.
 func (a *App) adapt(in, advice string) string {
 	if in != "" && !a.isOneOf(in) {
 		return ""
@@ -73,9 +73,8 @@ func (a *App) adapt(in, advice string) string {
 	return ""
 }
 
-// CheckLookalikes returns an error if an argument is a flag of another program that godwit would
-// misread, or a flag that has become the value of another. With invalid,
-// the command has too few or too many arguments.
+// CheckLookalikes returns an error if an argument is another program's flag that godwit would misread, or if a flag was
+// consumed as another flag's value. invalid indicates that the command has too few or too many arguments.
 func (a *App) CheckLookalikes(cmd *cobra.Command, invalid bool) error {
 	a.Command = cmd
 	err := a.lookalikeError(func(flag string, certain bool) bool {
@@ -88,36 +87,38 @@ func (a *App) CheckLookalikes(cmd *cobra.Command, invalid bool) error {
 	return cmp.Or(a.checkDashes(), a.checkSwallowed())
 }
 
-// namesNamespace reports whether the command line has a namespace other than that of the environment.
+// namesNamespace reports whether the command line sets a namespace that differs from the one in the environment.
 func (a *App) namesNamespace() bool {
 	flag := a.Command.Flag("namespace")
 	variable, _ := a.Lookup(EnvVariable("namespace"))
 	return flag != nil && flag.Value.String() != "" && flag.Value.String() != variable
 }
 
-// isNoDestination reports whether an argument cannot be DEST, as 16 is in "get URL -s 16".
+// isNoDestination reports whether arg cannot be DEST, like the 16 in "get URL -s 16".
 func isNoDestination(a *App, arg string) bool {
 	args := a.Command.Flags().Args()
 	hasSource := len(args) > 1 || a.Given("input-file")
 	return !hasSource || len(args) == 0 || args[len(args)-1] != arg
 }
 
-// isNoList reports whether a file that is named like a private key is one, or is missing.
+// isNoList reports whether the named file, whose name suggests a private key, is really a key or is missing, and so
+// cannot be an input list.
 func isNoList(_ *App, name string) bool {
 	const header = "-----BEGIN "
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
-		return err != nil && !strings.Contains(name, ":") // a URL or a pipe is read only once
+		return err != nil && !strings.Contains(name, ":") // URLs and pipes must be read only once
 	}
 	f, err := os.Open(name)
 	if err != nil {
 		return true
 	}
 	defer func() { _ = f.Close() }()
-	start, _ := io.ReadAll(io.LimitReader(f, 1024)) // the command reports an unreadable list
+	start, _ := io.ReadAll(io.LimitReader(f, 1024)) // read errors are reported later by the command
 	return strings.Contains(string(start), header)
 }
 
-// lookalikeError returns the error for the first of the suspected lookalikes that was typed, or nil.
+// lookalikeError returns an error for the first lookalike that is on the command line and that suspected accepts, or
+// nil if there is none.
 func (a *App) lookalikeError(suspected func(flag string, certain bool) bool) error {
 	args := append(a.flagArguments(), "")
 	for _, l := range lookalikes {
@@ -143,7 +144,7 @@ func (a *App) lookalikeError(suspected func(flag string, certain bool) bool) err
 	return nil
 }
 
-// lookalikeAdvice returns the advice of a lookalike for an argument and the next one, or "" if they are something else.
+// lookalikeAdvice returns l's hint if l matches arg and the argument after it, and "" otherwise.
 func (a *App) lookalikeAdvice(l lookalike, arg, next string) string {
 	if !regexp.MustCompile("^" + l.typed).MatchString(arg + " " + next) {
 		return ""

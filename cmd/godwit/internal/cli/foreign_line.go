@@ -8,12 +8,14 @@ import (
 	"godwit/internal/lazyregexp"
 )
 
-// This file finds all flags of other programs in a command line, so that one message can name their equivalents.
+// This file finds all other programs' flags on a command line, so that a single error can list their godwit
+// equivalents.
 
-// foreignFlag is a flag as it was typed, without its value.
+// foreignFlag is another program's flag as typed, without its value, and its hint.
 type foreignFlag struct{ typed, advice string }
 
-// foreignError returns the error for one flag, with a line of advice for each other flag that is not godwit's.
+// foreignError returns a usage error for one flag, with an extra hint line for every other foreign flag on the command
+// line.
 func (a *App) foreignError(cause, advice string) error {
 	others := a.foreignFlags()
 	if i := slices.IndexFunc(others, func(f foreignFlag) bool { return strings.Contains(advice, f.advice) }); i >= 0 {
@@ -28,7 +30,7 @@ func (a *App) foreignError(cause, advice string) error {
 
 func (a *App) seeHelp() string { return "see '" + a.Command.CommandPath() + " --help-all'" }
 
-// foreignFlags returns the flags of an invalid command line that the command lacks or would misread.
+// foreignFlags returns the flags on an invalid command line that the command does not support or would misread.
 func (a *App) foreignFlags() (all []foreignFlag) {
 	args := append(a.flagArguments(), "")
 	for i := 0; i < len(args)-1; i++ {
@@ -53,7 +55,7 @@ func (a *App) foreignFlags() (all []foreignFlag) {
 	return slices.Compact(all)
 }
 
-// misreadFlag returns the lookalike in an argument, or nil if the argument may be meant for godwit.
+// misreadFlag returns the lookalike flag in arg, or nil if arg may be intended as a godwit flag.
 func (a *App) misreadFlag(arg, next string) []foreignFlag {
 	for _, l := range lookalikes {
 		advice := a.lookalikeAdvice(l, arg, next)
@@ -73,10 +75,10 @@ func (a *App) misreadFlag(arg, next string) []foreignFlag {
 // groupedSwitches are the letters that users combine, as in rsync's -avze and wget's -Nc.
 const groupedSwitches = "acefghilnopqrtuvxzADHLNPSX"
 
-// longInGroup has the names of rsync's switches whose letters are other flags in godwit.
+// longInGroup maps rsync switches whose letters mean something else in godwit to their long names.
 var longInGroup = map[rune]string{'n': "dryrun", 'h': "human-readable", 'o': "owner", 'u': "update", 'H': "hard-links", 'x': "one-file-system"}
 
-// unknownFlags returns the flags in an argument that the command lacks.
+// unknownFlags returns the flags in arg that the command does not support.
 func (a *App) unknownFlags(arg, next string) (all []foreignFlag) {
 	add := func(typed, name, value string) {
 		if !strings.HasPrefix(next, "-") || next == "-" {
@@ -106,11 +108,12 @@ func (a *App) unknownFlags(arg, next string) (all []foreignFlag) {
 	return all
 }
 
-// sampleValue matches the braces in an advice. Its groups are the flag before them, the name of a header, and the sample.
+// sampleValue matches the {placeholder} in a hint. It captures the preceding flag, an optional header name and the
+// sample value.
 var sampleValue = lazyregexp.New(`(?:--([a-z-]+) )?\{([\w-]+: )?(.*?)}`)
 
-// withValue puts the user's value in the place of the sample in an advice. The sample stays if the value is missing,
-// may be a secret, or does not suit the advised flag.
+// withValue substitutes the user's value for the sample value in a hint. The sample is kept if the value is missing,
+// may be a secret, or is invalid for the suggested flag.
 func (a *App) withValue(advice, value string) string {
 	m := sampleValue().FindStringSubmatch(advice)
 	if m == nil {
@@ -125,14 +128,14 @@ func (a *App) withValue(advice, value string) string {
 	return strings.Replace(advice, "{"+header+sample+"}", Quote(header+value), 1)
 }
 
-// likeSample converts the value of another program to the form of a sample. It returns "" if that is not possible.
+// likeSample converts another program's flag value to the format of sample. It returns "" if that is not possible.
 func likeSample(sample, value string) string {
 	switch {
 	case value == "", sample == "URL" && !strings.Contains(value, "://"), sample == "USER" && strings.Contains(value, ":"):
 		return ""
-	case sample == "PATTERN" && strings.Contains(value, ","): // a list of wget
+	case sample == "PATTERN" && strings.Contains(value, ","): // wget's comma-separated list
 		return ""
-	case sample == "PATTERN" && !strings.ContainsAny(value, "*?["): // a suffix of wget
+	case sample == "PATTERN" && !strings.ContainsAny(value, "*?["): // wget treats a plain value as a suffix
 		return "*" + value
 	case sample == "5000K" && strings.Trim(value, "0123456789.") == "":
 		return value + "K"

@@ -1,17 +1,18 @@
 package cli
 
-// flagHint is the advice for flags of another program.
+// flagHint is a hint for another program's flags.
 type flagHint struct {
 	// names are the flags, without dashes.
 	names string
-	// in names the commands for which the advice is right; "" is all. An advice that begins with
-	// "use --FLAG" applies only where that flag does. A sample in braces stands for the user's value; see [App.withValue].
+	// in lists the commands that the hint applies to; empty means all. A hint that begins with "use --FLAG" applies
+	// only where that flag is available. A sample value in braces is replaced with the user's value; see
+	// [App.withValue].
 	in     string
 	advice string
 }
 
-// Sets of commands for flagHint.in. A letter is read as in curl and wget after get and put, as in scp
-// and cp after cp and mv, and as in rsync after sync.
+// Command sets for flagHint.in. Short flags are interpreted as in curl and wget for get and put, as in scp and cp for
+// cp and mv, and as in rsync for sync.
 const (
 	likeCurl  = "get put"
 	likeCp    = "cp mv"
@@ -19,10 +20,10 @@ const (
 	anyPlaces = copying + " ls rm check"
 )
 
-// flagHints has flags of curl, wget, aria2, scp, rsync, rclone and aws. The first row that applies is
-// used. If none does, the error says that there is no equivalent.
+// flagHints lists hints for curl, wget, aria2, scp, rsync, rclone and aws flags. The first applicable row is used. If
+// no row applies, the error says that there is no equivalent.
 var flagHints = []flagHint{
-	// Resuming, and files that exist.
+	// Resuming and existing files.
 	{"C", likeCurl, "this flag is not needed because godwit resumes when you run the command again"},
 	{"continue continue-at partial partial-dir", copying, "this flag is not needed because godwit resumes when you run the command again"},
 	{"N timestamping z time-cond conditional-get", "get", "use --if-newer, which downloads the file again if it changed on the server"},
@@ -161,19 +162,19 @@ const (
 	connectionsAdvice = "use --connections {16} to limit connections; the default is automatic"
 )
 
-// lookalike is a flag of another program that godwit reads differently.
+// lookalike is another program's flag that means something different in godwit.
 type lookalike struct {
-	// typed is a regular expression for the start of an argument, a space and the next argument.
+	// typed is a regular expression matched against the start of "ARG NEXT", where NEXT is the following argument.
 	typed string
-	// flag is the flag of godwit that is spelled the same, if there is one.
+	// flag is the godwit flag with the same spelling, if any.
 	flag string
-	// certain reports whether the flag of godwit makes no sense before the next argument. Otherwise,
-	// or if it is nil, the row only explains a command that is invalid anyway.
+	// certain reports whether the godwit flag makes no sense given the next argument. If certain is nil or reports
+	// false, the row is only used to explain a command that is already invalid.
 	certain    func(a *App, next string) bool
 	in, advice string
 }
 
-// lookalikes has all of them. The first row that applies is used.
+// lookalikes lists all known lookalikes. The first applicable row is used.
 var lookalikes = []lookalike{
 	{`-nc `, "namespace", nil, "get", "use --if-exists skip to keep existing files"},
 	{`-n[pH] `, "namespace", nil, "get", "this flag is not needed because only files under the URL are saved, directly in DEST"},
@@ -193,7 +194,7 @@ var lookalikes = []lookalike{
 	{`-o ?[A-Z]\w+=`, "output", nil, anyPlaces, "use --ssh-option NAME=VALUE to set an SSH option"},
 }
 
-// foreignCommands has commands of rclone, aws and the shell.
+// foreignCommands lists hints for rclone, aws and shell commands.
 var foreignCommands = []struct{ names, advice string }{
 	{"download fetch pull copyurl wget curl", "use 'godwit get'"},
 	{"upload push send", "use 'godwit put'"},

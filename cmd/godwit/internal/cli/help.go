@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// maxWidth and maxLines bound the short page; minWidth is the narrowest page that is readable.
+	// maxWidth and maxLines limit the size of the short help page. minWidth is the narrowest readable width.
 	maxWidth, minWidth = 100, 40
 	maxLines           = 50
 	// shortExamples is the number of examples on the short page.
@@ -20,10 +20,10 @@ const (
 
 const environmentHelp = "Most flags can be set as environment variables, such as GODWIT_DATA_DIR."
 
-// InstallHelp adds the help and the flags --help and --help-all to all commands below root.
+// InstallHelp installs the help function and the --help and --help-all flags for root and its subcommands.
 //
-// The texts come from the commands. The first paragraph of Long and the first three examples belong
-// on the short page, so they must stand alone.
+// The text comes from the commands. The short page shows the first paragraph of Long and the first three examples, so
+// these must make sense on their own.
 func (a *App) InstallHelp(root *cobra.Command) {
 	flags := root.PersistentFlags()
 	all := false
@@ -42,7 +42,7 @@ func (a *App) InstallHelp(root *cobra.Command) {
 	})
 }
 
-// helpPage is the help of a command before it is wrapped.
+// helpPage is a command's help text before line wrapping.
 type helpPage struct {
 	paragraphs, usage, examples []string
 	commands, flags             []helpSection
@@ -122,8 +122,7 @@ func commandSections(cmd *cobra.Command) []helpSection {
 	return groups.sort(rows)
 }
 
-// withServiceCommandsNamed replaces the section of each group in serviceCommands with one row that
-// names its commands.
+// withServiceCommandsNamed collapses each serviceCommands section into a single row of command names.
 func withServiceCommandsNamed(sections []helpSection) []helpSection {
 	shortened := slices.Clone(sections)
 	named := helpSection{title: "Service and namespace commands"}
@@ -134,12 +133,12 @@ func withServiceCommandsNamed(sections []helpSection) []helpSection {
 	return append(shortened, named)
 }
 
-// availableCommands returns the subcommands that the help lists.
+// availableCommands returns the subcommands shown in the help.
 func availableCommands(cmd *cobra.Command) []*cobra.Command {
 	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(sub *cobra.Command) bool { return !sub.IsAvailableCommand() })
 }
 
-// sections returns the flags of a command that pass a filter, in groups.
+// sections groups the flags for which shown returns true into help sections.
 func (l HelpLayout) sections(cmd *cobra.Command, shown func(*pflag.Flag) bool) []helpSection {
 	rows := map[string]helpRow{}
 	add := func(f *pflag.Flag) {

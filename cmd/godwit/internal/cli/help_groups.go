@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// HelpGroup is a title in the help, with the names of the flags or commands under it, in order and
-// separated by spaces. A name with * is a pattern, which matches only names that no group lists. A
-// group without names gets all remaining names.
+// HelpGroup is a help section: a title and an ordered, space-separated list of flag or command names. A name containing
+// * is a pattern, which matches only names that no group lists explicitly. A group without names gets all remaining
+// names.
 type HelpGroup struct{ Title, Names string }
 
 type helpGroups []HelpGroup

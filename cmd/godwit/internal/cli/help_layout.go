@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// everydayCommands are the groups of the top-level commands that one person needs.
+// everydayCommands groups the top-level commands that an individual user needs.
 var everydayCommands = helpGroups{
 	{"Move files", "get put cp mv sync check ls rm"},
 	{"Manage transfers and remotes", "status transfer background remote"},
@@ -16,21 +16,21 @@ var everydayCommands = helpGroups{
 	{"Other commands", ""},
 }
 
-// serviceCommands are the groups of the remaining top-level commands. The short page only names them.
+// serviceCommands groups the remaining top-level commands. The short help page lists only their names.
 var serviceCommands = helpGroups{
 	{"Operate a service", "health doctor node link state certs"},
 	{"Organize jobs", "group completion task warm"},
 	{"Control access", "namespace token binding whoami"},
 }
 
-// HelpLayout is how the flags of a command are shown.
+// HelpLayout controls how a command's flags appear in its help.
 type HelpLayout struct {
 	Groups []HelpGroup
-	// Common lists the flags of the short page. If it is empty, all but rareFlags are shown.
+	// Common lists the flags shown on the short help page. If it is empty, all flags except rareFlags are shown.
 	Common []string
 }
 
-// SetHelpLayout gives a command with many flags its own layout.
+// SetHelpLayout sets a custom help layout for a command with many flags.
 func (a *App) SetHelpLayout(cmd *cobra.Command, layout HelpLayout) {
 	if a.layouts == nil {
 		a.layouts = map[*cobra.Command]HelpLayout{}
@@ -45,7 +45,7 @@ func (a *App) layoutOf(cmd *cobra.Command) HelpLayout {
 	return defaultLayout
 }
 
-// defaultLayout is the layout of all other commands.
+// defaultLayout is used for commands without a custom layout.
 var defaultLayout = HelpLayout{Groups: []HelpGroup{
 	{"Flags", ""},
 	{"Output", "quiet no-progress output"},
@@ -53,7 +53,7 @@ var defaultLayout = HelpLayout{Groups: []HelpGroup{
 	{"godwit service", "server namespace keys-dir api-token-file tls-ca tls-cert tls-key data-dir log-level"},
 }}
 
-// rareFlags are left off the short page of a command with the default layout.
+// rareFlags are omitted from the short help page in the default layout.
 const rareFlags = "data-dir log-level keys-dir tls-ca tls-cert tls-key version"
 
 func (l HelpLayout) isCommon(f *pflag.Flag) bool {

@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// manExampleWidth is the width of an indented example on a terminal of 80 columns.
+// manExampleWidth is the width of an indented example on an 80-column terminal.
 const manExampleWidth = 70
 
-// WriteManPages writes the complete help of cmd and of each command below it into a folder, as man
-// pages of section 1. Their date is SOURCE_DATE_EPOCH if that is set.
+// WriteManPages writes section 1 man pages for cmd and all its subcommands to folder. The pages are dated
+// SOURCE_DATE_EPOCH if it is set.
 func (a *App) WriteManPages(cmd *cobra.Command, folder string) error {
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return err
@@ -110,8 +110,8 @@ func (r *roff) sections(macro string, sections []helpSection) {
 	}
 }
 
-// roffEscapes has the characters that a formatter interprets, or replaces with typographic ones
-// that a shell does not accept.
+// roffEscapes escapes the characters that roff interprets, or converts to typographic forms that a shell would not
+// accept.
 var roffEscapes = map[rune]string{'\\': `\e`, '-': `\-`, '\'': `\(aq`, '"': `\(dq`, '`': `\(ga`, '~': `\(ti`, '^': `\(ha`}
 
 func escapeRoff(text string) string {

@@ -81,7 +81,7 @@ func wrapCommand(command string, width int) string {
 	return strings.Join(wrap(words, width-4), " \\\n    ")
 }
 
-// argument matches a word of a shell, or a flag with its value.
+// argument matches a shell word, or a flag together with its value.
 var argument = sync.OnceValue(func() *regexp.Regexp {
 	const word = `(?:'[^']*'|"[^"]*"|\S)+`
 	return regexp.MustCompile(`-[-\w]+ +(?:'[^']*'|"[^"]*"|[^-\s|])(?:` + word + `)?|` + word)

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// logLevels are the levels of the log, as words.
+// logLevels maps --log-level values to slog levels.
 var logLevels = map[string]slog.Level{
 	"debug": slog.LevelDebug,
 	"info":  slog.LevelInfo,
@@ -17,14 +17,14 @@ var logLevels = map[string]slog.Level{
 	"error": slog.LevelError,
 }
 
-// AddLogLevel adds the flag that chooses the level for [NewLogger].
+// AddLogLevel adds the --log-level flag, which selects the level for [NewLogger].
 func AddLogLevel(cmd *cobra.Command, value *string, preset, usage string) {
 	*value = preset
 	AddWord(cmd, value, "log-level", "", usage, "debug", "info", "warn", "error")
 }
 
-// NewLogger returns a logger that writes text to a terminal and JSON elsewhere. Libraries log to
-// it too.
+// NewLogger returns a logger that writes text if w is a terminal and JSON otherwise. It also redirects the standard
+// logger, which libraries use, to the new logger.
 func NewLogger(w io.Writer, level string) *slog.Logger {
 	options := &slog.HandlerOptions{Level: logLevels[level]}
 	var handler slog.Handler = slog.NewJSONHandler(w, options)
@@ -36,13 +36,13 @@ func NewLogger(w io.Writer, level string) *slog.Logger {
 	return logger
 }
 
-// SilenceLibraries keeps the output of libraries that use the standard logger off standard error.
+// SilenceLibraries discards the output of libraries that use the standard logger.
 func SilenceLibraries() {
 	log.SetFlags(0)
 	log.SetOutput(io.Discard)
 }
 
-// libraryLog logs the output of the standard logger at debug level; it gets one line at a time.
+// libraryLog forwards the standard logger's output at debug level. Each Write receives one line.
 type libraryLog struct{ log *slog.Logger }
 
 // Write logs a line up to its first quote: quoted text may come from a remote host.

@@ -8,16 +8,16 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Formats of results on standard output.
+// Output formats.
 const (
 	Table = "table"
 	JSON  = "json"
 	YAML  = "yaml"
-	// CSV is for the entries of a sync only.
+	// CSV is supported only for sync entries.
 	CSV = "csv"
 )
 
-// AddOutput adds the flag that chooses the format.
+// AddOutput adds the --output flag, which selects the output format.
 func (a *App) AddOutput(cmd *cobra.Command) {
 	a.Format = Table
 	AddWord(cmd, &a.Format, "output", "o", "output format", Table, JSON, YAML)
@@ -40,7 +40,7 @@ func (a *App) Print(v any, table func(io.Writer)) error {
 	return a.PrintJSON(doc)
 }
 
-// PrintJSON writes a JSON document, or the same as YAML.
+// PrintJSON prints a JSON document, converting it to YAML if that format is selected.
 func (a *App) PrintJSON(doc []byte) error {
 	text, err := a.format(doc)
 	if err != nil {
@@ -50,7 +50,7 @@ func (a *App) PrintJSON(doc []byte) error {
 	return err
 }
 
-// Encode returns what [App.Print] writes for a message as JSON or YAML.
+// Encode returns m as JSON or YAML, exactly as [App.Print] would write it.
 func (a *App) Encode(m proto.Message) ([]byte, error) { return a.format(encode(m)) }
 
 func (a *App) format(doc []byte) ([]byte, error) {
@@ -60,7 +60,7 @@ func (a *App) format(doc []byte) ([]byte, error) {
 	return indentJSON(doc)
 }
 
-// NewTable returns a table, with colours if w supports them.
+// NewTable returns a table that uses colors if w supports them.
 func (a *App) NewTable(w io.Writer, column int, colors Palette) *TextTable {
 	if !a.Colored(w) {
 		colors = nil

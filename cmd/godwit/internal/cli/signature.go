@@ -6,8 +6,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// RefuseSignatures returns a usage error if an argument, or the value of a flag, has a SAS or a presigned query in a
-// place where it is no query. It comes before all other checks, which may quote their input or find a wildcard in it.
+// RefuseSignatures returns a usage error if an argument or flag value contains a SAS or presigned query where it would
+// not be parsed as a query. It must run before all other checks, which might echo the secret or mistake it for a
+// wildcard.
 func RefuseSignatures(args []string) error {
 	for _, arg := range args {
 		if strings.HasPrefix(arg, "-") {

@@ -2,7 +2,7 @@ package cli
 
 import "fmt"
 
-// Units are powers of 1024, here as in all flags: K M G T P.
+// units are the size prefixes. They are powers of 1024, as in all flags.
 const units = "KMGTP"
 
 // HumanBytes formats a number of bytes with four digits at most.

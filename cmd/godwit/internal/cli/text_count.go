@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Counted is a number with its noun: "1 file", "2 files".
+// Counted formats a count with the singular or plural noun: "1 file", "2 files".
 func Counted(n int, one, several string) string {
 	if n == 1 {
 		return "1 " + one

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// ShortDuration has two units at most: 12s, 1m50s, 3h20m, 4d6h.
+// ShortDuration formats d with at most two units: 12s, 1m50s, 3h20m, 4d6h.
 func ShortDuration(d time.Duration) string {
 	d = d.Round(time.Second)
 	days := d / (24 * time.Hour)

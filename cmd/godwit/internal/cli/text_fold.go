@@ -6,10 +6,10 @@ import (
 	"sync"
 )
 
-// foldIndent begins the lines that continue a row of a table.
+// foldIndent is the indentation of a table row's continuation lines.
 const foldIndent = "  "
 
-// fold returns the lines for the cells that do not fit into their row, each after its title.
+// fold formats the cells that do not fit in their row as continuation lines, each labeled with its column title.
 func fold(titles, cells []string, width int) (lines []string) {
 	for i, cell := range cells {
 		if cell == "" || cell == "-" {
@@ -31,11 +31,11 @@ func fold(titles, cells []string, width int) (lines []string) {
 	return lines
 }
 
-// hostKeyPrefix begins each public key in a line of known_hosts.
+// hostKeyPrefix is the common prefix of all public keys in known_hosts.
 const hostKeyPrefix = "AAAA"
 
-// WrapMessage breaks a message into lines of a width, and shortens longer words. A command that the message advises
-// in quotes or after a colon stays whole even if it is wider, so that it can be pasted. So does a host key.
+// WrapMessage wraps a message to the given width and shortens words that are too long. Host keys and suggested commands
+// (in quotes or after a colon) are never split or shortened, so that they can be pasted.
 func WrapMessage(text string, width int) []string {
 	words := messageWord().FindAllString(text, -1)
 	for i, word := range words {

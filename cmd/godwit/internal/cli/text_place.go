@@ -2,7 +2,7 @@ package cli
 
 import "godwit/transfer/place"
 
-// ShownPlace returns a destination as it is shown to users.
+// ShownPlace formats a destination for display.
 func ShownPlace(destination string) string {
 	if path, isFile := place.FilePath(destination); isFile {
 		return Printable(path)

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/chars"
 )
 
-// blackFlag begins the emoji of regional flags. Tag characters after it name the region.
+// blackFlag is the first rune of a regional flag emoji. The tag characters that follow it identify the region.
 const blackFlag = '\U0001F3F4'
 
 var stdoutIsTerminal = sync.OnceValue(func() bool { return IsTerminal(os.Stdout) })
@@ -45,5 +45,6 @@ func isJoiner(r rune) bool { return r == '\u200C' || r == '\u200D' }
 
 func isTag(r rune) bool { return '\U000E0020' <= r && r <= '\U000E007F' }
 
-// isEmoji reports whether r is in the blocks for emoji, which include some that package unicode does not know yet.
+// isEmoji reports whether r is in one of the emoji blocks. These include characters that are too new for package
+// unicode.
 func isEmoji(r rune) bool { return '\U0001F000' <= r && r <= '\U0001FAFF' }

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// SameCommand returns the command that resumes an interrupted get or put. That is the original
-// command, quoted for a shell, unless it may contain a secret.
+// SameCommand returns the command line that resumes an interrupted get or put: the original command, quoted for a
+// shell. If it may contain a secret, a generic instruction is returned instead.
 func SameCommand(args []string) string {
 	if slices.ContainsFunc(args, mayBeSecret) {
 		return "run the same command again"
@@ -23,8 +23,8 @@ func SameCommand(args []string) string {
 // secretShorthand matches -H, -F, -b, -u and -x, also after other short flags, as in -qu.
 var secretShorthand = lazyregexp.New(`^-[A-Za-z]*[HFbux]`)
 
-// mayBeSecret reports whether an argument can carry a credential: headers, cookies, bodies, parts of forms, logins,
-// proxies, resolvers, and URLs with a query or with userinfo.
+// mayBeSecret reports whether an argument can carry a credential: headers, cookies, bodies, form parts, logins,
+// proxies, resolvers, and URLs with a query or userinfo.
 func mayBeSecret(arg string) bool {
 	name, _, _ := strings.Cut(arg, "=")
 	name = strings.NewReplacer("--source-", "--", "--dest-", "--").Replace(name)
@@ -48,11 +48,11 @@ func flagValue(arg string) string {
 	return arg
 }
 
-// secretInURL matches a URL with a password or a query, also if its scheme is missing.
+// secretInURL matches a URL with a password or a query, even if it has no scheme.
 var secretInURL = lazyregexp.New(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*@|^[^/\s]+/.*\?.*=`)
 
-// maskArguments removes passwords and queries from the arguments that a message repeats. A user may
-// mistakenly put a URL anywhere, even in place of a command, a file or a number.
+// maskArguments redacts passwords and queries from any arguments that appear in message. All arguments are checked,
+// because a user may put a URL in place of a command, a file or a number.
 func maskArguments(message string, args []string) string {
 	for _, arg := range args {
 		value := flagValue(arg)

@@ -9,22 +9,22 @@ import (
 	"unicode/utf8"
 )
 
-// TextTable aligns columns. The last one is not padded.
+// TextTable prints rows in aligned columns. The last column is not padded.
 type TextTable struct {
 	rows [][]string
-	// titled reports that the first row has the titles of the columns.
+	// titled reports whether the first row holds the column titles.
 	titled bool
-	// flushed has the widths of the columns at the last call of Flush, and is nil before the first.
+	// flushed holds the column widths at the last Flush. It is nil until the first Flush.
 	flushed []int
-	// Column is the column whose words are coloured with Colors.
+	// Column is the index of the column that Colors applies to.
 	Column int
 	Colors Palette
 }
 
-// Palette maps words to their colours. The key "" applies to all other words.
+// Palette maps words to colors. The key "" applies to all other words.
 type Palette map[string]func(string) string
 
-// Paint colours a cell after it was padded.
+// Paint colors an already padded cell according to its first word.
 func (p Palette) Paint(text string) string {
 	word, _, _ := strings.Cut(text, " ")
 	for _, key := range []string{word, ""} {
@@ -43,14 +43,14 @@ func (t *TextTable) Add(cells ...string) {
 	t.rows = append(t.rows, cells)
 }
 
-// AddTitles adds the first row of a list.
+// AddTitles adds the header row.
 func (t *TextTable) AddTitles(titles ...string) {
 	t.titled = true
 	t.Add(titles...)
 }
 
-// AddCallers appends a column of callers, one for each row, to a list on a terminal. It does nothing if no caller is
-// known, or if w is a pipe, because scripts rely on the columns.
+// AddCallers appends a column with one caller per row. It does nothing if all callers are empty, or if w is not a
+// terminal, because scripts rely on the columns.
 func (t *TextTable) AddCallers(w io.Writer, title string, callers []string) {
 	if !IsTerminal(w) || cmp.Or(callers...) == "" {
 		return
@@ -61,7 +61,7 @@ func (t *TextTable) AddCallers(w io.Writer, title string, callers []string) {
 	}
 }
 
-// CallerText returns the name of a caller, preceded by the user name if there is one.
+// CallerText formats a caller as "user (name)", or as name if user is empty.
 func CallerText(name, user string) string {
 	if user == "" {
 		return name
@@ -69,12 +69,11 @@ func CallerText(name, user string) string {
 	return user + " (" + name + ")"
 }
 
-// Print writes the aligned rows. On a terminal, the columns of a list that do not fit follow below
-// each row. A pipe always gets one complete line for each row.
+// Print writes the aligned rows. On a terminal, columns that do not fit are printed below each row. Piped output always
+// has one complete line per row.
 func (t *TextTable) Print(w io.Writer) { t.print(w, TerminalWidth(w)) }
 
-// Flush prints the rows of a list that were added since the last call, and forgets them. Only the first call
-// prints the titles.
+// Flush prints and discards the rows added since the last call. Only the first call prints the titles.
 func (t *TextTable) Flush(w io.Writer) {
 	t.Print(w)
 	t.flushed = t.widths(measureFor(TerminalWidth(w)))
@@ -112,8 +111,8 @@ func (t *TextTable) print(w io.Writer, width int) {
 	}
 }
 
-// fittingColumns returns how many columns fit into a width. The first column always counts, because
-// users pass its names to other commands.
+// fittingColumns returns the number of columns that fit in width. The first column is always included, because users
+// pass its values to other commands.
 func fittingColumns(widths []int, width int) int {
 	for i, w := range widths {
 		if i > 0 && w > width {
@@ -124,8 +123,8 @@ func fittingColumns(widths []int, width int) int {
 	return len(widths)
 }
 
-// measureFor returns the function that measures cells: in columns on a terminal, and in characters in a pipe, whose
-// width is 0.
+// measureFor returns the function used to measure cells: display width on a terminal, or rune count if width is 0, as
+// for a pipe.
 func measureFor(width int) func(string) int {
 	if width > 0 {
 		return Width
@@ -146,11 +145,11 @@ func (t *TextTable) widths(measure func(string) int) []int {
 	return widths
 }
 
-// Red colours a text (ECMA-48, select graphic rendition), as Green and Yellow do.
+// Red colors s red using an ECMA-48 SGR escape sequence.
 func Red(s string) string { return "\x1b[31m" + s + "\x1b[0m" }
 
-// Green colours a text green.
+// Green colors s green.
 func Green(s string) string { return "\x1b[32m" + s + "\x1b[0m" }
 
-// Yellow colours a text yellow.
+// Yellow colors s yellow.
 func Yellow(s string) string { return "\x1b[33m" + s + "\x1b[0m" }

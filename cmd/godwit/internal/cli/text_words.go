@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// Stamp is RFC 3339 in UTC, or "" when not set.
+// Stamp formats at as RFC 3339 in UTC. It returns "" if at is nil.
 func Stamp(at *timestamppb.Timestamp) string {
 	if at == nil {
 		return ""
@@ -28,7 +28,7 @@ func Age(at *timestamppb.Timestamp, now time.Time) string {
 	return ShortDuration(max(now.Sub(at.AsTime()), 0))
 }
 
-// JoinLabels formats labels in the order of their keys.
+// JoinLabels formats labels as key=value pairs, sorted by key.
 func JoinLabels(labels map[string]string) string {
 	var pairs []string
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
@@ -40,7 +40,7 @@ func JoinLabels(labels map[string]string) string {
 // OrDash returns s, or a dash if s is empty, so that an empty table cell stays visible.
 func OrDash(s string) string { return cmp.Or(s, "-") }
 
-// Lowered returns an enum value in the lower-case spelling of output and flags.
+// Lowered formats an enum value in lowercase with hyphens, as used in output and flags.
 func Lowered(v any) string {
 	return strings.ToLower(strings.ReplaceAll(fmt.Sprint(v), "_", "-"))
 }

@@ -12,7 +12,7 @@ import (
 // Bytes is a flag that holds a number of bytes.
 type Bytes = config.ByteSize
 
-// Rate is a flag that holds a rate limit: a number, where "10M" and "10M/s" are the same, or a schedule.
+// Rate is a rate limit flag. Its value is either a schedule or a byte rate such as "10M" or, equivalently, "10M/s".
 type Rate struct {
 	// Bytes is the limit in bytes per second; 0 means no limit.
 	Bytes    int64

@@ -10,7 +10,7 @@ import (
 	"godwit/node/config"
 )
 
-// ParseDuration reads a positive duration: "90m", "7d", "1w2d12h".
+// ParseDuration parses a positive duration, such as "90m", "7d" or "1w2d12h".
 func ParseDuration(s string) (time.Duration, error) {
 	d, err := config.ParseDuration(s)
 	if err == nil && d <= 0 {
@@ -19,7 +19,7 @@ func ParseDuration(s string) (time.Duration, error) {
 	return d, err
 }
 
-// DurationValue returns the value of a flag that holds a duration, which may have days and weeks.
+// DurationValue returns a flag value for a duration that also accepts days and weeks.
 func DurationValue(value *time.Duration) pflag.Value { return durationFlag{value: value} }
 
 // TimeoutValue is like [DurationValue], but a number without a unit means seconds, as in curl and wget.
@@ -47,7 +47,7 @@ func (f durationFlag) Set(s string) (err error) {
 // was not given.
 type Duration time.Duration
 
-// Value returns the time.
+// Value returns d as a time.Duration.
 func (d Duration) Value() time.Duration { return time.Duration(d) }
 
 func (d Duration) String() string {

@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// HostConnections is the value of --host-connections; 0 sets no limit.
+// HostConnections is the value of --host-connections. Zero means no limit.
 type HostConnections int
 
 // String implements pflag.Value.
@@ -27,7 +27,7 @@ func (c *HostConnections) Set(text string) error {
 	return hostlimit.Limits{Connections: n}.Validate()
 }
 
-// RequestRate is the value of --request-rate, in requests per second; 0 sets no limit.
+// RequestRate is the value of --request-rate, in requests per second. Zero means no limit.
 type RequestRate float64
 
 // String implements pflag.Value.
@@ -46,13 +46,13 @@ func (r *RequestRate) Set(text string) error {
 	return hostlimit.Limits{RequestRate: rate}.Validate()
 }
 
-// HostLimits has the values of both flags.
+// HostLimits holds the values of --host-connections and --request-rate.
 type HostLimits struct {
 	Connections HostConnections
 	RequestRate RequestRate
 }
 
-// Message returns a new message with the limits, or nil if there are none.
+// Message converts the limits to a protobuf message. It returns nil if no limit is set.
 func (l HostLimits) Message() *pb.HostLimits {
 	if l == (HostLimits{}) {
 		return nil
@@ -60,7 +60,7 @@ func (l HostLimits) Message() *pb.HostLimits {
 	return &pb.HostLimits{Connections: int32(l.Connections), RequestRate: float64(l.RequestRate)}
 }
 
-// HostLimitsText describes limits, which may be nil. It returns "" if there are none.
+// HostLimitsText formats m for display. It returns "" if m is nil or sets no limit.
 func HostLimitsText(m *pb.HostLimits) string {
 	var parts []string
 	if n := m.GetConnections(); n > 0 {

@@ -2,12 +2,12 @@ package cli
 
 import "godwit/transfer/place"
 
-// Out is the value of get's -O. In wget the flag names the destination. In curl it has no value, and is
-// repeated before each URL.
+// Out is the value of get's -O flag. In wget, -O takes the destination. In curl, it takes no value and is repeated
+// before each URL.
 type Out struct {
-	// Path is the last value that is a destination.
+	// Path is the last destination given.
 	Path string
-	// URLs are the values that are URLs on a server, and therefore sources.
+	// URLs holds the values that are server URLs. They are treated as sources.
 	URLs []string
 }
 

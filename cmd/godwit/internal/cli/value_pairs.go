@@ -28,11 +28,11 @@ func ParseHeaders(lines []string) ([]*pb.Header, error) {
 	return headers, nil
 }
 
-// connectionHeaders are ignored: they belong to the connection, and curl commands copied from a
-// browser have them.
+// connectionHeaders lists connection-level headers. They are ignored because curl commands copied from a browser
+// include them.
 var connectionHeaders = []string{"connection", "content-length", "expect", "keep-alive", "proxy-connection", "te"}
 
-// ParseLabels reads the pairs of a --label flag.
+// ParseLabels parses the key=value pairs of a --label flag.
 func ParseLabels(pairs []string) (map[string]string, error) {
 	if len(pairs) == 0 {
 		return nil, nil
@@ -48,10 +48,11 @@ func ParseLabels(pairs []string) (map[string]string, error) {
 	return labels, nil
 }
 
-// NotifyWithoutServer warns of a notification that nobody would see. Only a service has channels and a log to read.
+// NotifyWithoutServer is the warning for --notify without --server. Only a service has notification channels and a log,
+// so the notification would go unseen.
 const NotifyWithoutServer = "--notify has no effect without --server"
 
-// ParseNotifications reads channels with their texts.
+// ParseNotifications parses notifications of the form CHANNEL:SUCCESS|FAILURE.
 func ParseNotifications(lines []string) ([]*pb.Notification, error) {
 	var out []*pb.Notification
 	for _, line := range lines {

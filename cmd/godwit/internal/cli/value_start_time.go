@@ -8,10 +8,10 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// StartTime is a flag that holds a future time, by the clock of this machine.
+// StartTime is a flag that holds a future time, based on the local clock.
 type StartTime struct{ time.Time }
 
-// Add adds the flag.
+// Add registers --start-at and its hidden alias --not-before.
 func (f *StartTime) Add(fs *pflag.FlagSet) {
 	fs.Var(f, "start-at", "start no earlier than this `time`: 22:00, '2026-12-24 22:00', or 2h for two hours from now")
 	fs.Var(f, "not-before", "same as --start-at")
@@ -34,7 +34,7 @@ func (f *StartTime) Set(text string) (err error) {
 	return err
 }
 
-// Message returns the time for the API, nil if none is set.
+// Message returns the time as a protobuf timestamp, or nil if it is not set.
 func (f *StartTime) Message() *timestamppb.Timestamp {
 	if f.IsZero() {
 		return nil

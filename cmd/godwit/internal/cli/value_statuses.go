@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// ParseStatuses reads the words of a --status flag.
+// ParseStatuses parses the values of a --status flag.
 func ParseStatuses[E interface {
 	~int32
 	protoreflect.Enum

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// wordFlag is a flag that takes one of a few words.
+// wordFlag is a flag that accepts one of a fixed set of words.
 type wordFlag struct {
 	value   *string
 	allowed []string
@@ -44,7 +44,7 @@ func AddWord(cmd *cobra.Command, value *string, name, short, usage string, allow
 	cmd.Flags().VarP(wordFlag{value: value, allowed: allowed}, name, short, usage)
 }
 
-// AddEnum is like [AddWord], but sets an enum of the API, to which field must point.
+// AddEnum is like [AddWord], but stores the value in an API enum. field must be a pointer to the enum.
 func AddEnum(cmd *cobra.Command, field protoreflect.Enum, name, short, usage string, allowed ...string) {
 	chosen := func(word string) {
 		value := field.Descriptor().Values().ByName(protoreflect.Name(enumName(word)))
@@ -53,13 +53,13 @@ func AddEnum(cmd *cobra.Command, field protoreflect.Enum, name, short, usage str
 	cmd.Flags().VarP(wordFlag{value: new(string), allowed: allowed, chosen: chosen}, name, short, usage)
 }
 
-// CompleteWords makes shells complete the flags from [AddWord] of a command and of those below it.
-// Cobra then keeps these commands in memory forever, so it is called only when a shell asks.
+// CompleteWords registers shell completion for the [AddWord] flags of cmd and its subcommands. Cobra never frees
+// registered commands, so call it only when a shell requests completion.
 func CompleteWords(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if word, ok := f.Value.(wordFlag); ok {
 			complete := cobra.FixedCompletions(word.allowed, cobra.ShellCompDirectiveNoFileComp)
-			_ = cmd.RegisterFlagCompletionFunc(f.Name, complete) // it fails only if the flag is completed already
+			_ = cmd.RegisterFlagCompletionFunc(f.Name, complete) // fails only if already registered
 		}
 	})
 	for _, sub := range cmd.Commands() {

@@ -16,12 +16,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// checkCommand executes check.
+// checkCommand implements "godwit check".
 type checkCommand struct {
 	*command
 }
 
-// NewCheck makes the command that compares two places.
+// NewCheck returns the "check" command, which compares two locations.
 func NewCheck(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check SRC DST",
@@ -88,7 +88,7 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 					return err
 				}
 				if response.GetHidesDotFiles() {
-					if !c.oneWay || from.Scheme().OverHTTP() { // the dot files of SRC are looked up at DST
+					if !c.oneWay || from.Scheme().OverHTTP() { // dot files from SRC are looked up individually in DST
 						c.warnOfDotFiles(req.GetFilter())
 					}
 					continue
@@ -118,7 +118,7 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 			return c.summarize(counts)
 		}
 
-		// Nothing has shown that DST exists.
+		// The results do not prove that DST exists, so check it explicitly.
 		absent := probe(ctx, s, &pb.ListEntriesRequest{Place: req.GetDestination(), AnyIndex: req.GetAnyIndex()})
 		if client.CodeOf(absent) == string(errcode.SourceMissing) {
 			absent = c.missingDestination(absent, to, args[1])
@@ -136,7 +136,7 @@ func (c *checkCommand) run(ctx context.Context, args []string) error {
 	})
 }
 
-// missingDestination converts the error of listing DST, which has the code of a missing source.
+// missingDestination converts the missing-source error from listing DST to a missing-destination error.
 func (c *checkCommand) missingDestination(err error, to operand, arg string) error {
 	e := &cli.Error{
 		Code:    string(errcode.DestMissing),
@@ -161,7 +161,7 @@ var errNothingSelected = &cli.Error{
 	Advice:  "Check the patterns and limits. Patterns are relative to SRC.",
 }
 
-// adviseOfWildcard explains the error for a missing place if its argument looks like a pattern.
+// adviseOfWildcard adds a hint to a missing-source error if arg looks like a wildcard pattern.
 func (c *checkCommand) adviseOfWildcard(err error, arg string) error {
 	e := cli.Describe(err)
 	if e.GetCode() != string(errcode.SourceMissing) || c.locator.wildcardOf(arg) == nil {
@@ -186,7 +186,7 @@ func (c *checkCommand) writeDifference(write func(string) error, d *pb.Differenc
 	return write(fmt.Sprintf("%-7s  %s\n", strings.ToLower(d.GetKind().String()), cli.ShownPath(path)))
 }
 
-// summarize prints the counts, or returns them as an error if the places are not known to be equal.
+// summarize prints the counts. It returns them as an error instead if the locations are not known to be equal.
 func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	equal := cli.Counted(int(n.GetEqual()), "file is equal", "files are equal")
 	if n.GetEqualByTime() > 0 {
@@ -204,8 +204,9 @@ func (c *checkCommand) summarize(n *pb.ComparisonCounts) error {
 	if unequal != "" {
 		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: unequal + "; " + equal})
 	}
-	// A sync is incomplete in the first case, and warns in the second, unless the user has asked it to skip links.
-	// A check has no earlier run to tell it which links are known, so -q omits the warning.
+	// Treat skipped links as sync does, unless the user asked to skip them: fail if nothing else was compared, and
+	// otherwise warn. Unlike a sync, check has no earlier run to tell it which links are already known, so -q
+	// suppresses the warning.
 	links := int(n.GetSkippedLinks())
 	unasked := links > 0 && cli.Enum[pb.Sync_Links](pb.Sync_Links_value, c.links) != pb.Sync_SKIP
 	if unasked && n.GetEqual() == 0 {

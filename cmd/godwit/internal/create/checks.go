@@ -11,29 +11,29 @@ import (
 )
 
 const (
-	// filesPerLook is how many files are checked between two looks at the clock and for an interruption.
+	// filesPerLook is the number of files processed between progress and interrupt checks.
 	filesPerLook = 1024
-	// checksInterval is the time between two lines of progress.
+	// checksInterval is the interval between progress lines.
 	checksInterval = 3 * time.Second
-	// stopGrace lets an interrupted prompt for a password restore the terminal.
+	// stopGrace gives an interrupted password prompt time to restore the terminal.
 	stopGrace = 200 * time.Millisecond
 )
 
-// listChecks runs the checks before the first byte, which take seconds for a long list. After an interruption
-// they skip files, so the command must not submit a list then.
+// listChecks supports the validation that runs before any transfer starts, which takes seconds for a long list. After
+// an interrupt it skips the remaining files, so the command must not submit the list.
 type listChecks struct {
 	ctx context.Context
-	// progress may be nil. shown is the time of its last line.
+	// progress receives progress lines and may be nil. shown is when the last line was printed.
 	progress io.Writer
 	shown    time.Time
-	// read counts the entries of lists.
+	// read is the number of list entries read so far.
 	read int
-	// memoryLimit is that of the cgroup in bytes, or 0.
+	// memoryLimit is the cgroup memory limit in bytes, or 0 if there is none.
 	memoryLimit int64
 }
 
-// look shows the progress if that is due, and returns the cause of an interruption. It does so only if n is
-// a multiple of filesPerLook, so a short list is never cut.
+// look prints a progress line if one is due, and returns the cancellation cause if the command was interrupted. It does
+// nothing unless n is a multiple of filesPerLook, so a short list is never truncated.
 func (c *listChecks) look(n int) error {
 	if n%filesPerLook != 0 {
 		return nil
@@ -45,7 +45,7 @@ func (c *listChecks) look(n int) error {
 	return context.Cause(c.ctx)
 }
 
-// count is like look, for the next entry that is read. It also refuses a list that does not fit into the memory.
+// count records that another entry was read and calls look. It also rejects a list that does not fit in memory.
 func (c *listChecks) count() error {
 	c.read++
 	if err := c.look(c.read); err != nil || c.read%filesPerLook != 0 {
@@ -65,8 +65,8 @@ func (c *listChecks) each(all []*file) iter.Seq[*file] {
 	}
 }
 
-// sharing returns, in their order, the files whose key another file has too, and rarely some more. It takes
-// 16 bytes for each file, where a map of the keys would take 150.
+// sharing returns the files whose key is not unique, in their original order. Hash collisions may add rare false
+// positives. It uses 16 bytes per file, whereas a map of the keys would use 150.
 func (c *listChecks) sharing(all []*file, key func(*file) string) (found []*file) {
 	seed := maphash.MakeSeed()
 	hashes := make([]uint64, 0, len(all))
@@ -89,7 +89,7 @@ func (c *listChecks) sharing(all []*file, key func(*file) string) (found []*file
 	return found
 }
 
-// unlessStopped returns the result of read. If ctx ends, it does not wait for read, which may be waiting for a
+// unlessStopped returns read(in). If ctx is canceled, it returns without waiting for read, which may be blocked on a
 // pipe or decoding a large document.
 func unlessStopped[In, Out any](ctx context.Context, read func(In) (Out, error), in In) (none Out, _ error) {
 	var out Out

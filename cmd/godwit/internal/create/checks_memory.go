@@ -8,16 +8,16 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 )
 
-// checkMemory refuses a list that is about to fill the memory limit, because the kernel would kill the command
-// without a message. It measures, since the memory of an entry depends on its URL and its options. next is the
-// number of bytes that the caller is about to allocate.
+// checkMemory rejects a list that is about to exceed the memory limit, because the kernel would kill the command
+// without a message. It measures actual usage, since an entry's size depends on its URL and options. next is the number
+// of bytes the caller is about to allocate.
 func (c *listChecks) checkMemory(next int) error {
-	// The rest is for the program's code, the kernel, and the entries until the next check.
+	// Leave headroom for the program's code, the kernel, and the entries read before the next check.
 	most := c.memoryLimit - c.memoryLimit/32 - 8<<20 - int64(next)
 	if c.memoryLimit == 0 || residentMemory() < most {
 		return nil
 	}
-	debug.FreeOSMemory() // garbage is no reason to refuse
+	debug.FreeOSMemory() // do not count garbage
 	if residentMemory() < most {
 		return nil
 	}
@@ -25,9 +25,10 @@ func (c *listChecks) checkMemory(next int) error {
 		"Split the list into smaller parts, or raise the memory limit of the container or systemd unit.")
 }
 
-// residentMemory returns the bytes of this process in RAM that no file backs, or 0 if they are unknown.
+// residentMemory returns this process's resident memory in bytes, excluding file-backed pages. It returns 0 if the size
+// is unknown.
 func residentMemory() int64 {
-	text, _ := os.ReadFile("/proc/self/statm") // only Linux has it, and cgroups
+	text, _ := os.ReadFile("/proc/self/statm") // Linux only, like cgroups
 	var size, resident, shared int64
 	if _, err := fmt.Sscan(string(text), &size, &resident, &shared); err != nil {
 		return 0

@@ -12,7 +12,8 @@ import (
 	"godwit/node/config"
 )
 
-// command has the parts from which the commands of this package are built. A part uses only those above it.
+// command holds the components that this package's commands are built from. Each component depends only on those listed
+// above it.
 type command struct {
 	*invocation
 	locator    *locator
@@ -29,7 +30,7 @@ type command struct {
 	files      *fileCopier
 }
 
-// newCommand gives cmd the flags of its kind.
+// newCommand creates a command of kind k and registers its flags on cmd.
 func newCommand(a *cli.App, k kind, cmd *cobra.Command) *command {
 	inv := newInvocation(a)
 	inv.kind = k
@@ -37,7 +38,7 @@ func newCommand(a *cli.App, k kind, cmd *cobra.Command) *command {
 	return assemble(inv)
 }
 
-// assemble connects the parts of a command.
+// assemble creates a command's components and wires them together.
 func assemble(inv *invocation) *command {
 	c := &command{invocation: inv}
 	c.locator = &locator{invocation: inv}
@@ -62,7 +63,7 @@ func assemble(inv *invocation) *command {
 	return c
 }
 
-// checkBackground refuses the flags that need the command itself if its work goes to the background.
+// checkBackground rejects flags that require the command to keep running when its job is detached.
 func (c *command) checkBackground() error {
 	c.DisableDetachIf(c.sync.GetDryRun())
 	switch {

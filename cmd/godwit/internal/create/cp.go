@@ -21,7 +21,7 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// copyCommand executes cp or mv.
+// copyCommand implements "godwit cp" and "godwit mv".
 type copyCommand struct {
 	*command
 	finder *sourceFinder
@@ -31,7 +31,7 @@ func newCopyCommand(c *command) *copyCommand {
 	return &copyCommand{command: c, finder: &sourceFinder{command: c}}
 }
 
-// NewCopy returns the command that copies files and folders between any two places.
+// NewCopy returns the "cp" command, which copies files and folders between any two locations.
 func NewCopy(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cp SRC... DST",
@@ -59,7 +59,7 @@ Between two servers, pass credentials in the URLs or with --source-user and --de
 	return cmd
 }
 
-// run executes cp and mv. It makes all requests before anything is copied.
+// run executes cp or mv. It builds all requests before copying anything.
 func (c *copyCommand) run(ctx context.Context, args []string) error {
 	if err := c.resolveIfExists(); err != nil {
 		return err
@@ -109,8 +109,8 @@ func (c *copyCommand) run(ctx context.Context, args []string) error {
 	})
 }
 
-// applyDryRunVariable makes cp obey GODWIT_DRY_RUN with -r, several sources or a wildcard. The copy of one
-// file is older than its --dry-run, so a variable that a script sets for sync must not stop it.
+// applyDryRunVariable makes cp honor GODWIT_DRY_RUN with -r, multiple sources or a wildcard. Single-file copies predate
+// cp's --dry-run flag, so a variable that a script sets for sync must not affect them.
 func (c *copyCommand) applyDryRunVariable(all *sources) error {
 	if !c.recursive && !all.several {
 		return nil
@@ -163,7 +163,7 @@ func (c *copyCommand) copyFolder(ctx context.Context, s *session.Session, want *
 	return submit.RunSyncOnce(ctx, &c.Runner, s, want)
 }
 
-// prepareFiles makes the requests for the single files among the sources.
+// prepareFiles builds the requests for the sources that are individual files.
 func (c *copyCommand) prepareFiles(r route, all *sources) error {
 	if len(all.files) == 0 {
 		return nil
@@ -194,7 +194,7 @@ func (c *copyCommand) prepareFiles(r route, all *sources) error {
 			return err
 		}
 		prepare = c.copyToStore
-		hasChecksum = len(c.downloader.checksum) > 0 // the flag may name a file of checksums
+		hasChecksum = len(c.downloader.checksum) > 0 // --checksum may name a checksum file instead
 	}
 	forOne := hasChecksum || c.CustomID || len(c.mirrors) > 0 || c.upload.GetIdempotencyKey()+c.presigned != ""
 	if forOne && len(all.files) > 1 {
@@ -209,7 +209,7 @@ func (c *copyCommand) prepareFiles(r route, all *sources) error {
 	return nil
 }
 
-// locateFile checks the source of a file, and converts a path to a URL.
+// locateFile validates a file's source and converts a local path to a URL.
 func (c *copyCommand) locateFile(r route, f *file, several bool) error {
 	from := f.from
 	if from.Scheme().Known() && !from.Scheme().TakesHTTPOptions() && from.IsFolder() {
@@ -226,7 +226,8 @@ func (c *copyCommand) locateFile(r route, f *file, several bool) error {
 	if err == nil && info.IsDir() && c.local() {
 		return errFolder(filepath.Clean(path))
 	}
-	// One of several files fails alone, and an interrupted move may have removed its source already.
+	// Let the node check the source if there are several files, so that each fails on its own, or if this is a move
+	// that may have removed the source before it was interrupted.
 	nodeChecks := (several || (c.moves && err != nil)) && !c.sync.GetDryRun()
 	url, err := sourceURL(from.URL(), c.local() && !nodeChecks)
 	f.from = from.at(url)
@@ -236,7 +237,7 @@ func (c *copyCommand) locateFile(r route, f *file, several bool) error {
 	return err
 }
 
-// copyToServer prepares the upload of cp.
+// copyToServer prepares a file for upload.
 func (c *copyCommand) copyToServer(f *file) (err error) {
 	if !f.to.Scheme().OverNetwork() && f.to.remote == "" {
 		return cli.Usagef("standard input can only be copied to a server or bucket; use shell redirection (>) to write a local file")
@@ -249,7 +250,7 @@ func (c *copyCommand) copyToServer(f *file) (err error) {
 	return c.uploader.prepare(f)
 }
 
-// copyToStore prepares the download of cp.
+// copyToStore prepares a file for download.
 func (c *copyCommand) copyToStore(f *file) error {
 	sums, invalid := manifest.FragmentChecksums(f.from.URL())
 	if invalid != nil {

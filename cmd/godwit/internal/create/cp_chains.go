@@ -14,8 +14,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// checkChains refuses files of which one would be written to the source of another, also through a link to a
-// folder. It asks about a folder only if a source and another file's destination have one name on one server.
+// checkChains returns an error if one file would be written over the source of another, including through a symlinked
+// folder. It queries a folder's identity only if a source and another file's destination have the same base name on the
+// same server.
 func (sf *sourceFinder) checkChains(ctx context.Context, s *session.Session, all []*file) error {
 	if err := findChain(all, location.qualified); err != nil {
 		return err
@@ -53,7 +54,7 @@ func (sf *sourceFinder) checkChains(ctx context.Context, s *session.Session, all
 	return cmp.Or(failure, chain)
 }
 
-// findChain fails if the destination of a file has the same key as the source of another.
+// findChain returns an error if one file's destination has the same key as another file's source.
 func findChain(all []*file, key func(location) string) error {
 	readers := map[string]*file{}
 	for _, f := range all {
@@ -82,7 +83,7 @@ func destinationLocation(f *file) location {
 	return location{of: f, url: translate.DestinationFile(f.request.Message())}
 }
 
-// endpointOf returns the end of a transfer at which the location is.
+// endpointOf returns the endpoint of t, source or destination, that the location refers to.
 func (at location) endpointOf(t *pb.Transfer) *pb.Endpoint {
 	if at.isSource {
 		return t.GetSource()
@@ -104,13 +105,13 @@ func (at location) mayHaveLinks() bool {
 	return scheme.IsLocal() || (scheme.ServesFiles() && !scheme.OverHTTP())
 }
 
-// nameOnServer is like the URL without its folders.
+// nameOnServer returns the URL with its folders removed: the scheme, host and base name.
 func (at location) nameOnServer() string {
 	p := place.Of(at.url)
 	return p.Scheme().Prefix() + p.Host() + "/" + p.Path()[strings.LastIndexByte(p.Path(), '/')+1:]
 }
 
-// identify returns a value that all names of a folder have in common, or "" if there is none.
+// identify returns an identifier that is the same for every path to a folder, or "" if none is available.
 func (sf *sourceFinder) identify(ctx context.Context, s *session.Session, folder location) (string, error) {
 	template, err := sf.requests.build(folders, &file{operands: &operands{from: folder.of.from, to: folder.of.to}})
 	if err != nil {

@@ -23,32 +23,32 @@ import (
 )
 
 const (
-	// maxMatches bounds the files that wildcards select without -r, because each becomes a transfer.
+	// maxMatches limits how many files wildcards may select without -r, because each file becomes a transfer.
 	maxMatches = 100_000
-	// maxTargets bounds the paths of several sources, which are compared in memory.
+	// maxTargets limits the number of paths when copying multiple sources, because they are compared in memory.
 	maxTargets = 1_000_000
 )
 
-// sources is what the arguments of cp or mv stand for.
+// sources holds the resolved arguments of cp or mv.
 type sources struct {
 	to operand
-	// several reports that there are several arguments or a wildcard, so that DST must be a folder.
+	// several reports whether there are multiple sources or a wildcard, in which case DST must be a folder.
 	several bool
 	files   []*file
-	// folders has a sync for each folder, and with -r for each wildcard.
+	// folders holds one sync per folder and, with -r, per wildcard.
 	folders []*pb.Sync
-	// markers are the matches that are not copied, because they only mark folders.
+	// markers are wildcard matches that are only folder markers and are not copied.
 	markers []marker
-	// failures has an error for each wildcard or source of -r that could not be listed.
+	// failures holds an error for each wildcard or -r source that could not be listed.
 	failures []error
 }
 
-// sourceFinder finds the files and folders that the arguments of cp or mv stand for.
+// sourceFinder resolves the arguments of cp or mv to files and folders.
 type sourceFinder struct {
 	*command
 }
 
-// addSource adds the file, the folder or the matches that an argument names.
+// addSource adds the file, folder or wildcard matches that arg refers to.
 func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string) error {
 	from, err := sf.locator.locate(arg)
 	if err != nil {
@@ -58,7 +58,7 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 		return err
 	}
 	if url, ok := sf.wildcards.interruptedMove(from.Scheme(), from.URL()); ok && (all.several || all.to.IsFolder()) {
-		from = from.at(url) // the shell has expanded a wildcard
+		from = from.at(url) // the shell expanded a wildcard
 	}
 	w := sf.locator.wildcardOf(arg)
 	if from.isStream() || (w == nil && !sf.recursive) {
@@ -96,7 +96,7 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 		all.files = append(all.files, &file{operands: &operands{from: from, to: all.to}})
 		return nil
 	case all.several && !from.IsFolder() && !strings.HasSuffix("/"+arg, "/."):
-		// The shell may have expanded *, and nobody expects that to merge folders.
+		// The shell may have expanded *, and users would not expect that to merge folders.
 		return cli.WithAdvice(
 			cli.Usagef("cannot copy folder %s along with other sources: the folder name would be lost", from.redacted()),
 			"To keep folder names, use a quoted wildcard such as 'dir/*', or copy each folder "+
@@ -105,8 +105,7 @@ func (sf *sourceFinder) addSource(ctx context.Context, all *sources, arg string)
 	return sf.addFolder(ctx, all, arg, nil)
 }
 
-// isFolder reports whether a source of -r is a folder. One that is missing counts as a folder if it is the
-// only source.
+// isFolder reports whether a -r source is a folder. A missing source counts as a folder if it is the only source.
 func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *sources, from operand) (bool, error) {
 	if from.IsFolder() || from.Scheme().TakesHTTPOptions() {
 		return true, nil
@@ -140,10 +139,10 @@ func (sf *sourceFinder) isFolder(ctx context.Context, s *session.Session, all *s
 	return err != nil && !all.several, nil // the copy reports the error
 }
 
-// probeWithRetries is like [probe], but retries an unavailable source unless the command is detached, or an earlier
-// source has spent the retries.
+// probeWithRetries is like [probe], but retries an unavailable source unless the command is detached or an earlier
+// source already used up the retries.
 func (sf *sourceFinder) probeWithRetries(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest, spent bool) error {
-	ctx = client.WithRetryUnavailable(ctx, false) // the loop below also works with a server of 0.9.0
+	ctx = client.WithRetryUnavailable(ctx, false) // retry here instead, which also works with 0.9.0 servers
 	policy := retry.Policy{Retryable: isTransient, Waiting: sf.retryPrinter()}
 	if sf.retriesUnavailable() && !spent {
 		policy.Retries = int(sf.retries)
@@ -167,7 +166,8 @@ func (sf *sourceFinder) addFolder(ctx context.Context, all *sources, folder stri
 // literalPattern escapes a path for a filter.
 var literalPattern = strings.NewReplacer(`\`, `\\`, "*", "[*]", "?", `\?`, "[", `\[`, "]", `\]`, "{", `\{`, "}", `\}`)
 
-// addMatches adds what matches a wildcard, except for DST. Matches keep their paths below its folder.
+// addMatches adds the files that match a wildcard, excluding DST. Matches keep their paths relative to the wildcard's
+// folder.
 func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all *sources, w *address.Wildcard) error {
 	folder, err := sf.locator.locateFolder(w.Folder, "SRC")
 	if err != nil {
@@ -219,7 +219,8 @@ func (sf *sourceFinder) addMatches(ctx context.Context, s *session.Session, all 
 	return nil
 }
 
-// pathInside returns the path of the destination below a folder, with a final slash; "" if it is not there.
+// pathInside returns the destination's path relative to folder, with a trailing slash, or "" if it is not inside
+// folder.
 func (sf *sourceFinder) pathInside(folder, to operand) string {
 	to, err := sf.locator.locateFolder(to.typed, "DST")
 	outer := place.Of(urlIn(folder.URL(), ""))
@@ -231,7 +232,7 @@ func (sf *sourceFinder) pathInside(folder, to operand) string {
 	return strings.TrimPrefix(inner.Path(), outer.Path())
 }
 
-// matchingFolder returns the highest folder of a path that a filter selects as a whole, or "".
+// matchingFolder returns the topmost folder in path that the filter selects entirely, or "" if there is none.
 func matchingFolder(selection *filter.Selection, path string) string {
 	for i := range len(path) {
 		if path[i] == '/' && selection.SelectsPath(path[:i+1]) {
@@ -241,7 +242,7 @@ func matchingFolder(selection *filter.Selection, path string) string {
 	return ""
 }
 
-// urlIn returns the URL of a path in a folder whose URL may lack the final slash.
+// urlIn joins path to a folder URL, which may or may not end with a slash.
 func urlIn(folder, path string) string {
 	return place.BelowURL(strings.TrimSuffix(folder, "/")+"/", path)
 }
@@ -253,7 +254,7 @@ func entryError(entry *pb.Entry) error {
 	}
 }
 
-// checkTargets refuses sources of which two would get the same path at DST, and drops repeated files.
+// checkTargets returns an error if two sources would be written to the same path in DST. It also drops duplicate files.
 func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, all *sources) error {
 	if len(all.files)+len(all.folders) < 2 {
 		return nil
@@ -281,7 +282,7 @@ func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, al
 			return err
 		}
 		repeated := false
-		if !f.nameless { // inspectSources compares the names that servers choose
+		if !f.nameless { // server-chosen names are compared in inspectSources
 			if repeated, err = taken.add(name, origin{f.request.Source, f.from.remote}); err != nil {
 				return err
 			}
@@ -291,7 +292,7 @@ func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, al
 		}
 	}
 	all.files = distinct
-	if len(all.folders) > 0 { // the fileCopier compares the files with each other
+	if len(all.folders) > 0 { // fileCopier compares the individual files with each other
 		if err := spellings.addFiles(ctx, distinct); err != nil {
 			return err
 		}
@@ -299,12 +300,12 @@ func (sf *sourceFinder) checkTargets(ctx context.Context, s *session.Session, al
 	return sf.checkChains(ctx, s, distinct)
 }
 
-// writtenPaths yields the paths that a run of a sync would write to an empty destination. It omits what
-// cannot be listed, which the run reports.
+// writtenPaths yields the paths that a sync run would write to an empty destination. Entries that cannot be listed are
+// skipped; the run reports them.
 func (sf *sourceFinder) writtenPaths(ctx context.Context, s *session.Session, m *pb.Sync) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		// The folders are copied one after another. A file that is too young now may be old enough by the turn of its
-		// folder, and would then replace that of another source.
+		// Folders are copied sequentially. A file that is too new now may be old enough by the time its folder is
+		// copied, and would then overwrite a file from another source.
 		if sf.ifExists == "overwrite" && m.GetFilter().GetMinAge() != nil {
 			m = proto.CloneOf(m)
 			m.Filter.MinAge = nil
@@ -337,12 +338,12 @@ func (sf *sourceFinder) writtenPaths(ctx context.Context, s *session.Session, m 
 	}
 }
 
-// targets has the source of each path in a destination folder.
+// targets maps each path in the destination folder to its source.
 type targets map[string]origin
 
 type origin struct{ url, remote string }
 
-// add notes the source of a path. It fails if the path has another source.
+// add records the source of a path. It fails if the path already has a different source.
 func (t targets) add(path string, from origin) (repeated bool, err error) {
 	first, repeated := t[path]
 	switch {

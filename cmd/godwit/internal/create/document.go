@@ -13,16 +13,16 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxDocument bounds a list, a Metalink or a file of checksums on a server, in bytes.
+// maxDocument is the size limit in bytes for a remote list, Metalink or checksum file.
 const maxDocument = 32 << 20
 
-// documentReader reads lists, Metalinks and files of checksums, here or on a server.
+// documentReader reads local or remote lists, Metalinks and checksum files.
 type documentReader struct {
 	*invocation
 	connector *connector
 }
 
-// read reads the small file that a flag names, or fetches it with the options of the template.
+// read reads a small file specified by a flag. A remote file is fetched using the template's options.
 func (d *documentReader) read(ctx context.Context, s *session.Session, flag, at string, template *pb.Transfer) ([]byte, error) {
 	from, err := d.places.Locate(at)
 	if err == nil {

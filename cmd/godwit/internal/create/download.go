@@ -18,24 +18,24 @@ import (
 // that the API rejects a larger file.
 const maxBody = 1<<20 + 1
 
-// downloader prepares downloads: their requests, file names and checksums.
+// downloader prepares the requests, file names and checksums for downloads.
 type downloader struct {
 	*invocation
 	requests  *requestBuilder
 	documents *documentReader
 	stdout    *stdoutTarget
 
-	// body is the content of --body or --data-raw, and checksum the digest of --checksum.
+	// body is the content of --body or --data-raw. checksum is the digest given with --checksum.
 	body     []byte
 	checksum content.Checksums
-	// rejected has the invalid entries.
+	// rejected holds the invalid entries.
 	rejected []*submit.Request
 	series   series
-	// allDiffer reports that no two destinations were equal, and that none has been added or renamed since.
+	// allDiffer caches that all destinations are distinct. It is reset when a download is added or renamed.
 	allDiffer bool
 }
 
-// loadFlags checks the flags that depend on each other, and reads what all downloads share.
+// loadFlags validates interdependent flags and loads the data shared by all downloads.
 func (dl *downloader) loadFlags() (err error) {
 	if err := dl.resolveIfExists(); err != nil {
 		return err
@@ -49,8 +49,8 @@ func (dl *downloader) loadFlags() (err error) {
 	return dl.resolveChecksum()
 }
 
-// prepare makes the request of a download. If the destination is a folder or standard output,
-// it chooses the file. Relative paths start at the given folder.
+// prepare builds the request for a download. If the destination is a folder or standard output, it also chooses the
+// file name. Relative paths are resolved against folder.
 func (dl *downloader) prepare(f *file, folder address.Folder) error {
 	if f.to.isStream() {
 		path, err := dl.stdout.file(f.from.typed)
@@ -96,7 +96,7 @@ func (dl *downloader) prepare(f *file, folder address.Folder) error {
 	return nil
 }
 
-// request makes the request for a file whose destination is chosen.
+// request builds the request for a file whose destination is already chosen.
 func (dl *downloader) request(f *file) (*pb.Transfer, error) {
 	t, err := dl.requests.build(downloads, f)
 	if err != nil {
@@ -112,11 +112,11 @@ func (dl *downloader) request(f *file) (*pb.Transfer, error) {
 	return t, setDownloadID(t, dl.curl.data()...)
 }
 
-// setDownloadID derives the id from the normalized source and destination, so that a repeated command finds
-// the same transfer. An id that is already set is kept.
+// setDownloadID derives the ID from the normalized source and destination, so that a repeated command finds the same
+// transfer. An existing ID is kept.
 //
-// A form selects the file as a query does. Without it in the id, the export of another report from the same
-// URL would count as already complete. See TestCopyAsCurl.
+// Form data is part of the ID because, like a query, it selects the file. Otherwise, exporting a different report from
+// the same URL would count as already complete. See TestCopyAsCurl.
 func setDownloadID(t *pb.Transfer, form ...string) error {
 	source, e := place.ParseSource(t.GetSource().GetUrl(), "source")
 	if e != nil {
@@ -132,7 +132,7 @@ func setDownloadID(t *pb.Transfer, form ...string) error {
 	return nil
 }
 
-// downloadID returns the derived id of a download with canonical URLs.
+// downloadID derives a download's ID from its canonical URLs and form data.
 func downloadID(t *pb.Transfer, source, destination string, form []string) string {
 	from := address.Identity(source, t.GetSource()) + strings.Join(form, "&")
 	return request.DeriveID(from, address.Identity(destination, t.GetDestination()))
@@ -166,8 +166,8 @@ func (dl *downloader) distinct(all []*file) ([]*file, error) {
 	return all, cmp.Or(dl.checkRejected(), dl.checkLinkedFolders(all))
 }
 
-// sharingDestinations returns at least the downloads whose destination another one has too. The argument
-// must have all downloads of the command.
+// sharingDestinations returns the downloads whose destination is not unique, possibly with false positives. all must
+// contain every download of the command.
 func (dl *downloader) sharingDestinations(all []*file) (found []*file) {
 	if !dl.allDiffer {
 		found = dl.checks.sharing(all, (*file).destinationKey)
@@ -189,7 +189,7 @@ func (dl *downloader) errSameDestination(first, second *file) error {
 	return cli.Usagef("%s %d and %d have the same destination %s; %s", what, first.line, second.line, cli.ShownPlace(second.request.Destination()), how)
 }
 
-// merge adds the checks of a repeated entry to the first one.
+// merge adds a duplicate entry's expected size and checksums to the first entry.
 func (dl *downloader) merge(first, again *file) error {
 	if size := again.request.ExpectedSize(); size > 0 {
 		if own := first.request.ExpectedSize(); own > 0 && own != size {

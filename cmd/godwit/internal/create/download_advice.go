@@ -15,11 +15,11 @@ import (
 	"godwit/transfer/place"
 )
 
-// adviceTimeout bounds a listing that only serves to advise the user.
+// adviceTimeout limits a listing that is only needed to produce a hint.
 const adviceTimeout = 3 * time.Second
 
-// adviseOfFolder adds advice to the error of a download whose source is a folder. S3 and FTP servers
-// report a folder as a missing file.
+// adviseOfFolder adds a hint to a download error if the source is a folder. S3 and FTP servers report a folder as a
+// missing file.
 func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err error) error {
 	scheme := place.SchemeOf(t.GetSource().GetUrl())
 	if (scheme.HasBuckets() || (scheme.ReadsUnchecked() && !scheme.SSH)) && cli.Describe(err).GetCode() == string(errcode.SourceMissing) && listsFiles(ctx, s, t) {
@@ -28,7 +28,7 @@ func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err
 	return err
 }
 
-// adviseOfList adds advice to the error of an argument that is not a URL, and may be the name of a list.
+// adviseOfList adds a hint to the error for an argument that is not a URL and may be a list file.
 func adviseOfList(err error, arg string) error {
 	if cli.Describe(err).GetCode() == string(errcode.URLScheme) && !strings.Contains(arg, ":") {
 		return cli.WithAdvice(err, "Include the scheme in the URL, or use -i FILE to download a list of URLs.")
@@ -36,7 +36,7 @@ func adviseOfList(err error, arg string) error {
 	return err
 }
 
-// listsFiles reports whether the source of a download is a folder with entries.
+// listsFiles reports whether a download's source is a non-empty folder.
 func listsFiles(ctx context.Context, s *session.Session, t *pb.Transfer) bool {
 	place, e := place.ParseFolder(t.GetSource().GetUrl(), "url")
 	if e != nil {

@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// resolveChecksum reads --checksum, which is a digest or names a file of checksums.
+// resolveChecksum parses --checksum, which is either a digest or the name of a checksum file.
 func (dl *downloader) resolveChecksum() error {
 	text := dl.checksumText
 	if text == "" {
@@ -37,8 +37,7 @@ func (dl *downloader) resolveChecksum() error {
 	return nil
 }
 
-// requireChecksumFile adds the checksums of --checksum-file to the required checksums of the
-// downloads.
+// requireChecksumFile adds the checksums from --checksum-file to each download's required checksums.
 func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Session, all []*file) error {
 	if dl.sums == "" || len(all) == 0 {
 		return nil
@@ -73,7 +72,7 @@ func (dl *downloader) requireChecksumFile(ctx context.Context, s *session.Sessio
 	return nil
 }
 
-// name returns the name of the result for messages.
+// name returns the destination's base name for use in messages.
 func (f *file) name() string { return resultName(f.request.Destination()) }
 
 func resultName(url string) string { return cli.Printable(path.Base(place.NameInStore(url))) }

@@ -9,8 +9,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// continueFrom makes the download resume from the partial file that another program has left
-// (--continue-from).
+// continueFrom implements --continue-from, which resumes a download from a partial file left by another program.
 func (dl *downloader) continueFrom(all []*file) error {
 	switch {
 	case dl.partial == "":

@@ -18,11 +18,11 @@ import (
 	"godwit/transfer/place"
 )
 
-// nameDelay is how long the other files of a list wait for the names from a host.
+// nameDelay is how long a list waits for a host to supply file names before the other downloads start.
 const nameDelay = 3 * time.Second
 
-// inspectSources requests from servers the information that the command line lacks: file names, and
-// the content of checksum files.
+// inspectSources fetches the information that the command line does not provide: server-chosen file names and the
+// content of checksum files.
 func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, all []*file) ([]*file, error) {
 	if err := dl.nameAll(ctx, s, all); err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 	switch {
 	case ctx.Err() != nil && dl.input == "":
 		return nil, context.Cause(ctx)
-	case ctx.Err() != nil: // a list is still reported, and none of it is submitted
+	case ctx.Err() != nil: // the list is still reported, but not submitted
 		return all, nil
 	case err != nil:
 		return nil, err
@@ -49,8 +49,8 @@ func (dl *downloader) inspectSources(ctx context.Context, s *session.Session, al
 	return all, nil
 }
 
-// nameAll names the downloads whose names are left to their servers. One that cannot be named is marked as failed.
-// The files of a slow host are named while the list runs, unless the command needs all names first.
+// nameAll looks up the file names that are chosen by servers. A download that cannot be named is marked as failed.
+// Files from a slow host are named while the list is already running, unless the command needs all names first.
 func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*file) error {
 	if len(all) == 1 && dl.input == "" && dl.mayNameLater(all[0]) {
 		return dl.nameNowOrLater(ctx, s, all[0])
@@ -80,7 +80,7 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 	for host, files := range byHost {
 		namings[host] = asker.Start(ctx, requestsOf(files))
 	}
-	waitCtx := context.WithoutCancel(ctx) // the requests end with ctx
+	waitCtx := context.WithoutCancel(ctx) // the lookups themselves are canceled by ctx
 	if !needsAll {
 		var cancel context.CancelFunc
 		waitCtx, cancel = context.WithTimeout(waitCtx, nameDelay)
@@ -110,19 +110,19 @@ func (dl *downloader) nameAll(ctx context.Context, s *session.Session, all []*fi
 	return dl.separateNameless(all)
 }
 
-// needsOtherNode reports whether a lookup has failed because of the node, and so says nothing about the server.
+// needsOtherNode reports whether a lookup failed because the node is shutting down, rather than because of the server.
 func needsOtherNode(err error) bool { return client.CodeOf(err) == string(errcode.ShuttingDown) }
 
-// lateNames names files while their list runs. It is safe for concurrent use.
+// lateNames assigns file names while the list is already running. It is safe for concurrent use.
 type lateNames struct {
 	*downloader
 	mu sync.Mutex
-	// all has the files of the list until writers, which counts them by their folded destinations, is made.
+	// all holds the list's files until writers, which counts them by case-folded destination, is built on first use.
 	all     []*file
 	writers map[string]int
 }
 
-// apply names the files of a host. A name that another file has or may have gets a hash.
+// apply assigns names to one host's files. A hash is added to any name that may collide with another file.
 func (l *lateNames) apply(files []*file, answers []submit.Answer) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -151,7 +151,7 @@ func (l *lateNames) count(files []*file) {
 	}
 }
 
-// useAnswers names the files of a host, or marks them as failed.
+// useAnswers applies the name lookup results to one host's files, marking failed lookups.
 func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 	sendsFiles := map[string]bool{}
 	for i, a := range answers {
@@ -175,22 +175,22 @@ func (dl *downloader) useAnswers(files []*file, answers []submit.Answer) {
 	}
 }
 
-// replacesAnyFile reports whether the user has asked to overwrite whatever has the name that a server chooses.
-// A nightly script does so with export?date=…, whose file always has the same name.
-// See TestNameFromTheServerKeepsTheFileOfAnotherURL.
+// replacesAnyFile reports whether the user asked to overwrite any file that has the server-chosen name. A nightly
+// script might do this with export?date=…, which always returns the same file name. See
+// TestNameFromTheServerKeepsTheFileOfAnotherURL.
 func (dl *downloader) replacesAnyFile() bool {
 	return dl.ifExists == "overwrite" && !dl.OnlyNewer
 }
 
-// scriptOf returns the URL of a download up to the first value of its query.
+// scriptOf returns a download's URL up to its first query value.
 func scriptOf(f *file) string {
 	script, _, _ := strings.Cut(f.request.Source, "=")
 	return script
 }
 
-// needsTransfer reports whether a download is created under the name in its URL although its server has failed,
-// because the transfer may recover or someone waits for its end. Other lines of a list fail, since a server that
-// blocks a client may do so with any error.
+// needsTransfer reports whether to create a download under the name in its URL even though the name lookup failed. This
+// applies to command-line URLs and to transfers that may recover or whose result is awaited. Other list entries fail,
+// because a server that blocks a client may respond with any error.
 func (dl *downloader) needsTransfer(t *pb.Transfer) bool {
 	mayRecover := len(t.GetMirrors())+len(t.GetRecoverableStatuses()) > 0 || t.GetStartTime() != nil || dl.InOrder
 	isAwaited := t.GetCompletionGroup() != "" || t.GetWebhook() != nil || len(t.GetNotifications()) > 0

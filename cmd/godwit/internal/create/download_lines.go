@@ -15,10 +15,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxInvalidShown is how many lines the refusal of a list names.
+// maxInvalidShown is the maximum number of invalid lines printed when a list is rejected.
 const maxInvalidShown = 20
 
-// listError converts an error of package manifest.
+// listError converts an error from package manifest to a command error.
 func listError(err error) error {
 	if coded, ok := errors.AsType[*errcode.Error](err); ok {
 		return &cli.Error{Code: string(coded.Code), Message: cli.Printable(coded.Message), Advice: "Fix the list and try again."}
@@ -30,7 +30,7 @@ func atLine(err error, line int) error { return cli.WithLocation(err, fmt.Sprint
 
 func byLine(a, b *submit.Request) int { return cmp.Compare(a.Line, b.Line) }
 
-// reject records an invalid entry. The error names its line.
+// reject records an invalid entry. err should mention the line number.
 func (dl *downloader) reject(e manifest.Entry, err error) {
 	dl.rejectText(e.Line, manifest.Format(e), err)
 }
@@ -38,7 +38,7 @@ func (dl *downloader) reject(e manifest.Entry, err error) {
 func (dl *downloader) rejectText(line int, text string, err error) {
 	r := &submit.Request{Line: int32(line), Options: &dl.transfer, Notes: &submit.Notes{Err: err}}
 	if dl.FailedFile != "" {
-		// The entry becomes a comment, because the saved list would otherwise be refused.
+		// Comment out the entry, or the saved list would be rejected too.
 		for line := range strings.Lines(cli.Describe(err).GetMessage() + "\n" + strings.TrimSpace(text)) {
 			r.Notes.Text += "# " + strings.TrimSuffix(line, "\n") + "\n"
 		}
@@ -46,7 +46,7 @@ func (dl *downloader) rejectText(line int, text string, err error) {
 	dl.rejected = append(dl.rejected, r)
 }
 
-// checkRejected refuses a command with invalid entries, unless they are to be skipped.
+// checkRejected returns an error if there are invalid entries, unless --skip-invalid applies.
 func (dl *downloader) checkRejected() error {
 	all := dl.rejected
 	if len(all) == 0 || (dl.skipInvalid && dl.input != "") {
@@ -66,7 +66,7 @@ func (dl *downloader) checkRejected() error {
 	}
 }
 
-// lineRequests returns the requests for the valid and the rejected entries of the input file, in its order.
+// lineRequests returns the requests for the input file's valid and rejected entries, in line order.
 func (dl *downloader) lineRequests(all []*file) []*submit.Request {
 	for _, f := range all {
 		if dl.FailedFile != "" && (f.extras != nil || f.askedName) {
@@ -84,7 +84,7 @@ func (f *file) savedEntry() manifest.Entry {
 	e := f.read().entry
 	e.Checksums = f.read().listed
 	if f.askedName && !f.nameless && lacksName(e) {
-		// A shorter list may lack the collision that has added a hash to the name.
+		// Save the name explicitly: it may include a hash because of a collision that the shorter list does not have.
 		name := path.Base(place.NameInStore(f.request.Destination()))
 		e.Dest = destinationOf(manifest.Entry{Dest: "./" + name}, e.Dest)
 	}

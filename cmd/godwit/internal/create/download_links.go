@@ -7,7 +7,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// checkLinkedFolders refuses downloads of different URLs that a symbolic link to a folder leads to one local file.
+// checkLinkedFolders returns an error if different URLs would be downloaded to the same local file through a symlinked
+// folder.
 func (dl *downloader) checkLinkedFolders(all []*file) error {
 	if !dl.local() {
 		return nil
@@ -24,7 +25,7 @@ func (dl *downloader) checkLinkedFolders(all []*file) error {
 			names[resolved[folder]]++
 		}
 	}
-	if len(names) == len(resolved) { // no folder has two names
+	if len(names) == len(resolved) { // no two paths resolve to the same folder
 		return nil
 	}
 	writers := map[[2]string]*file{}

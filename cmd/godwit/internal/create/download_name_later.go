@@ -17,28 +17,30 @@ import (
 // If a server is slow or unavailable, a download is queued under a temporary name, which the node replaces later.
 
 const (
-	// detachedNameTimeout is how long --detach waits for the next file name from a host. A single download on this
-	// machine waits for localNameTimeout instead.
+	// detachedNameTimeout is how long --detach waits for the next file name from a host. A single local download uses
+	// localNameTimeout instead.
 	detachedNameTimeout = 5 * time.Second
 	localNameTimeout    = time.Second
 )
 
-// mayNameLater reports whether a download can be created without its name, which some options need first.
+// mayNameLater reports whether a download can be created before its file name is known. Some options need the name
+// first.
 func (dl *downloader) mayNameLater(f *file) bool {
 	needsName := dl.sums != "" || dl.partial != "" || dl.ContinueFile || dl.OnlyNewer || dl.sync.GetDryRun()
 	isPlain := f.request.Options.GetMethod() == "" && len(f.request.Options.GetMirrors()) == 0
 	return f.nameless && place.SchemeOf(f.request.Source).TakesHTTPOptions() && isPlain && !needsName
 }
 
-// mayNameAllLater reports whether several downloads can be queued without their names. Those that overwrite or
-// skip cannot, because one could replace the file of another, or be skipped because of it.
+// mayNameAllLater reports whether multiple downloads can be queued before their names are known. This is not possible
+// when overwriting or skipping existing files, because one download could replace another's file or be skipped because
+// of it.
 func (dl *downloader) mayNameAllLater(all []*file) bool {
 	needsName := func(f *file) bool { return f.nameless && !dl.mayNameLater(f) }
 	acceptsExisting := dl.replacesAnyFile() || dl.ifExists == "skip"
 	return dl.Detached() && !acceptsExisting && !slices.ContainsFunc(all, needsName)
 }
 
-// withTemporaryName returns the request for a download that the node names.
+// withTemporaryName returns a request with a temporary file name, which the node replaces later.
 func (dl *downloader) withTemporaryName(f *file) (*submit.Request, error) {
 	t := f.request.Message()
 	t.NameLater = new(true)
@@ -61,8 +63,8 @@ func (dl *downloader) useAnswersOrNameLater(files []*file, answers []submit.Answ
 	return nil
 }
 
-// nameNowOrLater names a single download. Without an answer from the server, which --detach awaits only briefly, the
-// download joins an unfinished transfer of its URL, or gets a temporary name.
+// nameNowOrLater looks up the file name for a single download. With --detach it waits only briefly. If the server does
+// not respond, the download reuses an unfinished transfer of the same URL or gets a temporary name.
 func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f *file) error {
 	later, err := dl.withTemporaryName(f)
 	if err != nil {
@@ -73,7 +75,7 @@ func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f 
 	if err != nil {
 		return err
 	}
-	if earlier == f.hashedName() { // an answer would now lead to a second transfer
+	if earlier == f.hashedName() { // a lookup could create a second transfer
 		f.request = later
 		return nil
 	}
@@ -87,7 +89,7 @@ func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f 
 	naming := asker.Start(ctx, []*submit.Request{f.request})
 	naming.Await(context.WithoutCancel(ctx))
 	a := &naming.Answers[0]
-	// A local background job outlasts even a portal or an unknown host name. A service may not.
+	// A local background job keeps retrying even after a captive portal or an unknown host name. A service may not.
 	inBackground := dl.Detached() && dl.local() && (a.Err != nil || a.Diverted)
 	if inBackground || (a.Unavailable() && (dl.Detached() || !submit.IsBusy(a.Err))) {
 		if earlier == "" {
@@ -100,7 +102,7 @@ func (dl *downloader) nameNowOrLater(ctx context.Context, s *session.Session, f 
 	return nil
 }
 
-// earlierName returns the file name of the transfer that the download would continue, or "".
+// earlierName returns the file name of the existing transfer that the download would resume, or "" if there is none.
 func (dl *downloader) earlierName(ctx context.Context, s *session.Session, f *file) (string, error) {
 	if !dl.CustomID {
 		return dl.unfinishedName(ctx, s, f)
@@ -115,7 +117,8 @@ func (dl *downloader) earlierName(ctx context.Context, s *session.Session, f *fi
 	return place.Of(t.GetDestination().GetUrl()).NameInFolder(), err
 }
 
-// unfinishedName returns the file name of an unfinished download of the file's URL into its folder, or "".
+// unfinishedName returns the file name of an unfinished download of the same URL to the same folder, or "" if there is
+// none.
 func (dl *downloader) unfinishedName(ctx context.Context, s *session.Session, f *file) (string, error) {
 	unfinished := []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Search: place.RedactURL(f.request.Source), Statuses: unfinished}) {

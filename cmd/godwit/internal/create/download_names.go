@@ -39,7 +39,7 @@ func (f *file) destinationKey() string {
 	return address.Identity(f.request.Destination(), f.request.Options.GetDestination())
 }
 
-// colliding returns the downloads that share their destination with a different URL. It changes its argument.
+// colliding returns the downloads that share their destination with a different URL. It modifies all.
 func (dl *downloader) colliding(all []*file) []*file {
 	firstID := map[string]string{}
 	contested := map[string]bool{}
@@ -53,8 +53,8 @@ func (dl *downloader) colliding(all []*file) []*file {
 	return slices.DeleteFunc(all, func(f *file) bool { return !contested[f.destinationKey()] })
 }
 
-// askOnCollision lets the servers name the files if several URLs end in the same word without an
-// extension, such as /1/archive and /2/archive. It returns its argument.
+// askOnCollision switches to server-chosen file names if several URLs end in the same name without an extension, such
+// as /1/archive and /2/archive. It returns all.
 func (dl *downloader) askOnCollision(all []*file) []*file {
 	for _, f := range dl.colliding(dl.sharingDestinations(all)) {
 		if !f.named && path.Ext(f.name()) == "" && place.SchemeOf(f.request.Source).TakesHTTPOptions() {
@@ -65,9 +65,8 @@ func (dl *downloader) askOnCollision(all []*file) []*file {
 	return all
 }
 
-// separateNameless runs after the servers have named the files. If several URLs still have the same
-// destination, it adds a hash of the URL to each name that was left to the server. The hash is the
-// same in the next run.
+// separateNameless resolves the collisions that remain after the name lookups, by adding a hash of the URL to each
+// server-chosen name. The hash is stable across runs.
 func (dl *downloader) separateNameless(all []*file) error {
 	for _, f := range dl.colliding(slices.DeleteFunc(dl.sharingDestinations(all), func(f *file) bool { return f.nameless })) {
 		if !f.askedName || !dl.asksServerForName(operandAt(f.request.Source)) {
@@ -85,14 +84,13 @@ func (dl *downloader) addHash(f *file) error {
 	return dl.setName(f.request, f.hashedName())
 }
 
-// hashedName returns the name of the file with a hash of its URL.
+// hashedName returns the file name with a hash of its URL added.
 func (f *file) hashedName() string { return place.HashedName(f.name(), f.request.Source) }
 
-// nameHint returns a function that produces a hint for a completed download that was named after
-// its URL. The hint gives the file name that the server offered, and is "" if that name is the
-// same.
+// nameHint returns a function that produces a hint for a completed download that was named after its URL. The hint
+// mentions the file name suggested by the server. It is empty if the names match.
 func nameHint(all []*file) func(*pb.Transfer) string {
-	// Hashes of the destinations keep a long list small. A collision would cost a needless hint.
+	// Store hashes of the destinations to save memory on long lists. A collision only causes an unnecessary hint.
 	seed := maphash.MakeSeed()
 	namedAfterURL := make([]uint64, 0, len(all))
 	for _, f := range all {

@@ -8,28 +8,29 @@ import (
 	"godwit/transfer/place"
 )
 
-// A message for each line would take most of the time before the first byte of a long list. Consecutive downloads
-// that differ only in their URLs therefore get their options from the first. See TestSeriesChangesNoRequest.
+// Building a protobuf message for every line would dominate the startup time of a long list. Consecutive downloads that
+// differ only in their URLs therefore share the first one's options. See TestSeriesChangesNoRequest.
 
-// series is the last request that others may follow.
+// series caches the most recent request whose options later downloads can reuse.
 type series struct {
 	key  seriesKey
 	last submit.Request
-	// setID derives the id of a download whose URLs are canonical.
+	// setID derives the ID of a download whose URLs are canonical.
 	setID func(*pb.Transfer)
 }
 
-// seriesKey has all that [requestBuilder.build] takes from the source and the destination.
+// seriesKey holds everything that [requestBuilder.build] uses from the source and destination.
 type seriesKey [2]struct{ scheme, host, remote string }
 
-// seriesKeyOf returns false if the options of a download depend on more than its key.
+// seriesKeyOf returns a download's series key. The boolean is false if the download's options depend on more than the
+// key.
 func (dl *downloader) seriesKeyOf(f *file) (seriesKey, bool) {
 	key := seriesKey{
 		{f.from.Scheme().Name, f.from.Host(), f.from.remote},
 		{f.to.Scheme().Name, f.to.Host(), f.to.remote},
 	}
 	if dl.requests.connector.netrc != "" || dl.both.user+dl.source.user != "" {
-		if _, err := url.Parse(f.from.URL()); err != nil { // it gets no password; see [server.loginFor]
+		if _, err := url.Parse(f.from.URL()); err != nil { // an invalid URL gets no password; see [server.loginFor]
 			return key, false
 		}
 	} else if f.from.Scheme().TakesHTTPOptions() {
@@ -40,7 +41,7 @@ func (dl *downloader) seriesKeyOf(f *file) (seriesKey, bool) {
 	return key, userinfo+dl.cookieFile+dl.transfer.GetId() == "" && len(f.entry.Headers)+len(f.entry.Mirrors) == 0
 }
 
-// packedRequest is [downloader.request] in the form that a list keeps.
+// packedRequest is like [downloader.request], but returns the compact form used for lists.
 func (dl *downloader) packedRequest(f *file) (r *submit.Request, err error) {
 	s := &dl.series
 	key, mayShare := dl.seriesKeyOf(f)
@@ -62,7 +63,7 @@ func (dl *downloader) packedRequest(f *file) (r *submit.Request, err error) {
 	return r, nil
 }
 
-// hasCanonicalURLs reports whether [setDownloadID] would accept the URLs of a download, and use them as they are.
+// hasCanonicalURLs reports whether [setDownloadID] would accept a download's URLs unchanged.
 func hasCanonicalURLs(f *file) bool {
 	source, badSource := place.ParseSource(f.from.URL(), "source")
 	destination, badDestination := place.ParseStored(f.to.URL(), "destination")

@@ -19,17 +19,17 @@ import (
 // minShare is the size in bytes below which a window would save no space.
 const minShare = 16 << 20
 
-// stdoutTarget is standard output as the destination of a download.
+// stdoutTarget handles downloads to standard output.
 type stdoutTarget struct {
 	*invocation
 
-	// chosen reports that the download goes to standard output.
+	// chosen reports whether the download goes to standard output.
 	chosen bool
-	// lock prevents other commands from using the file of the download.
+	// lock prevents other commands from using the download's buffer file.
 	lock *os.File
 }
 
-// redirect returns "-" for any name of standard output, and other destinations unchanged.
+// redirect returns "-" if dest refers to standard output or the null device, and otherwise returns dest unchanged.
 func (o *stdoutTarget) redirect(dest string) string {
 	switch dest {
 	case os.DevNull:
@@ -42,11 +42,11 @@ func (o *stdoutTarget) redirect(dest string) string {
 	return dest
 }
 
-// file returns the file for content that goes to standard output. If it fits, the file is kept until all content is
-// written, so that a repeated command need not fetch it again. Identical commands that run concurrently get separate
-// files, because each removes its file at the end.
+// file returns the path of the buffer file for a download to standard output. If space allows, the whole file is kept
+// until all output is written, so that a repeated command need not fetch it again. Concurrent identical commands get
+// separate files, because each removes its file when it finishes.
 //
-// The name differs from that of version 0.9.0, which would deliver discarded bytes as zeros.
+// The name deliberately differs from the one used by version 0.9.0, which would output discarded ranges as zeros.
 func (o *stdoutTarget) file(url string) (string, error) {
 	if !o.local() {
 		return "", cli.Usagef("cannot write to standard output with --server: specify a DEST and read it with 'godwit transfer cat ID'")
@@ -75,8 +75,9 @@ func (o *stdoutTarget) file(url string) (string, error) {
 	return file, nil
 }
 
-// removeIfDiscarded removes the complete file of a killed command if its start was discarded. A new transfer would not
-// know that, and could keep the file as its result. A file that really begins with so many zeros is only fetched again.
+// removeIfDiscarded removes a complete buffer file left by a killed command if its beginning was discarded and reads as
+// zeros. A new transfer could otherwise mistake the file for its result. A file that really starts with that many zeros
+// is simply downloaded again.
 func removeIfDiscarded(file string) error {
 	f, err := os.Open(file)
 	if err != nil {
@@ -93,13 +94,13 @@ func removeIfDiscarded(file string) error {
 // unlock lets other commands use the file.
 func (o *stdoutTarget) unlock() {
 	if o.lock != nil {
-		_ = os.Remove(o.lock.Name()) // one that remains is empty and does no harm
+		_ = os.Remove(o.lock.Name()) // a leftover lock file is empty and harmless
 		_ = o.lock.Close()
 	}
 }
 
-// lockFreeName returns the first of name, name-2, name-3… that no other process has locked, and its
-// locked lock file.
+// lockFreeName returns the first of name, name-2, name-3… that no other process has locked, along with the acquired
+// lock file.
 func lockFreeName(name string) (string, *os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return "", nil, err
@@ -123,8 +124,7 @@ func lockFreeName(name string) (string, *os.File, error) {
 	}
 }
 
-// isPresent reports whether an open file still has its name. The process that had it locked may have
-// removed it.
+// isPresent reports whether f's path still refers to the open file. The previous lock holder may have removed it.
 func isPresent(f *os.File) bool {
 	opened, err := f.Stat()
 	if err != nil {

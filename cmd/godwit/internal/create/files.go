@@ -12,19 +12,18 @@ import (
 	"godwit/transfer/content"
 )
 
-// operands are the ends of a file as the user has given them.
+// operands holds a file's source and destination as given by the user.
 type operands struct {
 	from, to operand
 	// nameInFolder is the path that the file gets if the destination is a folder; see targetName.
 	nameInFolder string
-	// keepsName reports that in a folder the file has the exact name of its source.
+	// keepsName reports whether the file keeps its source's exact name when copied into a folder.
 	keepsName bool
-	// entry has what a list says about a download. On the command line, its Line is the position among
-	// the URLs.
+	// entry is the list entry for a download. For command-line URLs, its Line is the URL's position.
 	entry manifest.Entry
 }
 
-// file is one copy that a command asks for. A list has one for each line, so what most lines lack is in extras.
+// file is a single file to copy. Lists have one per line, so rarely used fields live in extras to save memory.
 type file struct {
 	// operands is nil once get has prepared the file.
 	*operands
@@ -33,22 +32,21 @@ type file struct {
 	// extras may be nil; see [file.read] and [file.edit].
 	extras *extras
 
-	// line is the Line of the entry of a prepared download.
+	// line is the list entry's line number. It is set when a download is prepared.
 	line int32
-	// named reports that the destination has an explicit name. nameless reports that the server has
-	// yet to supply the name. askedName reports that the name is left to the server, and stays set
-	// after the server has supplied it.
+	// named is set if the destination has an explicit file name. nameless is set while the server-chosen name is still
+	// unknown. askedName is set if the server chooses the name, and stays set once the name is known.
 	named, nameless, askedName bool
-	// absolute reports that the destination does not depend on --directory-prefix.
+	// absolute reports whether the destination is independent of --directory-prefix.
 	absolute bool
 }
 
-// extras has what only some prepared files need.
+// extras holds the fields that only some prepared files need.
 type extras struct {
-	// entry may lack its destination, unless the command has --save-failed.
+	// entry may omit the destination unless --save-failed is set.
 	entry manifest.Entry
-	// required are the checksums that the user has given, all of which are checked. listed are the
-	// checksums from lists and documents, of which the strongest is checked.
+	// required holds the checksums given by the user, all of which are verified. listed holds the checksums from lists
+	// and documents, of which only the strongest is verified.
 	required, listed []content.Checksum
 	// notes is nil for most files.
 	notes        *submit.Notes
@@ -63,7 +61,7 @@ func (f *file) read() extras {
 	return *f.extras
 }
 
-// edit returns the extras of a prepared file, which it creates if necessary.
+// edit returns a prepared file's extras, creating them if necessary.
 func (f *file) edit() *extras {
 	if f.extras == nil {
 		f.extras = new(f.read())
@@ -71,7 +69,7 @@ func (f *file) edit() *extras {
 	return f.extras
 }
 
-// note returns the notes of the file, which it creates if necessary.
+// note returns the file's notes, creating them if necessary.
 func (f *file) note() *submit.Notes {
 	if f.edit().notes == nil {
 		f.extras.notes = &submit.Notes{}
@@ -79,7 +77,7 @@ func (f *file) note() *submit.Notes {
 	return f.extras.notes
 }
 
-// failed reports whether the file gets no transfer, because its name is unknown.
+// failed reports whether the file's name lookup failed, in which case no transfer is created.
 func (f *file) failed() bool { return f.read().notes != nil && f.note().Err != nil }
 
 // targetName returns the path that the file gets in a destination folder.
@@ -98,7 +96,7 @@ type fileCopier struct {
 	uploader   *uploader
 }
 
-// copy creates the transfers of downloads or uploads, and works on them.
+// copy creates and runs the transfers for a set of downloads or uploads.
 func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all []*file) (err error) {
 	if c.sync.GetDryRun() {
 		sends := r == downloads && (c.transfer.GetMethod() != "" || c.bodyFile != "")
@@ -134,9 +132,9 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	case c.sync.GetDryRun():
 		return c.Preview(ctx, requests(all))
 	case c.stdout.chosen:
-		// Each byte passes through a new buffer, and frequent collections would cost a quarter of the CPU time.
+		// All data passes through newly allocated buffers, so frequent GC cycles would use a quarter of the CPU time.
 		setGCPercent(maxGCPercent)
-		// The reader may be a streamed upload, for whose end this command waits before it exits.
+		// Close standard output early: the reader may be a streaming upload that this command waits for before exiting.
 		if file, ok := c.App.Stdout.(*os.File); ok {
 			defer func() { _ = file.Close() }()
 		}
@@ -161,7 +159,7 @@ func (c *fileCopier) copy(ctx context.Context, s *session.Session, r route, all 
 	return c.uploader.adviseLocalFile(all[0].from, c.RunOne(ctx, s, t))
 }
 
-// uses yields the uses of files, but only one of a series that no condition can tell apart.
+// uses yields a use for each file, skipping consecutive files that flag conditions cannot tell apart.
 func (c *fileCopier) uses(all []*file) iter.Seq[use] {
 	return func(yield func(use) bool) {
 		for i, f := range all {

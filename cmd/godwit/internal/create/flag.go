@@ -21,37 +21,37 @@ type flagGroup struct {
 	flags []flag
 }
 
-// flag is a row of the table of flags.
+// flag is a row in the flag table.
 type flag struct {
 	name, short string
-	// value is a [pflag.Value], or points to the field that the flag sets. It is nil for a flag that
-	// the commands of other packages have too, and that addFlags gets from the flag's owner.
+	// value is a [pflag.Value] or a pointer to the field that the flag sets. It is nil for flags that are shared with
+	// other packages' commands; addFlags has the owning package define those.
 	value any
-	// field is the path of the setting in UpdateSync, if sync set has the flag. "*" stands for each end that
-	// is not local.
+	// field is the UpdateSync field path if "sync set" supports the flag. "*" stands for each non-local endpoint.
 	field string
-	// words are the allowed values, if there is a choice. bare is the value of the flag without "=".
+	// words lists the allowed values, if they are restricted. bare is the value used when the flag is given without
+	// "=".
 	words []string
 	bare  string
-	// stdin means that the value names a file, and that "-" is standard input.
+	// stdin is set if the value is a file name, where "-" means standard input.
 	stdin bool
 
-	// in are the commands that have the flag, and common those that show it in their short help.
+	// in is the set of commands that accept the flag. common is the subset that shows it in the short help.
 	in, common kind
 	// on are the routes to which the flag applies; 0 means all. See checkRoute.
 	on route
-	// side is set if the flag is for the server of one end, which with sshOnly must be an SFTP
-	// server. See checkSide.
+	// side is set if the flag applies only to the source or destination server. sshOnly requires that server to use
+	// SFTP. See checkSide.
 	side    *side
 	sshOnly bool
-	// needs are the conditions under which the flag has an effect; see checkEffects. A flag without
-	// conditions either always has an effect, or is refused by the command or the node if it has none.
+	// needs lists the conditions under which the flag has an effect; see checkEffects. A flag without conditions either
+	// always has an effect, or is rejected by the command or the node when it has none.
 	needs []condition
 
 	usage string
 }
 
-// isIn reports whether a kind of command has the flag.
+// isIn reports whether commands of kind k accept the flag.
 func (f flag) isIn(k kind) bool {
 	if k == setCmd && f.in&createCmd != 0 {
 		return f.value == nil || f.field != ""
@@ -59,7 +59,7 @@ func (f flag) isIn(k kind) bool {
 	return f.in&k != 0
 }
 
-// addFlags defines the flags of a kind of command, and their places in its help.
+// addFlags defines the flags and the help layout for a command of kind k.
 func (inv *invocation) addFlags(k kind, cmd *cobra.Command) {
 	inv.flagSet = cmd.Flags()
 	inv.rows = map[string]flag{}
@@ -99,7 +99,7 @@ func (inv *invocation) addFlags(k kind, cmd *cobra.Command) {
 	}
 }
 
-// define adds the flag to a command. The default is the value that its field has now.
+// define adds the flag to cmd, using the field's current value as the default.
 func (f flag) define(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	switch field := f.value.(type) {
@@ -116,7 +116,7 @@ func (f flag) define(cmd *cobra.Command) {
 		cli.AddEnum(cmd, field, f.name, f.short, f.usage, f.words...)
 	case *[]int32:
 		fs.Int32SliceVarP(field, f.name, f.short, nil, f.usage)
-		fs.Lookup(f.name).DefValue = "" // not "[]"
+		fs.Lookup(f.name).DefValue = "" // hide the "[]" default in the help
 	case *[]string:
 		fs.StringArrayVarP(field, f.name, f.short, nil, f.usage)
 	case *string:
@@ -131,7 +131,7 @@ func (f flag) define(cmd *cobra.Command) {
 	}
 }
 
-// durationField is a [cli.Duration] that sets the field of a request.
+// durationField is like [cli.Duration], but sets a protobuf duration field.
 type durationField struct{ field **durationpb.Duration }
 
 func (d durationField) String() string { return cli.Duration((*d.field).AsDuration()).String() }
@@ -149,7 +149,7 @@ func (inv *invocation) has(name string) bool {
 	return found
 }
 
-// typedFlags returns the rows of the flags on the command line, in the order of their names.
+// typedFlags returns the flags given on the command line, sorted by name.
 func (inv *invocation) typedFlags() (rows []flag) {
 	inv.flagSet.Visit(func(f *pflag.Flag) { rows = append(rows, inv.rows[f.Name]) })
 	return rows
@@ -160,7 +160,7 @@ func (inv *invocation) isTyped(name string) bool {
 	return slices.ContainsFunc(inv.typedFlags(), func(f flag) bool { return f.name == name })
 }
 
-// givenFlags is like typedFlags, but includes the flags that environment variables have set.
+// givenFlags is like typedFlags, but includes flags set by environment variables.
 func (inv *invocation) givenFlags() (rows []flag) {
 	inv.flagSet.VisitAll(func(f *pflag.Flag) {
 		if f.Changed {
@@ -170,10 +170,10 @@ func (inv *invocation) givenFlags() (rows []flag) {
 	return rows
 }
 
-// checkRoute refuses a flag that does not apply to the route that the arguments have chosen.
+// checkRoute rejects flags that do not apply to route r.
 func (inv *invocation) checkRoute(r route) error {
 	flags := inv.givenFlags()
-	if r == folders { // a variable for single files must not keep get from downloading folders
+	if r == folders { // environment variables for single files must not block folder downloads
 		flags = inv.typedFlags()
 	}
 	for _, f := range flags {
@@ -183,7 +183,7 @@ func (inv *invocation) checkRoute(r route) error {
 		switch {
 		case f.on == 0 || f.on&r != 0:
 		case f.on == folders && !inv.isTyped(f.name):
-			// Nor must a variable for folders keep cp from copying a file.
+			// Environment variables for folders must not block single-file copies.
 		case f.on == folders && inv.recursive:
 			return cli.Usagef("--%s requires a folder or a quoted wildcard, but a source is a single file", f.name)
 		case f.on == folders:
@@ -199,7 +199,7 @@ func (inv *invocation) checkRoute(r route) error {
 	return nil
 }
 
-// checkStandardInput refuses a command in which several flags would read standard input.
+// checkStandardInput returns an error if more than one flag would read standard input.
 func (inv *invocation) checkStandardInput() error {
 	var readers []string
 	for _, f := range inv.givenFlags() {
@@ -225,7 +225,7 @@ func (inv *invocation) checkStandardInput() error {
 	return cli.Usagef("--%s and --%s cannot both read from standard input", readers[0], readers[1])
 }
 
-// checkSide refuses a flag for one end that has no effect on that end.
+// checkSide rejects --source-* or --dest-* flags that have no effect on the given endpoint.
 func (inv *invocation) checkSide(s *side, at operand) error {
 	for _, f := range inv.givenFlags() {
 		switch {
@@ -263,7 +263,7 @@ func (inv *invocation) checkEffects(all iter.Seq[use]) error {
 	return nil
 }
 
-// meets reports whether a condition holds for any use, or there is no use.
+// meets reports whether need holds for at least one use, or all is empty.
 func (inv *invocation) meets(all iter.Seq[use], need condition) bool {
 	empty := true
 	for u := range all {
@@ -277,7 +277,7 @@ func (inv *invocation) meets(all iter.Seq[use], need condition) bool {
 	return empty
 }
 
-// checkS3Server refuses the flags that choose an S3 server if they do not apply to a place.
+// checkS3Server rejects the flags that select an S3 server if they do not apply to the endpoint.
 func (inv *invocation) checkS3Server(at *pb.Endpoint) error {
 	namesServer := func(f flag) bool { return f.name == "source-endpoint-url" || f.name == "source-profile" }
 	if !address.TakesFlags(at) && slices.ContainsFunc(inv.typedFlags(), namesServer) {

@@ -13,19 +13,17 @@ import (
 	"godwit/transfer/sasurl"
 )
 
-// use is a transfer together with the command that creates it. The conditions of flags are checked
-// against a use.
+// use pairs a transfer with details of the command that creates it. Flag conditions are evaluated against a use.
 type use struct {
 	*pb.Transfer
 	flags *pflag.FlagSet
-	// server reports that the command has --server. stdout reports that the content goes to
-	// standard output.
+	// server reports whether --server is set. stdout reports whether the content goes to standard output.
 	server, stdout bool
-	// absolute reports that the destination does not depend on --directory-prefix.
+	// absolute reports whether the destination is independent of --directory-prefix.
 	absolute bool
-	// named reports that the user has given the file name.
+	// named reports whether the user specified the file name.
 	named bool
-	// folder reports that the transfer is the template of a sync.
+	// folder reports whether the transfer is a sync template.
 	folder bool
 }
 
@@ -34,12 +32,12 @@ type condition struct {
 	holds func(use) bool
 	// otherwise completes the sentence "--flag has no effect".
 	otherwise string
-	// essential means that a check or a protection is lost if the flag has no effect, so the
-	// command is refused.
+	// essential makes an unmet condition an error instead of a warning, because ignoring the flag would skip a check or
+	// safeguard.
 	essential bool
 }
 
-// essentially returns the same condition as an essential one.
+// essentially returns a copy of c with essential set.
 func (c condition) essentially() condition {
 	c.essential = true
 	return c
@@ -123,7 +121,7 @@ var (
 	}
 )
 
-// Conditions on the protocol of an upload.
+// Conditions on the upload protocol.
 var (
 	announces = condition{
 		holds:     use.mayAnnounce,
@@ -172,7 +170,7 @@ var (
 		},
 		otherwise: notInStore.otherwise,
 	}
-	// A sync has headers only on the ends that are on servers, so the node cannot refuse others.
+	// A sync attaches headers only to server endpoints, so the node never sees and cannot reject inapplicable ones.
 	folderOnServer = condition{
 		holds:     func(u use) bool { return !u.folder || notInStore.holds(u) },
 		otherwise: notInStore.otherwise,
@@ -230,7 +228,7 @@ func notEmpty(flag string) condition {
 
 func overSSH(s place.Scheme) bool { return s.SSH }
 
-// unverified reports whether neither a certificate nor a host key identifies the server.
+// unverified reports whether the scheme authenticates the server with neither a certificate nor a host key.
 func unverified(s place.Scheme) bool { return s.HasHost() && !s.TLS && !s.SSH }
 
 func (u use) hasSSHCertificate() bool {
@@ -239,7 +237,7 @@ func (u use) hasSSHCertificate() bool {
 
 func (u use) isOn(flag string) bool { return u.flags.Lookup(flag).Value.String() == "true" }
 
-// namesObject reports whether the value of a flag is an s3:// URL.
+// namesObject reports whether a flag's value is an object store URL, such as s3://.
 func (u use) namesObject(flag string) bool {
 	f := u.flags.Lookup(flag)
 	return f != nil && place.SchemeOf(f.Value.String()).HasBuckets()
@@ -263,7 +261,7 @@ func (u use) sendsTo(has func(place.Scheme) bool) bool {
 	return u.uploads() && has(place.SchemeOf(u.GetDestination().GetUrl()))
 }
 
-// mayAnnounce reports whether the protocol of an upload can have headers that announce its content.
+// mayAnnounce reports whether the upload protocol supports headers that describe the content in advance.
 func (u use) mayAnnounce() bool {
 	return !slices.Contains([]outgoing.Protocol{outgoing.ProtocolGCS, outgoing.ProtocolRange, outgoing.ProtocolS3}, outgoing.Protocol(u.GetUpload().GetProtocol()))
 }

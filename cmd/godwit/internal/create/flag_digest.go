@@ -11,8 +11,8 @@ import (
 // digestLogin is the value of --digest without an algorithm.
 const digestLogin = "login"
 
-// digestFlag is --digest, which has two meanings. Alone it selects the login with Digest, as in curl.
-// With an algorithm it asks for the checksum of a file. A command may have both.
+// digestFlag implements --digest, which has two meanings. Without a value it selects Digest authentication, as in curl.
+// With an algorithm it requests the file's checksum. A command may use both.
 type digestFlag struct {
 	login     bool
 	algorithm string
@@ -45,11 +45,11 @@ var digestApplies = condition{
 	otherwise: "here: Digest authentication requires an http:// or https:// URL, and a checksum requires saving a single file",
 }
 
-// algorithmName matches what a user may mean as the algorithm of --digest, supported or not.
+// algorithmName matches anything that looks like a --digest algorithm, whether or not it is supported.
 var algorithmName = lazyregexp.New(`^(?i:(md|sha|crc|blake|xxh)-?[0-9][0-9a-z-]*)?$`)
 
-// JoinDigest returns the arguments of the program with "--digest ALGORITHM" as one argument, because
-// the parser accepts an optional value only after "=".
+// JoinDigest rewrites "--digest ALGORITHM" in args as "--digest=ALGORITHM", because the flag parser accepts an optional
+// value only after "=".
 func JoinDigest(args []string) []string {
 	args = slices.Clone(args)
 	for i := 0; i+1 < len(args) && args[i] != "--"; i++ {

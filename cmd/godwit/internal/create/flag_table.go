@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// flagTable lists the flags of get, put, cp, mv, sync, sync create and ls in the order of the help. A name
-// has several rows if it means something else in another command.
+// flagTable lists the flags of this package's commands in help order. A flag has multiple rows if its meaning differs
+// between commands.
 func (inv *invocation) flagTable() []flagGroup {
 	return []flagGroup{
 		{"Runs", []flag{
@@ -769,7 +769,7 @@ func (inv *invocation) flagTable() []flagGroup {
 				bare:  digestLogin,
 				in:    syncCmds | lsCmd | checkCmd | rmCmd,
 				needs: []condition{digestApplies},
-				// The empty back quotes keep the help from showing [=sha256], which only files take.
+				// The empty backquotes hide [=sha256] from the help; that value applies only to single files.
 				usage: "use only Digest authentication, as in curl``",
 			},
 			{
@@ -1238,7 +1238,7 @@ func (inv *invocation) flagTable() []flagGroup {
 			{name: "keys-dir", in: allCmds, needs: []condition{withServer}},
 			{name: "api-token-file", in: allCmds, needs: []condition{withServer}},
 			{name: "tls-ca", in: allCmds, needs: []condition{mayTrustTLSCA}},
-			{name: "tls-cert", in: allCmds}, // loadServer warns, and names --cert
+			{name: "tls-cert", in: allCmds}, // loadServer warns and suggests --cert
 			{name: "tls-key", in: allCmds, needs: []condition{withServer}},
 			{name: "data-dir", in: allCmds, needs: []condition{withoutServer}},
 			{name: "log-level", in: allCmds, needs: []condition{withoutServer}},
@@ -1322,7 +1322,7 @@ func (inv *invocation) flagTable() []flagGroup {
 	}
 }
 
-// flags returns the rows for one end of a copy. Each takes precedence over the flag without the prefix.
+// flags returns the --source-* or --dest-* flags. Each overrides the corresponding unprefixed flag.
 func (s *side) flags() []flag {
 	row := func(name, argument string, value any) flag {
 		return flag{

@@ -17,10 +17,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxFolderConnections is the highest value of --connections.
+// maxFolderConnections is the maximum value of --connections.
 const maxFolderConnections = 64
 
-// syncBuilder makes the syncs that copy folders.
+// syncBuilder builds the syncs that copy folders.
 type syncBuilder struct {
 	*invocation
 	locator   *locator
@@ -30,8 +30,8 @@ type syncBuilder struct {
 	selector  *selector
 }
 
-// build makes the request that copies one folder into another. It opens the session only for a
-// remote, a checksum file, a list of paths, or a name with two readings.
+// build returns a sync that copies one folder into another. It opens the session only if needed for a remote, a
+// checksum file, a path list or an ambiguous name.
 func (b *syncBuilder) build(ctx context.Context, source, destination string) (m *pb.Sync, err error) {
 	if b.sync.GetDeleteExcluded() {
 		b.delete = cmp.Or(b.delete, "own")
@@ -94,12 +94,12 @@ func (b *syncBuilder) build(ctx context.Context, source, destination string) (m 
 		return nil, err
 	}
 	if b.removesSource() && from.Scheme().IsLocal() && from.remote == "" && !strings.Contains(source, "://") && endsInDots(source) {
-		m.Template.Source.Url = urlIn(from.URL(), ".") // the node refuses a link without the dot
+		m.Template.Source.Url = urlIn(from.URL(), ".") // without the dot, the node rejects a symlink
 	}
 	return m, nil
 }
 
-// settings returns the values of the flags that do not depend on the folders.
+// settings returns a sync initialized from the flags that do not depend on the source and destination.
 func (b *syncBuilder) settings() (m *pb.Sync, err error) {
 	m = proto.CloneOf(&b.sync)
 	m.IfExists = existsPolicy(b.ifExists)
@@ -114,7 +114,7 @@ func (b *syncBuilder) settings() (m *pb.Sync, err error) {
 	return m, nil
 }
 
-// addFolderSettings adds the values of the flags that depend on the folders.
+// addFolderSettings applies the flags that depend on the source and destination.
 func (b *syncBuilder) addFolderSettings(ctx context.Context, m *pb.Sync, from, to operand) (err error) {
 	if b.upload.GetInplace() {
 		if !to.Scheme().InPlace {
@@ -140,7 +140,7 @@ func (b *syncBuilder) addFolderSettings(ctx context.Context, m *pb.Sync, from, t
 	return err
 }
 
-// checkEmptyValues refuses values that would turn their flags off.
+// checkEmptyValues rejects empty or zero values that would silently disable their flags.
 func (b *syncBuilder) checkEmptyValues() error {
 	switch {
 	case b.flagSet.Changed("backup-suffix") && b.sync.GetBackupSuffix() == "" && b.backupDir == "":
@@ -159,8 +159,7 @@ func (b *syncBuilder) checkEmptyValues() error {
 	return nil
 }
 
-// folderBeside returns the URL for the value of a flag that names a folder on the server of an end, or ""
-// if the value is empty.
+// folderBeside resolves a flag value to the URL of a folder on the same server as e. It returns "" if value is empty.
 func (b *syncBuilder) folderBeside(e operand, endName, value, flag string) (string, error) {
 	if value == "" {
 		return "", nil
@@ -204,7 +203,7 @@ func optionalDuration(d cli.Duration) *durationpb.Duration {
 	return durationpb.New(d.Value())
 }
 
-// warnAboutSuffix explains why a move or an outbox will not use its backup suffix.
+// warnAboutSuffix warns if a move or an outbox will not use its backup suffix.
 func (b *syncBuilder) warnAboutSuffix() {
 	rules := plan.Rules{}
 	rules.RemoveSource = b.removesSource()

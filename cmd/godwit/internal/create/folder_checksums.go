@@ -18,11 +18,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxProbedFiles bounds the listing that tells what the paths of a checksum file or list are relative to.
+// maxProbedFiles limits the listing used to determine which folder the paths in a checksum file or list are relative
+// to.
 const maxProbedFiles = 10_000
 
-// checksums reads --checksum-file, and returns the checksums by their paths below the source. The
-// login of the source is used only for the source's server.
+// checksums reads --checksum-file and returns the checksums keyed by path relative to the source. The source's
+// credentials are sent only to the source's server.
 func (b *syncBuilder) checksums(ctx context.Context, s *session.Session, source *pb.Endpoint) (map[string]string, error) {
 	template := &pb.Transfer{
 		Source:  &pb.Endpoint{Url: source.GetUrl()},
@@ -51,8 +52,8 @@ func (b *syncBuilder) checksums(ctx context.Context, s *session.Session, source 
 	return relativeToSource(ctx, s, source, texts), nil
 }
 
-// relativeToSource removes the source's own path from the paths of checksums, which have it if they
-// were computed outside the source.
+// relativeToSource strips the source folder's path from the checksum paths. They include it if the checksums were
+// computed from outside that folder.
 func relativeToSource(ctx context.Context, s *session.Session, source *pb.Endpoint, sums map[string]string) map[string]string {
 	folder, e := place.ParseFolder(source.GetUrl(), "")
 	if e != nil {
@@ -72,8 +73,8 @@ func relativeToSource(ctx context.Context, s *session.Session, source *pb.Endpoi
 	return withoutPrefix(sums, prefix)
 }
 
-// outsidePrefixes returns the paths of a folder that no path inside it can begin with: absolute
-// ones, and one that begins with "..".
+// outsidePrefixes returns the spellings of a folder's path that cannot be confused with a path inside it: its absolute
+// paths, and a relative path that starts with "..".
 func outsidePrefixes(folder place.Place) []string {
 	prefixes := []string{"/" + strings.TrimPrefix(folder.Path(), "/")}
 	if !folder.Scheme().IsLocal() {
@@ -82,7 +83,7 @@ func outsidePrefixes(folder place.Place) []string {
 	if resolved, err := filepath.EvalSymlinks(folder.Path()); err == nil {
 		prefixes = append(prefixes, resolved+"/")
 	}
-	current, _ := os.Getwd() // without it, Rel fails
+	current, _ := os.Getwd() // on error, Rel fails below
 	relative, err := filepath.Rel(current, folder.Path())
 	if err == nil && strings.HasPrefix(relative+"/", "../") {
 		prefixes = append(prefixes, relative+"/")
@@ -90,8 +91,8 @@ func outsidePrefixes(folder place.Place) []string {
 	return prefixes
 }
 
-// repeatedFolders returns the end of a folder's path, such as "srv/data/" or "data/", that most
-// paths begin with. It returns "" if none does.
+// repeatedFolders returns the suffix of the folder's path, such as "srv/data/" or "data/", that is a prefix of the most
+// checksum paths. It returns "" if there is none.
 func repeatedFolders(folder place.Place, sums map[string]string) (best string) {
 	most := 0
 	prefix := strings.TrimPrefix(path.Join(folder.Host(), folder.Path()), "/") + "/"
@@ -111,9 +112,8 @@ func repeatedFolders(folder place.Place, sums map[string]string) (best string) {
 	return best
 }
 
-// meansSubfolder reports whether the paths that begin with a prefix are meant for the source's
-// subfolder of that name. In case of doubt they are. The function has reports whether the paths
-// include a name after a start.
+// meansSubfolder reports whether the paths that begin with prefix refer to a real subfolder of the source with that
+// name. If in doubt, it reports true. has reports whether start+name is one of the paths.
 func meansSubfolder(ctx context.Context, s *session.Session, source *pb.Endpoint, folder place.Place, prefix string,
 	has func(start, name string) bool,
 ) bool {
@@ -139,8 +139,8 @@ func meansSubfolder(ctx context.Context, s *session.Session, source *pb.Endpoint
 	return asWritten > 0 && asWritten >= shortened
 }
 
-// withoutPrefix removes a prefix from the paths that have it. Such a path replaces an equal one that
-// had no prefix.
+// withoutPrefix strips prefix from the paths that have it. If a stripped path collides with an unprefixed one, the
+// stripped path wins.
 func withoutPrefix(sums map[string]string, prefix string) map[string]string {
 	shortened := make(map[string]string, len(sums))
 	for path, sum := range sums {

@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// singleRun returns the sync with which get, cp or mv copies a folder, or what matches a wildcard in it.
-// The wildcard may be nil.
+// singleRun returns the one-off sync that get, cp or mv uses to copy a folder, or the files in it that match w. w may
+// be nil.
 func (b *syncBuilder) singleRun(ctx context.Context, source, destination string, w *address.Wildcard) (*pb.Sync, error) {
 	if w != nil && len(b.include)+len(b.includeFrom) > 0 {
 		return nil, cli.Usagef("wildcards cannot be used with --include; specify the folder and select files with --include")
@@ -52,7 +52,7 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 		if whole && !b.flagSet.Changed("empty-dirs") && !place.SchemeOf(to.GetUrl()).HasBuckets() {
 			want.EmptyDirs = true
 		}
-		if whole && path.Base(source) == "." { // with a selection, the folder itself stays
+		if whole && path.Base(source) == "." { // a filter keeps the folder itself from being removed
 			want.Filter.Include = []string{"**"}
 		}
 	}
@@ -63,7 +63,7 @@ func (b *syncBuilder) singleRun(ctx context.Context, source, destination string,
 	return want, nil
 }
 
-// askName gives a sync from singleRun the name that the node has for its work.
+// askName asks the node to name a sync returned by singleRun, and sets that name.
 func (b *syncBuilder) askName(ctx context.Context, s *session.Session, want *pb.Sync) error {
 	if b.Detached() && s.Embedded() {
 		labels := map[string]string{syncs.DetachedLabel: "true"}
@@ -74,8 +74,8 @@ func (b *syncBuilder) askName(ctx context.Context, s *session.Session, want *pb.
 	return err
 }
 
-// earlierName returns the name that release 0.5.0 has given to a single run. The node resumes unfinished work
-// under it, so it must not change.
+// earlierName returns the name that release 0.5.0 gave to a one-off sync. The node resumes unfinished syncs by this
+// name, so it must not change.
 func earlierName(command, source string, want *pb.Sync) string {
 	from := want.GetTemplate().GetSource()
 	to := want.GetTemplate().GetDestination()

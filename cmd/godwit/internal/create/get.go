@@ -25,7 +25,7 @@ func newGetCommand(c *command) *getCommand {
 	return &getCommand{command: c, lists: &listReader{command: c}}
 }
 
-// NewGet makes the command that downloads.
+// NewGet returns the "get" command, which downloads files.
 func NewGet(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get URL... [DEST]",
@@ -102,8 +102,8 @@ func (c *getCommand) run(ctx context.Context, args []string) error {
 	})
 }
 
-// checkPlaces checks the places of the command line that may be local paths. The check comes before
-// DEST is joined to a folder, because a remote in DEST takes precedence over that folder.
+// checkPlaces validates the command-line locations that may be local paths. It runs before DEST is joined to
+// --directory-prefix, because a remote in DEST takes precedence over that folder.
 func (c *getCommand) checkPlaces(args []string) error {
 	places := []string{c.input, c.out.Path, c.folder}
 	if len(args) > 1 || (len(args) == 1 && c.input != "") {
@@ -117,7 +117,7 @@ func (c *getCommand) checkPlaces(args []string) error {
 	return checkNoTime(slices.DeleteFunc(places[1:], place.Where(place.Scheme.HasHost))...)
 }
 
-// getFiles downloads the files of the command line or the list.
+// getFiles downloads the files given on the command line or in the input list.
 func (c *getCommand) getFiles(ctx context.Context, args []string) error {
 	for _, f := range c.typedFlags() {
 		if f.on == folders {
@@ -145,14 +145,14 @@ func (c *getCommand) getFiles(ctx context.Context, args []string) error {
 		if err != nil {
 			return err
 		}
-		all = nil // a running list needs only the requests
+		all = nil // free memory; a running list needs only the requests
 		return c.files.copy(ctx, s, downloads, files)
 	})
 }
 
-// limitFiles sets the options that make the download of a single file fail.
+// limitFiles applies the per-file size, time and content restrictions.
 func (c *getCommand) limitFiles() error {
-	if c.isTyped("max-size") { // the variable is a default for folders
+	if c.isTyped("max-size") { // the environment variable applies only to folders
 		if c.maxSize == 0 {
 			return cli.Usagef("--max-size must be greater than 0")
 		}
@@ -166,14 +166,14 @@ func (c *getCommand) limitFiles() error {
 	}
 	if c.input != "" {
 		c.transfer.RefusePage = new(true)
-	} else { // variables for lists
+	} else { // ignore environment variables meant for lists
 		c.ReportFile = ""
 		c.FailedFile = ""
 	}
 	return nil
 }
 
-// localRequests returns the downloads that are known without asking a server.
+// localRequests returns the downloads that can be determined without contacting a server.
 func (c *getCommand) localRequests(args []string) ([]*file, error) {
 	if c.input != "" {
 		return unlessStopped(c.checks.ctx, c.lists.readList, args)
@@ -198,7 +198,7 @@ func (c *getCommand) localRequests(args []string) ([]*file, error) {
 	return c.downloader.distinct(c.downloader.askOnCollision(all))
 }
 
-// endsWithDestination reports whether the last of several arguments is DEST. A DEST may be called
+// endsWithDestination reports whether the last of several arguments is DEST. Note that a DEST may be named
 // NAME.metalink.
 func endsWithDestination(args []string) bool {
 	last := args[len(args)-1]
@@ -206,7 +206,7 @@ func endsWithDestination(args []string) bool {
 	return !place.SchemeOf(last).HasHost() && !isMetalinkSource
 }
 
-// entries returns an entry for each URL or Metalink of the command line.
+// entries returns an entry for each URL or Metalink on the command line.
 func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	args = slices.Concat(c.out.URLs, args)
 	typed := slices.Clone(args)
@@ -270,11 +270,11 @@ func (c *getCommand) entries(args []string) ([]manifest.Entry, error) {
 			Checksums: sums,
 		})
 	}
-	if len(entries) > 1 && c.Detached() { // files that are named later get distinct names only within a list
+	if len(entries) > 1 && c.Detached() { // deferred names are deduplicated only within a list
 		c.transfer.ListId = listID(entries[0].URL)
 	}
 	return entries, nil
 }
 
-// isSource reports whether a download can come from s.
+// isSource reports whether s is a URL with a supported scheme.
 func isSource(s string) bool { return place.SchemeOf(s).Known() }

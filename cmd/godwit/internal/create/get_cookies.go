@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// withCookies runs the downloads of a command, and saves the cookies even if the downloads fail.
+// withCookies calls run and then saves the cookies, even if run fails.
 func (c *getCommand) withCookies(run func() error) error {
 	file := c.savedCookies
 	cookies := c.Target.Cookies
@@ -35,9 +35,9 @@ func (c *getCommand) withCookies(run func() error) error {
 	return err
 }
 
-// carryCookies prepares the retry of a download that the server refused: it adds the cookies that
-// other responses have set, and reports whether any are new. Concurrent downloads do not share
-// cookies from the start, because a server may store the selected file in its session.
+// carryCookies prepares to retry a download that the server rejected. It adds the cookies set by other responses and
+// reports whether any were new. Concurrent downloads do not share cookies initially, because a server may store the
+// selected file in its session.
 func (c *getCommand) carryCookies(want *pb.Transfer) bool {
 	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return place.Header{Name: h.GetName()}.IsAuthorization() })
 	if hasLogin || (want.GetMethod() != "" && want.GetMethod() != http.MethodGet) {

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// curlFlags are the flags that browsers write for "Copy as cURL", and that no other flag of get replaces.
+// curlFlags holds the flags that browsers emit for "Copy as cURL" and that get has no other equivalent for.
 type curlFlags struct {
 	urls, cookies       []string
 	raw, binary         []string
@@ -21,15 +21,15 @@ type curlFlags struct {
 // data returns the parts of the request body.
 func (f *curlFlags) data() []string { return slices.Concat(f.raw, f.binary) }
 
-// unescapeGlobs removes the backslashes with which Chromium keeps curl from reading a URL as a pattern.
+// unescapeGlobs removes the backslashes that Chromium adds to stop curl from treating a URL as a glob.
 var unescapeGlobs = strings.NewReplacer(`\[`, "[", `\]`, "]", `\{`, "{", `\}`, "}")
 
-// applyCurlFlags converts the flags of curl to headers and a body, and returns the arguments with those of --url.
+// applyCurlFlags converts curl flags to headers and a body, and returns args with the --url values prepended.
 func (c *getCommand) applyCurlFlags(args []string) ([]string, error) {
 	f := &c.curl
 	data := f.data()
 	switch {
-	case slices.ContainsFunc(f.cookies, place.Where(place.Scheme.HasHost)): // wget's -b, which would send a URL to another server
+	case slices.ContainsFunc(f.cookies, place.Where(place.Scheme.HasHost)): // probably wget's -b; do not leak the URL as a cookie
 		return nil, cli.Usagef("-b is short for --cookie; to download in the background, use --detach")
 	case slices.ContainsFunc(f.cookies, func(cookie string) bool { return !strings.Contains(cookie, "=") }):
 		return nil, cli.Usagef("--cookie must be NAME=VALUE; use --load-cookies FILE to read a cookie file")
@@ -45,7 +45,7 @@ func (c *getCommand) applyCurlFlags(args []string) ([]string, error) {
 	}
 	args = slices.Concat(f.urls, args)
 	for i, arg := range args {
-		isWildcard := strings.Contains(arg, "*") && !strings.ContainsAny(arg, "?#") // its escapes are godwit's own
+		isWildcard := strings.Contains(arg, "*") && !strings.ContainsAny(arg, "?#") // keep the escapes in godwit wildcards
 		if place.SchemeOf(arg).OverHTTP() && !isWildcard {
 			args[i] = unescapeGlobs.Replace(arg)
 		}
@@ -69,7 +69,7 @@ func (c *getCommand) applyCurlFlags(args []string) ([]string, error) {
 	return args, nil
 }
 
-// isHeader returns a function that reports whether a line such as 'Name: value' has one of some names.
+// isHeader returns a function that reports whether a 'Name: value' line has one of the given names.
 func isHeader(names ...string) func(line string) bool {
 	return func(line string) bool {
 		given, _, _ := strings.Cut(line, ":")
@@ -77,7 +77,7 @@ func isHeader(names ...string) func(line string) bool {
 	}
 }
 
-// concernsCache reports whether a header only tells what the browser's cache has, or asks for all bytes.
+// concernsCache reports whether a header line only describes the browser's cache or requests the full byte range.
 func concernsCache(line string) bool {
 	isWholeRange := strings.EqualFold(strings.ReplaceAll(line, " ", ""), "Range:bytes=0-")
 	return isWholeRange || isHeader("If-None-Match", "If-Modified-Since", "If-Range")(line)

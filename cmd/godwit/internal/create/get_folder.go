@@ -50,8 +50,7 @@ func (c *getCommand) getFolder(ctx context.Context, args []string) error {
 	})
 }
 
-// folderArgument returns the DIR argument joined to --directory-prefix. If there is no such
-// argument, it uses otherwise.
+// folderArgument returns the DIR argument joined to --directory-prefix. If DIR is omitted, it defaults to otherwise.
 func (c *getCommand) folderArgument(args []string, otherwise string) string {
 	dir := "./" + otherwise
 	if len(args) == 2 {
@@ -66,8 +65,8 @@ func (c *getCommand) folderArgument(args []string, otherwise string) string {
 	return strings.TrimSuffix(c.folder, "/") + "/" + dir
 }
 
-// getMatches downloads the files that match a source with a wildcard. It reports false if the
-// command is for a single file.
+// getMatches downloads the files that match a wildcard source. It returns false if the command is not a wildcard
+// download.
 func (c *getCommand) getMatches(ctx context.Context, args []string) (done bool, err error) {
 	if c.curl.globOff || !isOneFolder(args) || args[len(args)-1] == standardStream || c.checkRoute(folders) != nil {
 		return false, nil
@@ -92,8 +91,7 @@ func (c *getCommand) getMatches(ctx context.Context, args []string) (done bool, 
 	})
 }
 
-// runSync downloads the files of a folder, or those that match a wildcard, in one run that deletes
-// nothing.
+// runSync downloads a folder, or the files in it that match a wildcard, as a one-off sync that deletes nothing.
 func (c *getCommand) runSync(ctx context.Context, s *session.Session, source, dir string, w *address.Wildcard) error {
 	want, err := c.syncs.singleRun(ctx, source, dir, w)
 	if err != nil {

@@ -8,13 +8,14 @@ import (
 	"sync/atomic"
 )
 
-// Each file of a list leaves about 90 KB of garbage, and the lines stay in memory. With a fixed GOGC, either a short
-// list would spend a third of its time in the collector, or a long one would need three times its memory.
+// Each file in a list produces about 90 KB of garbage, while the list itself stays in memory. With a fixed GOGC, either
+// a short list would spend a third of its time in the collector, or a long one would need three times its memory.
 const (
-	// The collector is tuned from longList lines on. From hugeList on, the lines take most of the heap.
+	// The collector is tuned for lists with at least longList lines. At hugeList lines or more, the list takes up most
+	// of the heap.
 	longList = 1000
 	hugeList = 250_000
-	// listHeap and listHeapHuge are the sizes in bytes to which the heap may grow, within the following bounds for GOGC.
+	// listHeap and listHeapHuge are the target heap sizes in bytes, subject to the GOGC bounds below.
 	listHeap         = 128 << 20
 	listHeapHuge     = 200 << 20
 	minGCPercent     = 80
@@ -22,10 +23,11 @@ const (
 	maxGCPercent     = 300
 )
 
-// listLines is the length of the list as far as it is known, or 0 if the collector is not tuned.
+// listLines is the list length seen so far, or 0 if the collector is not tuned.
 var listLines atomic.Int64
 
-// tuneCollector adapts the garbage collector to a list for the rest of the process. GOGC takes precedence.
+// tuneCollector tunes the garbage collector for a list of the given length, for the rest of the process. The GOGC
+// environment variable takes precedence.
 func tuneCollector(lines int) {
 	lines = max(lines, int(listLines.Load()))
 	if lines >= longList && os.Getenv("GOGC") == "" && listLines.Swap(int64(lines)) == 0 {

@@ -23,16 +23,16 @@ import (
 	"godwit/transfer/remote"
 )
 
-// listReader converts the entries of lists and Metalinks to downloads.
+// listReader converts list and Metalink entries to downloads.
 type listReader struct {
 	*command
-	// folderGiven reports that folder is the argument after a list, not the value of --directory-prefix.
+	// folderGiven reports whether folder came from a positional argument rather than from --directory-prefix.
 	folderGiven bool
-	// current is reused for each entry, because garbage is expensive beside a long list.
+	// current is reused for each entry, because garbage collection is expensive while a long list is in memory.
 	current operands
 }
 
-// readList returns the downloads of a local input file, and none if the list is on a server.
+// readList returns the downloads listed in a local input file. It returns nil if the list is remote.
 func (r *listReader) readList(args []string) ([]*file, error) {
 	switch {
 	case len(args) > 1 || (len(args) == 1 && (place.SchemeOf(args[0]).HasHost() || args[0] == "-")):
@@ -60,14 +60,14 @@ func (r *listReader) readList(args []string) ([]*file, error) {
 		return nil, err
 	}
 	return r.listRequests(saved, func(e *manifest.Entry, inMetalink bool) error {
-		if inMetalink { // its destinations are never remotes
+		if inMetalink { // Metalink destinations are never remotes
 			return nil
 		}
 		return cmp.Or(r.places.Check(e.Dir), r.places.Check(e.Dest))
 	})
 }
 
-// readFile returns the text of a local list. It refuses a text that fills the memory.
+// readFile returns the text of a local list. It fails if the text would exceed the memory limit.
 func (r *listReader) readFile(flag, name string) ([]byte, error) {
 	read := func(in io.Reader, size int64) ([]byte, error) {
 		options := manifest.Options{MaxBytes: cli.MaxList, URLColumn: r.urlColumn}
@@ -83,10 +83,10 @@ func (r *listReader) readFile(flag, name string) ([]byte, error) {
 	return cli.File{Flag: flag, Name: name, Stdin: r.App.Stdin, MaxSize: cli.MaxList, Read: read}.Bytes()
 }
 
-// entryCheck returns the error of an entry of the input file, which it may also change.
+// entryCheck validates an input file entry. It may modify the entry.
 type entryCheck func(e *manifest.Entry, inMetalink bool) error
 
-// validEntries rejects the invalid entries of the input file, and returns the others.
+// validEntries returns the valid entries of list and records the others as rejected.
 func (r *listReader) validEntries(list manifest.List, check entryCheck) []manifest.Entry {
 	valid := list.Entries[:0]
 	for i := range list.Entries {
@@ -104,8 +104,8 @@ func (r *listReader) validEntries(list manifest.List, check entryCheck) []manife
 	return valid
 }
 
-// fetchList returns the downloads of a list on a server. Such a list cannot write outside the folder
-// of the command, read local files, or direct credentials to another server.
+// fetchList returns the downloads in a remote list. A remote list is not allowed to write outside the command's folder,
+// read local files, or send credentials to another server.
 func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file, error) {
 	input, err := r.locator.resolveChecked(r.input)
 	if err != nil {
@@ -120,7 +120,7 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 		return nil, cli.WithLocation(err, "--input-file")
 	}
 	all, err := r.listRequests(saved, func(e *manifest.Entry, _ bool) error {
-		// A list that is stored on a remote may name files of the same remote.
+		// A list stored on a remote may refer to files on the same remote.
 		if name, _, short := remote.Cut(e.URL); !place.SchemeOf(e.URL).OverNetwork() && (!short || name != input.remote) {
 			return cli.Usagef("list entry is not a server URL; use --base for relative URLs")
 		}
@@ -136,7 +136,7 @@ func (r *listReader) fetchList(ctx context.Context, s *session.Session) ([]*file
 	return all, err
 }
 
-// parseList reads a list and prints its warnings. For take, which may be nil, see [manifest.Options.Take].
+// parseList parses a list and prints its warnings. take may be nil; see [manifest.Options.Take].
 func (r *listReader) parseList(saved []byte, base string, take func(manifest.List)) (manifest.List, error) {
 	options := manifest.Options{
 		Base:        base,
@@ -165,11 +165,10 @@ func (r *listReader) parseList(saved []byte, base string, take func(manifest.Lis
 	return list, nil
 }
 
-// isStoredList reports whether the node has to fetch the input file.
+// isStoredList reports whether the input file is a URL or on a remote, so that the node must fetch it.
 func (r *listReader) isStoredList() bool { return isSource(r.input) || r.places.Names(r.input) }
 
-// plainName changes a file name from a document, if necessary, so that it is not interpreted as
-// REMOTE:PATH.
+// plainName modifies a file name taken from a document, if necessary, so that it is not interpreted as REMOTE:PATH.
 func (r *listReader) plainName(name string) string {
 	if r.places.Names(name) {
 		return strings.Replace(name, ":", "_", 1)
@@ -177,7 +176,7 @@ func (r *listReader) plainName(name string) string {
 	return name
 }
 
-// listRequests makes the downloads of the input file.
+// listRequests builds the downloads for the input file.
 func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, error) {
 	var all []*file
 	var failed error
@@ -186,11 +185,11 @@ func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, erro
 			return
 		}
 		if len(all) == 0 && len(part.Entries) >= longList {
-			runtime.GC() // the last collection has counted the text twice, and would let the heap grow accordingly
+			runtime.GC() // the last GC saw two copies of the text and set its heap target too high
 		}
 		var files []*file
 		if files, failed = r.entryRequests(r.validEntries(part, check)); failed != nil {
-			all = nil // the rest of the text is still parsed, which needs memory
+			all = nil // free memory for parsing the rest of the text
 		}
 		for _, f := range files {
 			if part.Metalink {
@@ -207,7 +206,7 @@ func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, erro
 			return nil, err
 		}
 	}
-	tuneCollector(lines) // too few for JSON on one line, which take corrects
+	tuneCollector(lines) // an underestimate for single-line JSON; take corrects it
 	rest, err := r.parseList(saved, r.base, take)
 	if err != nil {
 		return nil, err
@@ -223,7 +222,7 @@ func (r *listReader) listRequests(saved []byte, check entryCheck) ([]*file, erro
 	return r.downloader.distinct(r.downloader.askOnCollision(all))
 }
 
-// isSameFile reports whether two paths, which may be "", name one file.
+// isSameFile reports whether two paths refer to the same file. Either may be empty.
 func isSameFile(a, b string) bool {
 	first, _ := os.Stat(a)
 	second, _ := os.Stat(b)
@@ -235,7 +234,7 @@ func isLocalFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// isPipe reports whether an input file is standard input, or cannot be read twice for another reason.
+// isPipe reports whether an input file is standard input or otherwise cannot be read twice.
 func isPipe(name string) bool {
 	if name == "-" || name == "/dev/stdin" {
 		return true
@@ -244,8 +243,7 @@ func isPipe(name string) bool {
 	return err == nil && !info.Mode().IsRegular()
 }
 
-// destinationOf joins the folder and the name of an entry. The entry's own folder takes precedence
-// over the command's folder.
+// destinationOf joins an entry's folder and name. The entry's own folder takes precedence over folder.
 func destinationOf(e manifest.Entry, folder string) string {
 	folder = cmp.Or(e.Dir, folder)
 	if folder == "" || strings.Contains(e.Dest, "://") || strings.HasPrefix(e.Dest, "/") {
@@ -257,11 +255,11 @@ func destinationOf(e manifest.Entry, folder string) string {
 	return folder + strings.TrimPrefix(e.Dest, "./")
 }
 
-// lacksName reports whether an entry has at most a folder as its destination.
+// lacksName reports whether an entry's destination is empty or only a folder.
 func lacksName(e manifest.Entry) bool { return e.Dest == "" || strings.HasSuffix(e.Dest, "/") }
 
-// pathOfURL returns the relative destination for --force-directories. That is a folder, in which the file is named
-// as usual, unless the URL is that of an index page.
+// pathOfURL returns the relative destination for --force-directories. The result is a folder, in which the file is
+// named as usual, except for the URL of an index page, which maps to index.html.
 func pathOfURL(from place.Place, base string) string {
 	bare, _ := place.CutLogin(from.URL())
 	from = place.Of(bare)
@@ -269,11 +267,11 @@ func pathOfURL(from place.Place, base string) string {
 	bareBase, _ := place.CutLogin(base)
 	root := place.Of(bareBase)
 	rootFolder, _ := path.Split(root.Path())
-	if root.Scheme().HasBuckets() && !root.IsFolder() { // such a base is always a prefix
+	if root.Scheme().HasBuckets() && !root.IsFolder() { // a bucket base URL is always a prefix
 		rootFolder = root.Path() + "/"
 	}
 	folder = strings.TrimPrefix(from.Host()+"/"+folder, root.Host()+"/"+rootFolder)
-	// With "./", HOST:PORT is not taken for a remote.
+	// The "./" keeps HOST:PORT from being mistaken for a remote.
 	index := "./" + place.SafePath(folder+indexPage, "")
 	if name == "" && !strings.Contains(bare, "?") {
 		return index
@@ -284,7 +282,7 @@ func pathOfURL(from place.Place, base string) string {
 // indexPage is the file name for a URL that ends in a slash, as in wget.
 const indexPage = "index.html"
 
-// entryRequests makes a transfer of each entry.
+// entryRequests builds a download for each entry.
 func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
 	folder, err := address.CurrentFolder()
 	if err != nil {
@@ -308,14 +306,14 @@ func (r *listReader) entryRequests(entries []manifest.Entry) ([]*file, error) {
 	return all, nil
 }
 
-// listID names a list after its first URL, so that it finds its files again when it is repeated, also with more lines.
+// listID derives a list's ID from its first URL, so that a rerun finds the same files even if lines were added.
 func listID(firstURL string) *string {
 	return new(fmt.Sprintf("%.16x", sha256.Sum256([]byte(firstURL))))
 }
 
-// entryRequest makes the download of an entry.
+// entryRequest builds the download for an entry.
 func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *file, err error) {
-	e.URL = strings.Clone(e.URL) // the rest of its line can then be freed
+	e.URL = strings.Clone(e.URL) // let the rest of the line be freed
 	if r.input != "" && r.transfer.ListId == nil {
 		r.transfer.ListId = listID(e.URL)
 	}
@@ -324,7 +322,7 @@ func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *f
 	if f.from, err = r.locator.resolve(e.URL); err != nil {
 		return nil, err
 	}
-	// A folder in a list takes precedence, because --save-failed writes the folder that was chosen here.
+	// A folder given in a list takes precedence, because --save-failed writes the folder chosen here.
 	if r.forceDirectories && lacksName(e) && (e.Dest == "" || r.input == "") {
 		f.entry.Dest = destinationOf(manifest.Entry{Dest: pathOfURL(f.from.Place, r.base)}, e.Dest)
 	}
@@ -340,8 +338,8 @@ func (r *listReader) entryRequest(e manifest.Entry, folder address.Folder) (f *f
 	return f, err
 }
 
-// dropDocumentLogin removes the credentials meant for the server of a document, such as a list or a
-// Metalink, from a download that the document names.
+// dropDocumentLogin removes the credentials meant for a document's server from a download listed in that document, such
+// as a list or a Metalink.
 func (r *listReader) dropDocumentLogin(f *file, document string) {
 	if place, err := r.places.Resolve(document); err == nil {
 		document = place.GetUrl()

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// isMetalink reports whether a file or URL has the name of a Metalink.
+// isMetalink reports whether a file name or URL has a Metalink extension.
 func isMetalink(name string) bool {
 	name, _, _ = strings.Cut(name, "?")
 	return slices.Contains([]string{".meta4", ".metalink"}, strings.ToLower(path.Ext(name)))
@@ -23,8 +23,8 @@ func isMetalink(name string) bool {
 // isLocalMetalink reports whether an argument names a Metalink on this machine.
 func isLocalMetalink(arg string) bool { return isMetalink(arg) && !isSource(arg) }
 
-// readMetalink returns the downloads of the local Metalink that an argument names. Its destination is
-// a folder, or standard output.
+// readMetalink returns the downloads in the local Metalink named by arg. arg's destination is a folder or standard
+// output.
 func (r *listReader) readMetalink(arg manifest.Entry) ([]*file, error) {
 	saved, err := r.readFile(arg.URL, arg.URL)
 	if err != nil {
@@ -50,7 +50,7 @@ func (r *listReader) readMetalink(arg manifest.Entry) ([]*file, error) {
 	return r.metalinkRequests(files, arg)
 }
 
-// followMetalinks replaces the download of each Metalink with the downloads of its files.
+// followMetalinks replaces each Metalink download with downloads of the files it lists.
 func (r *listReader) followMetalinks(ctx context.Context, s *session.Session, all []*file) ([]*file, error) {
 	out := make([]*file, 0, len(all))
 	for _, f := range all {
@@ -63,9 +63,9 @@ func (r *listReader) followMetalinks(ctx context.Context, s *session.Session, al
 	return out, nil
 }
 
-// followMetalink returns the downloads of the files in the Metalink that f requests. It returns f
-// itself if the Metalink goes to standard output, if the user has given the destination a Metalink
-// name, or if the Metalink is in a store (a folder or S3).
+// followMetalink returns downloads for the files listed in the Metalink that f requests. It returns f itself if the
+// Metalink goes to standard output, if the user gave the destination a Metalink name, or if the Metalink is in a store
+// (a folder or S3).
 func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *file) ([]*file, error) {
 	url := f.request.Source
 	if !isMetalink(url) || r.stdout.chosen || (f.named && isMetalink(f.request.Destination())) || place.SchemeOf(url).IsStore() {
@@ -106,8 +106,8 @@ func (r *listReader) followMetalink(ctx context.Context, s *session.Session, f *
 	return all, err
 }
 
-// metalinkFiles returns the files of a Metalink with the options of outer, the Metalink's entry on
-// the command line or in the list.
+// metalinkFiles parses a Metalink and applies the options of outer, the Metalink's own entry on the command line or in
+// the list, to its files.
 func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manifest.Entry, error) {
 	list, err := r.parseList(saved, "", nil)
 	if err != nil {
@@ -135,7 +135,7 @@ func (r *listReader) metalinkFiles(saved []byte, outer manifest.Entry) ([]manife
 	return files, nil
 }
 
-// metalinkRequests makes the downloads of a Metalink's files.
+// metalinkRequests builds the downloads for a Metalink's files.
 func (r *listReader) metalinkRequests(files []manifest.Entry, outer manifest.Entry) ([]*file, error) {
 	all, err := r.entryRequests(files)
 	for _, f := range all {

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// warnOfDotFiles says that a server hides files, unless one of the filters does not ask for them.
+// warnOfDotFiles warns that a server hides dot files, unless one of the filters excludes them anyway.
 func (inv *invocation) warnOfDotFiles(filters ...*pb.SyncFilter) {
 	for _, m := range filters {
 		if selection := (filter.Filter{Include: m.GetInclude(), Exclude: m.GetExclude()}).Compile(); !selection.WantsDotFiles() {
@@ -23,7 +23,7 @@ func (inv *invocation) warnOfDotFiles(filters ...*pb.SyncFilter) {
 	inv.warn("%s", plan.HiddenDotFiles)
 }
 
-// watchDotFiles returns a context whose listings call warnOfDotFiles. The wildcard may be nil.
+// watchDotFiles returns a context that makes listings call warnOfDotFiles if the server hides dot files. w may be nil.
 func (inv *invocation) watchDotFiles(ctx context.Context, w *address.Wildcard) context.Context {
 	matches := &pb.SyncFilter{}
 	if w != nil {
@@ -32,15 +32,15 @@ func (inv *invocation) watchDotFiles(ctx context.Context, w *address.Wildcard) c
 	return client.WatchDotFiles(ctx, func() { inv.warnOfDotFiles(matches) })
 }
 
-// excusesFolder reports whether a failed entry is a folder that stays only because its server hides files, which
-// the filter does not ask for. It warns of the first such folder of a target.
+// excusesFolder reports whether a failed entry can be ignored: it is a folder that could not be removed only because
+// the server hides dot files, which the filter does not select. It warns about the first such folder of each target.
 func (r *removal) excusesFolder(t *removalTarget, entry *pb.Entry) bool {
 	folder := client.EntryPath(entry)
 	e := entry.GetError()
 	if !entry.GetDir() {
 		return false
 	}
-	if e.GetCode() == string(errcode.DestExists) { // a folder follows its content
+	if e.GetCode() == string(errcode.DestExists) { // a folder is reported after its contents
 		return t.excused != "" && strings.HasPrefix(t.excused, folder)
 	}
 	m := t.request.GetFilter()

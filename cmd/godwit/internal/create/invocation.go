@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// kind is a command, or a set of commands.
+// kind is a bit set of commands.
 type kind uint16
 
 const (
@@ -33,19 +33,19 @@ const (
 	copyCmds = cpCmd | mvCmd
 	fileCmds = getCmd | putCmd | copyCmds
 	syncCmds = syncCmd | createCmd
-	// folderCmds can copy a folder, and selectCmds can select among its files.
+	// folderCmds can copy a folder. selectCmds can filter a folder's files.
 	folderCmds = getCmd | copyCmds | syncCmds
 	selectCmds = folderCmds | checkCmd | rmCmd
 	allCmds    = fileCmds | syncCmds | lsCmd | checkCmd | rmCmd
 )
 
-// route is a way of copying, or a set of them.
+// route is a bit set of copy modes.
 type route uint8
 
 const (
 	// downloads go to a folder or a bucket.
 	downloads route = 1 << iota
-	// uploads go to a server. So does standard input, and whatever put sends.
+	// uploads go to a server. Standard input and everything sent by put also take this route.
 	uploads
 	// folders are copied by a sync.
 	folders
@@ -53,30 +53,31 @@ const (
 	singleFiles = downloads | uploads
 )
 
-// invocation is what all parts of a command share: its flags, its output, and where its work runs.
+// invocation is the state shared by all of a command's components: its flags, its output and the node that runs its
+// jobs.
 type invocation struct {
 	submit.Runner
 	options
 	kind kind
-	// flagSet has the flags of the command, and rows their rows of the table, by name.
+	// flagSet holds the command's flags. rows maps their names to their rows in the flag table.
 	flagSet *pflag.FlagSet
 	rows    map[string]flag
 
-	// moves reports that the command is mv, and removes that it is rm.
+	// moves is set for mv, and removes for rm.
 	moves, removes bool
-	// warned has the warnings printed so far.
+	// warned is the set of warnings already printed.
 	warned map[string]bool
 	checks listChecks
 }
 
-// options has the values of the flags; see flagTable for their meaning.
+// options holds the flag values; see flagTable for their meaning.
 type options struct {
-	// These messages have the values that go into a request as they are.
+	// These messages hold the flag values that are copied into requests unchanged.
 	transfer pb.Transfer
 	upload   pb.Upload
 	sync     pb.Sync
 
-	// The ends and their servers.
+	// Endpoint and server options.
 	places                   address.Places
 	source, destination      side
 	both                     serverFlags
@@ -90,7 +91,7 @@ type options struct {
 	sftpMode                 string
 	hostLimits               cli.HostLimits
 
-	// All routes.
+	// Options for all routes.
 	ifExists, priority, cost string
 	limitRate                cli.Rate
 	totalRate                totalRate
@@ -102,14 +103,14 @@ type options struct {
 	s3Headers                []string
 	storageClass             string
 
-	// Single files.
+	// Single-file options.
 	input, checksumText      string
 	partSize                 cli.Bytes
 	notify                   []string
 	resolver, resolverSecret string
 	attentionTTL             time.Duration
 
-	// Downloads. out is relative to folder.
+	// Download options. out is relative to folder.
 	out                cli.Out
 	folder, base       string
 	partial, bodyFile  string
@@ -121,12 +122,12 @@ type options struct {
 	maxTime            time.Duration
 	curl               curlFlags
 
-	// Uploads.
+	// Upload options.
 	form      []string
 	related   bool
 	presigned string
 
-	// Folders.
+	// Folder options.
 	recursive                           bool
 	include, exclude                    []string
 	includeFrom, excludeFrom, filesFrom []string
@@ -143,7 +144,7 @@ type options struct {
 	unset                               []string
 	replace                             bool
 
-	// Listings, comparisons and removals.
+	// Options for ls, check and rm.
 	after                string
 	listStyle            cli.ListStyle
 	content, oneWay, yes bool
@@ -158,10 +159,10 @@ func newInvocation(a *cli.App) *invocation {
 	return inv
 }
 
-// local reports whether the command does the work itself, so that paths are those of this machine.
+// local reports whether the command runs without --server, so that paths refer to this machine.
 func (inv *invocation) local() bool { return len(inv.Target.Servers) == 0 }
 
-// warn prints a warning once. Warnings concern skipped checks, so --quiet does not hide them.
+// warn prints a warning once. These warnings report skipped checks, so --quiet does not suppress them.
 func (inv *invocation) warn(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !inv.warned[text] {
 		inv.warned[text] = true
@@ -174,7 +175,7 @@ func (inv *invocation) removesSource() bool {
 	return inv.moves || inv.sync.GetRemoveSource() || inv.archiveDir != ""
 }
 
-// destroys reports whether the command removes files at either end.
+// destroys reports whether the command removes files from the source or destination.
 func (inv *invocation) destroys() bool {
 	return inv.removes || inv.removesSource() || inv.delete != "" || inv.sync.GetDeleteExcluded()
 }

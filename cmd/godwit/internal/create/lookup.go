@@ -11,13 +11,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// exists reports whether there is a file or a folder at an endpoint.
+// exists reports whether a file or folder exists at an endpoint.
 func (inv *invocation) exists(ctx context.Context, s *session.Session, at *pb.Endpoint) (bool, error) {
 	err := probe(ctx, s, &pb.ListEntriesRequest{Place: at, SortFirst: inv.sync.GetSortFirst(), AnyIndex: inv.sync.GetAnyIndex()})
 	return err == nil, ignoreNotFound(err)
 }
 
-// ignoreNotFound returns nil for an error which says that a name does not exist, or cannot exist.
+// ignoreNotFound returns nil if err indicates that a name does not or cannot exist, and err otherwise.
 func ignoreNotFound(err error) error {
 	switch errcode.Code(client.CodeOf(err)) {
 	case errcode.NotFolder, errcode.ListDenied, errcode.URLInvalid, errcode.PathInvalid, errcode.PathEscape:
@@ -29,7 +29,7 @@ func ignoreNotFound(err error) error {
 	return err
 }
 
-// probe returns the error with which a listing begins, if any.
+// probe starts a listing and returns its initial error, if any.
 func probe(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest) error {
 	for _, err := range s.Entries(ctx, req) {
 		return err
@@ -37,8 +37,8 @@ func probe(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest) 
 	return nil
 }
 
-// isNoName reports whether an error may mean that nothing has a name. Some servers refuse names with
-// wildcard characters.
+// isNoName reports whether err may mean that the name does not exist. Some servers reject names that contain wildcard
+// characters instead of reporting them as missing.
 func isNoName(err error) bool {
 	code := errcode.Code(client.CodeOf(err))
 	return code == errcode.SourceMissing || code == errcode.Status || code == errcode.Bucket
@@ -51,7 +51,7 @@ func endpointIn(folder *pb.Endpoint, name string) *pb.Endpoint {
 	return named
 }
 
-// inspect asks for the size and the version of the file at an endpoint that has its own login.
+// inspect returns the size and version of the file at an endpoint. The endpoint must carry its own credentials.
 func inspect(ctx context.Context, s *session.Session, at *pb.Endpoint) (*pb.InspectSourceResponse, error) {
 	t := &pb.Transfer{Source: proto.CloneOf(at), Headers: at.GetHeaders(), Network: at.GetNetwork()}
 	t.Source.Headers = nil

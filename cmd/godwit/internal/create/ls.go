@@ -25,7 +25,7 @@ type lsCommand struct {
 	*command
 }
 
-// NewLs makes the command that lists a folder.
+// NewLs returns the "ls" command, which lists a folder.
 func NewLs(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls PLACE",
@@ -64,7 +64,7 @@ func (c *lsCommand) run(ctx context.Context, args []string) error {
 	arg := c.locator.expandHost(args[0])
 	if host, _, found := strings.Cut(arg, "/"); found && !c.places.Names(arg) && !strings.ContainsAny(host, "*?") {
 		if _, err := os.Lstat(host); err != nil {
-			arg = address.CompleteExact(arg) // the query of a web address is no wildcard
+			arg = address.CompleteExact(arg) // so that a web URL's query is not treated as a wildcard
 		}
 	}
 	w := cmp.Or(address.CutBucketWildcard(arg), c.locator.wildcardOf(arg))
@@ -124,8 +124,8 @@ func (c *lsCommand) run(ctx context.Context, args []string) error {
 	})
 }
 
-// listWildcard lists what has the literal name of a wildcard or, if nothing has, the files and folders that
-// match. The request is for the wildcard's folder.
+// listWildcard lists the entry whose literal name is w or, if there is none, the files and folders that match w. req
+// must be a request for the wildcard's folder.
 func (c *lsCommand) listWildcard(ctx context.Context, s *session.Session, req *pb.ListEntriesRequest, w *address.Wildcard) iter.Seq2[*pb.Entry, error] {
 	switch named, err := c.wildcards.isName(ctx, s, req.GetPlace(), w); {
 	case err != nil:
@@ -158,7 +158,7 @@ func (c *lsCommand) listWildcard(ctx context.Context, s *session.Session, req *p
 	}
 }
 
-// locateListing returns the operand for PLACE, which as in get may be a web address without a scheme.
+// locateListing returns the operand for PLACE. As in get, PLACE may be a web address without a scheme.
 func (c *lsCommand) locateListing(arg string) (operand, error) {
 	e, err := c.locator.resolve(arg)
 	switch {
@@ -173,13 +173,13 @@ func (c *lsCommand) locateListing(arg string) (operand, error) {
 		}
 		e = operandAt(url)
 	}
-	if e.Scheme().IsLocal() { // HOST:PORT is the address of a web server
+	if e.Scheme().IsLocal() { // check only local paths; HOST:PORT is a web address
 		return e, c.places.Check(arg)
 	}
 	return e, nil
 }
 
-// placeURL returns the URL for a path, or for an address as get accepts it.
+// placeURL converts a path, or an address in any form that get accepts, to a URL.
 func placeURL(arg string) (string, error) {
 	if _, err := os.Lstat(arg); err != nil {
 		if url := address.CompleteExact(arg); strings.Contains(url, "://") {

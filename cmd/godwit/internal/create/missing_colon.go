@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// warnOfMissingColon warns if a destination is a new local path that begins with the name of a remote.
-// A service needs no warning, because it refuses paths outside its file roots.
+// warnOfMissingColon warns if a destination is a new local path whose first element is the name of a remote. No warning
+// is needed with a service, which rejects paths outside its file roots.
 func (l *locator) warnOfMissingColon(ctx context.Context, s *session.Session, destination string) {
 	name, path, _ := strings.Cut(destination, "/")
 	if !l.local() || place.CheckRemoteName(name) != nil {

@@ -6,7 +6,7 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 )
 
-// NewMove returns the command that copies like cp, and then removes the sources.
+// NewMove returns the "mv" command, which copies like cp and then removes the sources.
 func NewMove(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "mv SRC... DST",

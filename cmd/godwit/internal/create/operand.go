@@ -14,25 +14,25 @@ import (
 	"godwit/transfer/place"
 )
 
-// standardStream stands for standard input or standard output in place of an operand.
+// standardStream is the operand that stands for standard input or standard output.
 const standardStream = "-"
 
-// operand is the source or the destination of a copy. The zero operand is the source of a form.
+// operand is the source or destination of a copy. A form upload has the zero operand as its source.
 type operand struct {
-	// Place has no scheme for a path as it was typed. locateFolder, storedSource and downloader.prepare
-	// convert such a path to a URL.
+	// Place has no scheme if the user typed a plain path. locateFolder, storedSource and downloader.prepare convert
+	// such paths to URLs.
 	place.Place
-	// typed is the text from which the operand was resolved; for a remote that is NAME:PATH.
+	// typed is the text that the operand was resolved from, such as NAME:PATH for a remote.
 	typed string
-	// remote is the name of the remote that has the place, and s3 are the settings of that remote.
+	// remote is the name of the operand's remote, if any, and s3 holds that remote's settings.
 	remote string
 	s3     *pb.S3Settings
 }
 
-// operandAt returns the operand with a URL or a path that names no remote.
+// operandAt returns an operand for a URL or path, without a remote.
 func operandAt(url string) operand { return operand{Place: place.Of(url), typed: url} }
 
-// at returns the operand with another URL in the same remote.
+// at returns a copy of op with a different URL and the same remote.
 func (op operand) at(url string) operand {
 	op.Place = place.Of(url)
 	return op
@@ -41,7 +41,7 @@ func (op operand) at(url string) operand {
 // isStream reports whether the operand is standard input or standard output.
 func (op operand) isStream() bool { return op.URL() == standardStream }
 
-// redacted returns the place for messages, without its secrets.
+// redacted formats the location for messages, with secrets removed.
 func (op operand) redacted() string {
 	if !op.Scheme().Known() {
 		return cli.Printable(op.URL())
@@ -49,17 +49,17 @@ func (op operand) redacted() string {
 	return cli.ShownPlace(op.Redacted())
 }
 
-// endpoint returns a new message for the operand.
+// endpoint converts the operand to a new API endpoint.
 func (op operand) endpoint() *pb.Endpoint {
 	return &pb.Endpoint{Url: op.URL(), Remote: op.remote, S3: proto.CloneOf(op.s3)}
 }
 
-// locator reads the arguments of a command as operands.
+// locator resolves command arguments to operands.
 type locator struct {
 	*invocation
 }
 
-// resolve returns the operand for a URL, a path or REMOTE:PATH. It takes the text as it is.
+// resolve returns the operand for a URL, a path or REMOTE:PATH, without normalizing the text.
 func (l *locator) resolve(text string) (operand, error) {
 	if !l.places.Names(text) {
 		return operandAt(text), nil
@@ -74,7 +74,7 @@ func (l *locator) resolve(text string) (operand, error) {
 	return op, nil
 }
 
-// resolveChecked is like resolve, but refuses a path that looks like a mistyped remote.
+// resolveChecked is like resolve, but rejects a path that looks like a mistyped remote.
 func (l *locator) resolveChecked(text string) (operand, error) {
 	if err := l.places.Check(text); err != nil {
 		return operand{}, err
@@ -82,8 +82,8 @@ func (l *locator) resolveChecked(text string) (operand, error) {
 	return l.resolve(text)
 }
 
-// locate returns the operand for an argument: a URL, a path, REMOTE:PATH, or an address in the syntax of
-// scp. A relative path such as example.com/a is never a web address.
+// locate returns the operand for an argument: a URL, a path, REMOTE:PATH or an scp-style address. A relative path such
+// as example.com/a is never treated as a web address.
 func (l *locator) locate(arg string) (operand, error) {
 	op, err := l.resolveChecked(l.expandHost(arg))
 	if err != nil || op.remote != "" {
@@ -96,11 +96,11 @@ func (l *locator) locate(arg string) (operand, error) {
 	return op, nil
 }
 
-// locateFolder is like locate for a folder, whose path it makes absolute. Spaces around a URL are
-// removed. The name of the argument is for errors.
+// locateFolder is like locate, but for a folder. It makes paths absolute and trims spaces around URLs. name identifies
+// the argument in errors.
 func (l *locator) locateFolder(arg, name string) (operand, error) {
 	op, err := l.resolveChecked(l.expandHost(arg))
-	if err == nil && op.Scheme().HasBuckets() && strings.HasSuffix(arg, "/.") { // a bucket would take the dot for a name
+	if err == nil && op.Scheme().HasBuckets() && strings.HasSuffix(arg, "/.") { // a bucket would treat the dot as part of the key
 		return l.locateFolder(strings.TrimSuffix(arg, "."), name)
 	}
 	if err != nil || op.remote != "" {
@@ -128,7 +128,7 @@ func (l *locator) expandHost(arg string) string {
 		return arg
 	}
 	if port, _, _ := strings.Cut(path, "/"); port != "" && strings.Trim(port, "0123456789") == "" {
-		return arg // the address of a web server
+		return arg // HOST:PORT is a web address
 	}
 	if _, err := os.Lstat(arg); err == nil || !l.ssh.Names(host) || l.places.Names(arg) {
 		return arg
@@ -139,7 +139,7 @@ func (l *locator) expandHost(arg string) string {
 	return "sftp://" + host + path
 }
 
-// storedSource returns a source in a folder or a bucket with its URL; see sourceURL.
+// storedSource converts a source in a local folder or a bucket to an operand with a URL; see sourceURL.
 func (l *locator) storedSource(op operand) (operand, error) {
 	url, err := sourceURL(op.URL(), l.local())
 	if op.remote == "" {
@@ -208,8 +208,8 @@ func checkSource(path string) error {
 	return f.Close()
 }
 
-// fileName returns the exact name that a source has in a folder. Only a file of a web server gets a
-// name that is derived from its URL.
+// fileName returns the name that a source gets when copied into a folder. It is the source's exact name, except for web
+// server files, whose name is derived from the URL.
 func (op operand) fileName() (string, error) {
 	url, _ := place.CutLogin(op.URL())
 	at, invalid := place.Parse(url, "source")
@@ -226,7 +226,7 @@ func (op operand) fileName() (string, error) {
 	return name, nil
 }
 
-// wildcardOf returns the wildcard of a place on the command line; nil if it has none.
+// wildcardOf returns the wildcard in a command-line location, or nil if it has none.
 func (l *locator) wildcardOf(arg string) *address.Wildcard {
 	arg = l.expandHost(arg)
 	if l.places.Names(arg) {

@@ -10,7 +10,7 @@ import (
 	"godwit/internal/abspath"
 )
 
-// locateExactly is like locate, but converts a path to a URL. Spaces and a final slash are kept.
+// locateExactly is like locate, but converts a path to a URL. Spaces and a trailing slash are preserved.
 func (l *locator) locateExactly(arg string) (operand, error) {
 	op, err := l.locate(arg)
 	switch {
@@ -29,8 +29,8 @@ func (l *locator) locateExactly(arg string) (operand, error) {
 	return op, nil
 }
 
-// exactPathURL is like pathURL, but a name before ".." must be a folder, and a path that ends in "." or ".."
-// never names a symbolic link.
+// exactPathURL is like pathURL, but requires the element before ".." to be a folder, and resolves symlinks if the path
+// ends in "." or "..".
 func exactPathURL(path string) (string, error) {
 	if i := strings.LastIndex(path+"/", "/../"); i >= 0 {
 		if _, err := os.Stat(path[:i] + "/.."); err != nil {
@@ -50,7 +50,7 @@ func exactPathURL(path string) (string, error) {
 	return pathURL(folder)
 }
 
-// endsInDots reports whether the last name of a path is "." or "..".
+// endsInDots reports whether the last element of path is "." or "..".
 func endsInDots(path string) bool {
 	name := filepath.Base(path)
 	return path != "" && (name == "." || name == "..")

@@ -19,7 +19,7 @@ type putCommand struct {
 	*command
 }
 
-// NewPut makes the command that uploads.
+// NewPut returns the "put" command, which uploads files.
 func NewPut(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "put [SRC...] URL [-- COMMAND...]",
@@ -81,7 +81,7 @@ func (c *putCommand) run(ctx context.Context, args []string) error {
 	return c.Target.With(ctx, c.App, func(s *session.Session) error { return c.files.copy(ctx, s, uploads, all) })
 }
 
-// uploadsOf makes the uploads of the command line.
+// uploadsOf builds the uploads for the command-line arguments.
 func (c *putCommand) uploadsOf(args []string) ([]*file, error) {
 	sources, url, err := c.splitArgs(args)
 	if err != nil {

@@ -17,11 +17,10 @@ import (
 	"godwit/transfer/remote"
 )
 
-// uploadSource is a file to send, and its name below the destination.
+// uploadSource is a file to upload and its path relative to the destination.
 type uploadSource struct{ source, name string }
 
-// uploadSources returns the files of the arguments and of the list, including those in local
-// folders.
+// uploadSources returns the files named by the arguments and the input list, expanding local folders.
 func (c *putCommand) uploadSources(sources []string) ([]uploadSource, error) {
 	var all []uploadSource
 	for _, source := range sources {
@@ -91,7 +90,7 @@ func (c *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 		return nil, err
 	}
 	var found []uploadSource
-	if strings.Contains("/"+at+"/", "/../") { // WalkDir would shorten the path by its text alone
+	if strings.Contains("/"+at+"/", "/../") { // WalkDir cleans paths lexically, which is wrong across symlinks
 		if at, err = abspath.Of(at); err != nil {
 			return nil, cli.Unreadable("the current folder", err)
 		}

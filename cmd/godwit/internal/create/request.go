@@ -14,15 +14,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// requestBuilder converts the flags to the requests for a pair of operands.
+// requestBuilder builds requests from the flags and a pair of operands.
 type requestBuilder struct {
 	*invocation
 	submit.Packer
 	connector *connector
 }
 
-// build makes the request that copies a file on a route. For folders it is the template of a sync.
-// The request for a single file is completed by the downloader or the uploader.
+// build returns the request that copies f on route r. For folders, the result is a sync template. Single-file requests
+// are completed by the downloader or uploader.
 func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	t = proto.CloneOf(&b.transfer)
 	t.Source = f.from.endpoint()
@@ -60,7 +60,7 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 
 	if b.moves {
 		t.RemoveSource = true
-		t.RemoteTime = f.to.Scheme().IsLocal() // the time would be lost with the source
+		t.RemoteTime = f.to.Scheme().IsLocal() // keep the modification time, which would be lost with the source
 	}
 	t.Digest = b.digest.algorithm
 	t.IfExists = existsPolicy(b.ifExists)
@@ -89,7 +89,7 @@ func (b *requestBuilder) build(r route, f *file) (t *pb.Transfer, err error) {
 	return t, nil
 }
 
-// retryDuration returns how long the work keeps retrying, or nil to leave that to the node.
+// retryDuration returns how long the job keeps retrying, or nil to use the node's default.
 func (inv *invocation) retryDuration() *durationpb.Duration {
 	switch {
 	case inv.flagSet.Changed("retry-for"):
@@ -100,7 +100,7 @@ func (inv *invocation) retryDuration() *durationpb.Duration {
 	return nil
 }
 
-// objectHeaders returns the headers of --s3-header and --storage-class.
+// objectHeaders returns the headers set by --s3-header and --storage-class.
 func (b *requestBuilder) objectHeaders() ([]*pb.Header, error) {
 	const name = request.StorageClassHeader
 	headers, err := cli.ParseHeaders(b.s3Headers)
@@ -134,7 +134,7 @@ func declareChecksum(t *pb.Transfer, text string) error {
 	case "sha512":
 		t.Checksums.Sha512 = &sum.Digits
 	case "sha384":
-		// Set Digest too, so that a server that does not know the Sha384 field refuses the request.
+		// Set Digest too, so that a server that does not know the Sha384 field rejects the request.
 		t.Checksums.Sha384 = &sum.Digits
 		t.Digest = sum.Algorithm
 	case "sha1":
@@ -147,8 +147,8 @@ func declareChecksum(t *pb.Transfer, text string) error {
 	return nil
 }
 
-// listing returns the request that lists a source. The destination, which may be the zero operand, decides
-// which flags are meant for the source.
+// listing returns a request that lists a source. The destination, which may be the zero operand, determines which flags
+// apply to the source.
 func (b *requestBuilder) listing(from, to operand, recursive bool) (*pb.ListEntriesRequest, error) {
 	template, err := b.build(folders, &file{operands: &operands{from: from, to: to}})
 	if err != nil {

@@ -24,7 +24,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// A request removes at most removalEntries entries, which have about removalBytes.
+// Each removal request is limited to removalEntries entries and roughly removalBytes bytes.
 const (
 	removalEntries = 1000
 	removalBytes   = 256 << 10
@@ -34,7 +34,7 @@ type rmCommand struct {
 	*command
 }
 
-// NewRm makes the command that removes files.
+// NewRm returns the "rm" command, which removes files.
 func NewRm(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rm PLACE...",
@@ -63,27 +63,27 @@ The exit code is 4 if PLACE does not exist, and 7 if some of the files could not
 	return cmd
 }
 
-// removal is one run of rm.
+// removal holds the state of a running rm command.
 type removal struct {
 	*command
 	session *session.Session
-	// plan has the entries of all targets in a temporary file, because there may be millions.
+	// plan stores the entries of all targets in a temporary file, because there may be millions.
 	plan             *bufio.ReadWriter
 	planned, removed pb.EntryTotals
-	// failures counts the arguments and entries that have failed.
+	// failures counts the arguments and entries that failed.
 	failures int
 }
 
 // removalTarget is an argument of rm.
 type removalTarget struct {
 	request *pb.PlanRemovalRequest
-	// wildcard is nil for a plain name. Otherwise the request begins as one for the wildcard's folder.
+	// wildcard is nil for a plain name. Otherwise request initially refers to the wildcard's folder.
 	wildcard *address.Wildcard
-	// stays is set for the current folder and its parents, which are only emptied.
+	// stays is set for the current folder and its parents, which are emptied but not removed.
 	stays bool
-	// entries is the number of its entries in the plan.
+	// entries is the number of plan entries that belong to this target.
 	entries int
-	// excused is the last folder that stays because its server hides files, or "".
+	// excused is the last folder left in place because the server hides dot files, or "".
 	excused string
 }
 
@@ -114,7 +114,7 @@ func planError(err error) error {
 	}
 }
 
-// removalTargets checks all arguments before anything is removed.
+// removalTargets validates and resolves all arguments before anything is removed.
 func (c *rmCommand) removalTargets(ctx context.Context, args []string) (targets []*removalTarget, err error) {
 	var filter *pb.SyncFilter
 	requestFor := func(arg string) (*pb.PlanRemovalRequest, error) {
@@ -126,7 +126,7 @@ func (c *rmCommand) removalTargets(ctx context.Context, args []string) (targets 
 		if err != nil {
 			return nil, err
 		}
-		if filter == nil { // its lists may come from standard input
+		if filter == nil { // build it once; its lists may come from standard input
 			if filter, err = c.selector.filter(ctx, listing.GetPlace()); err != nil {
 				return nil, err
 			}
@@ -180,8 +180,8 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 		if err == nil {
 			continue
 		}
-		// A refused login must not be repeated, half a listing is not what the user has asked for, and a
-		// mistaken filter concerns all targets.
+		// Abort in these cases: a rejected login must not be retried, a partial listing is not what the user asked for,
+		// and a bad filter affects all targets.
 		concernsAll := client.CodeOf(err) == string(errcode.Login) || client.CodeOf(err) == string(errcode.Filter)
 		if len(targets) == 1 || t.entries > 0 || ctx.Err() != nil || concernsAll {
 			return cli.WithLocation(err, t.redacted())
@@ -207,7 +207,7 @@ func (r *removal) run(ctx context.Context, targets []*removalTarget) error {
 	return r.finish("removed", &r.removed)
 }
 
-// planTarget adds the entries of a target to the plan.
+// planTarget adds a target's entries to the plan.
 func (r *removal) planTarget(ctx context.Context, t *removalTarget, show bool) error {
 	if t.wildcard == nil {
 		return r.receivePlan(ctx, t, show)
@@ -239,7 +239,7 @@ func (r *removal) planTarget(ctx context.Context, t *removalTarget, show bool) e
 	return err
 }
 
-// warnOfFolders names the folders below a path that match the wildcard of a target.
+// warnOfFolders warns about the skipped folders under below that match the target's wildcard.
 func (r *removal) warnOfFolders(ctx context.Context, t *removalTarget, below string) {
 	files := t.wildcard.Filter(false).Compile()
 	withFolders := t.wildcard.Filter(true).Compile()
@@ -247,7 +247,7 @@ func (r *removal) warnOfFolders(ctx context.Context, t *removalTarget, below str
 	var parents []string
 	for entry, err := range r.session.Entries(ctx, listing) {
 		switch name := below + client.EntryPath(entry); {
-		case err != nil, entry.GetError() != nil: // the plan has reported it
+		case err != nil, entry.GetError() != nil: // already reported during planning
 		case !entry.GetDir():
 		case strings.Count(name, "/") <= strings.Count(t.wildcard.Name, "/"):
 			parents = append(parents, name)
@@ -287,7 +287,7 @@ func (r *removal) receivePlan(ctx context.Context, t *removalTarget, show bool) 
 	return nil
 }
 
-// confirm returns nil if the user agrees to the plan.
+// confirm asks the user to approve the plan and returns nil if they do.
 func (r *removal) confirm(ctx context.Context) error {
 	what := cli.TotalsText(&r.planned, true)
 	if !cli.IsTerminal(r.App.Stdin) {
@@ -296,7 +296,7 @@ func (r *removal) confirm(ctx context.Context) error {
 	return r.App.Confirm(ctx, "Remove "+what+"?", "nothing was removed")
 }
 
-// remove removes the next entries of the plan, which are those of the target.
+// remove removes t's entries, which must be next in the plan.
 func (r *removal) remove(ctx context.Context, t *removalTarget, show bool) error {
 	onlyOne := r.planned.GetFiles()+r.planned.GetFolders() == 1 && r.failures == 0
 	for left := t.entries; left > 0; {
@@ -323,8 +323,8 @@ func (r *removal) remove(ctx context.Context, t *removalTarget, show bool) error
 	return nil
 }
 
-// report counts entries and prints their errors. With show it also lists the other entries. A reader that
-// closes the pipe does not end the removal.
+// report counts entries and prints their errors. If show is set, it also lists the successful entries. The removal
+// continues even if the reader closes the pipe.
 func (r *removal) report(t *removalTarget, entries []*pb.Entry, verb string, totals *pb.EntryTotals, show bool) error {
 	show = show && (!r.Quiet.Quiet || r.Verbose || totals == &r.planned)
 	return r.App.Stream(func(write func(string) error) (err error) {
@@ -355,7 +355,7 @@ func (r *removal) fail(t *removalTarget, entry *pb.Entry) {
 	r.App.PrintEntryError(t.located(entry))
 }
 
-// finish prints the summary, or returns it as an error if anything has failed.
+// finish prints the summary, or returns it as an error if anything failed.
 func (r *removal) finish(verb string, totals *pb.EntryTotals) error {
 	summary := verb + " " + cli.TotalsText(totals, true)
 	if r.failures > 0 {
@@ -367,8 +367,8 @@ func (r *removal) finish(verb string, totals *pb.EntryTotals) error {
 	return nil
 }
 
-// isImpliedFolder reports whether an entry is the target itself, as a prefix that may exist only through
-// its keys. No listing tells whether it has a marker too, so it is removed but not reported.
+// isImpliedFolder reports whether entry is the target itself and is a bucket prefix, which may exist only implicitly
+// through its keys. Listings do not show whether it also has a folder marker, so it is removed but not reported.
 func (t *removalTarget) isImpliedFolder(entry *pb.Entry) bool {
 	inBucket := place.SchemeOf(t.request.GetPlace().GetUrl()).HasBuckets()
 	return inBucket && entry.GetPath() == "" && t.entries > 1
@@ -376,17 +376,17 @@ func (t *removalTarget) isImpliedFolder(entry *pb.Entry) bool {
 
 func (t *removalTarget) redacted() string {
 	url := t.request.GetPlace().GetUrl()
-	if parsed, e := place.Parse(url, ""); e == nil { // a # in a name must not be hidden like a fragment
+	if parsed, e := place.Parse(url, ""); e == nil { // so that a # in a name is not redacted as a fragment
 		url = parsed.URL()
 	}
 	url = place.RedactLocation(url)
-	if place.SchemeOf(url).HasHost() { // the paths of entries are not escaped either
+	if place.SchemeOf(url).HasHost() { // unescape to match the entry paths
 		url = place.DecodeEscapes(url)
 	}
 	return cli.ShownPlace(url)
 }
 
-// located returns a copy of an entry whose path begins with the place.
+// located returns a copy of entry with its path prefixed by the target's location.
 func (t *removalTarget) located(entry *pb.Entry) *pb.Entry {
 	full := t.redacted()
 	if entry.GetPath() != "" || entry.GetDir() {
@@ -401,7 +401,8 @@ func (t *removalTarget) located(entry *pb.Entry) *pb.Entry {
 	return entry
 }
 
-// checkListFound fails if a removal that has selected nothing has a list, and none of its files exists.
+// checkListFound is called when a removal selected nothing. It fails if --files-from was given and none of the listed
+// files exist.
 func (r *removal) checkListFound(ctx context.Context, req *pb.PlanRemovalRequest) error {
 	paths := req.GetFilter().GetFiles()
 	if len(paths) == 0 {

@@ -14,8 +14,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// removeEntries removes the entries of a request, and repeats those that [removal.mayRetry] allows. It sets the
-// error of each entry that stays, or returns an error if nothing was removed.
+// removeEntries removes a request's entries, retrying those that [removal.mayRetry] allows. It sets the error on each
+// entry that was not removed, or returns an error if the whole request failed.
 func (r *removal) removeEntries(ctx context.Context, req *pb.RemoveEntriesRequest) error {
 	pending := req.GetEntries()
 	attempted := 0
@@ -44,12 +44,13 @@ func (r *removal) removeEntries(ctx context.Context, req *pb.RemoveEntriesReques
 	return nil
 }
 
-// mayRetry reports whether to repeat a removal that failed with e.
+// mayRetry reports whether to retry a removal that failed with e.
 func (r *removal) mayRetry(e *client.Error) bool {
 	return e.Busy || (r.retriesUnavailable() && submit.WorthRetrying(e))
 }
 
-// removeOnce makes one call for some entries of a request. It returns those that have no result yet, with the reason.
+// removeOnce makes one attempt to remove entries. It returns the entries that are still pending and the error that
+// caused it.
 func (r *removal) removeOnce(ctx context.Context, req *pb.RemoveEntriesRequest, entries []*pb.Entry) (pending []*pb.Entry, err error) {
 	part := proto.CloneOf(req)
 	part.Entries = entries

@@ -18,15 +18,16 @@ import (
 	"godwit/transfer/place"
 )
 
-// safeguard has the checks before a removal that the node cannot make, because they concern how a place
-// was typed. See [plan.Destruction] for the rest.
+// safeguard implements the pre-removal checks that the node cannot perform because they depend on how a location was
+// typed. See [plan.Destruction] for the other checks.
 type safeguard struct {
 	*invocation
 	locator  *locator
 	requests *requestBuilder
 }
 
-// checkNotRoot refuses a wildcard of mv in the root folder. Without -r the node sees only the matches.
+// checkNotRoot rejects an mv wildcard in the root folder. Without -r, the node sees only the matches and cannot check
+// this.
 func (g *safeguard) checkNotRoot(folder *pb.Endpoint) error {
 	at, _ := place.ParseFolder(folder.GetUrl(), "") // the listing reports an invalid URL
 	isRoot := at.Scheme().IsLocal() && (at.Path() == "/" || (g.local() && disk.IsRoot(at.Path())))
@@ -36,7 +37,8 @@ func (g *safeguard) checkNotRoot(folder *pb.Endpoint) error {
 	return nil
 }
 
-// checkNotEmpty refuses the flags that an unset variable would turn off, if the work removes files.
+// checkNotEmpty rejects empty flag values, as from an unset shell variable, that would disable a safeguard. It applies
+// only if destroys is set.
 func (g *safeguard) checkNotEmpty(destroys bool) error {
 	switch {
 	case !destroys:
@@ -52,7 +54,7 @@ func (g *safeguard) checkNotEmpty(destroys bool) error {
 	return nil
 }
 
-// checkNoTime applies [plan.CheckNoTime] to destinations as they were typed. The name of a source may have {time}.
+// checkNoTime applies [plan.CheckNoTime] to destinations as typed. Source names may contain {time}.
 func checkNoTime(destinations ...string) error {
 	for _, text := range destinations {
 		if e := plan.CheckNoTime(text); e != nil {
@@ -62,8 +64,8 @@ func checkNoTime(destinations ...string) error {
 	return nil
 }
 
-// checkNotExpanded refuses a pattern of rm or mv that the shell seems to have expanded, because its second match has
-// become one of the places in args.
+// checkNotExpanded rejects an --include or --exclude pattern for rm or mv that the shell appears to have expanded,
+// turning its second match into one of the locations in args.
 func (g *safeguard) checkNotExpanded(args []string) error {
 	hasSpare := (g.removes && len(args) > 1) || (g.moves && len(args) > 2)
 	for typed := g.App.Args; hasSpare && len(typed) > 2; typed = typed[1:] {
@@ -77,23 +79,23 @@ func (g *safeguard) checkNotExpanded(args []string) error {
 	return nil
 }
 
-// matchOnePattern reports whether two paths exist here, and begin or end alike.
+// matchOnePattern guesses whether two paths came from the same glob: both exist locally and share a prefix or suffix.
 func matchOnePattern(a, b string) bool {
-	const suffixLength = 2 // many unrelated names end in one letter
+	const suffixLength = 2 // many unrelated names share their last letter
 	_, errA := os.Lstat(a)
 	_, errB := os.Lstat(b)
 	if errA != nil || errB != nil {
 		return false
 	}
-	a = strings.Trim(a, "/") // /tmp is a usual pattern, and /srv a usual place
+	a = strings.Trim(a, "/") // ignore slashes: /tmp is a common pattern and /srv a common location
 	b = strings.Trim(b, "/")
 	prefix := a[:min(len(a), 1)]
 	suffix := a[max(len(a)-suffixLength, 0):]
 	return strings.HasPrefix(b, prefix) || strings.HasSuffix(b, suffix)
 }
 
-// checkFoldersUnambiguous refuses a sync that removes files if an argument has two readings. With --delete that
-// includes the source, because the wrong source would delete the copies of the right one.
+// checkFoldersUnambiguous rejects a sync that removes files if an argument is ambiguous. With --delete the source is
+// checked too, because syncing the wrong source would delete the copies of the right one.
 func (g *safeguard) checkFoldersUnambiguous(ctx context.Context, source, destination string, ends *pb.Transfer) error {
 	if !g.destroys() {
 		return nil
@@ -104,7 +106,8 @@ func (g *safeguard) checkFoldersUnambiguous(ctx context.Context, source, destina
 	return g.checkFolderUnambiguous(ctx, destination, ends.GetDestination())
 }
 
-// checkFolderUnambiguous is checkUnambiguous for the argument of locateFolder, which drops spaces after a URL.
+// checkFolderUnambiguous is like checkUnambiguous for an argument passed to locateFolder, which trims trailing spaces
+// from URLs.
 func (g *safeguard) checkFolderUnambiguous(ctx context.Context, arg string, server *pb.Endpoint) error {
 	arg = g.locator.expandHost(arg)
 	exact := address.CompleteExact(arg)
@@ -116,13 +119,13 @@ func (g *safeguard) checkFolderUnambiguous(ctx context.Context, arg string, serv
 			return cli.Usagef("%q ends with whitespace; remove it, or add a trailing slash if it is part of the name", urlPath(exact))
 		}
 	}
-	if g.moves { // addSource has checked the whole argument
+	if g.moves { // addSource already checked the whole argument
 		return nil
 	}
 	return g.checkUnambiguous(ctx, arg, server)
 }
 
-// checkMoveUnambiguous is checkUnambiguous for a source of mv.
+// checkMoveUnambiguous applies checkUnambiguous to an mv source.
 func (g *safeguard) checkMoveUnambiguous(ctx context.Context, arg string, from, to operand) error {
 	if !g.moves || !strings.Contains(arg, "%") || !from.Scheme().ServesFiles() {
 		return nil
@@ -134,10 +137,11 @@ func (g *safeguard) checkMoveUnambiguous(ctx context.Context, arg string, from, 
 	return g.checkUnambiguous(ctx, arg, listing.GetPlace())
 }
 
-// checkUnambiguous refuses an argument with percent escapes if a file has that very name, because the
-// command would remove the file with the decoded name. The endpoint has the login for the argument's server.
+// checkUnambiguous rejects an argument with percent escapes if a file with that literal name exists, because the
+// command would remove the file with the decoded name instead. server supplies the credentials for the argument's
+// server.
 func (g *safeguard) checkUnambiguous(ctx context.Context, arg string, server *pb.Endpoint) error {
-	if server.GetRemote() != "" { // the path in a remote is never decoded
+	if server.GetRemote() != "" { // paths in a remote are never decoded
 		return nil
 	}
 	for _, url := range address.LiteralURLs(g.locator.expandHost(arg)) {
@@ -158,10 +162,10 @@ func errAmbiguousURL(literal string) error {
 		"For the literal name, replace each percent sign with %25. For the decoded name, type it without escapes.")
 }
 
-// urlPath returns the path of a URL, and so no login.
+// urlPath returns a URL's path, which contains no credentials.
 func urlPath(url string) string { return place.Of(url).Path() }
 
-// findsURL reports whether something has the name in a URL on a server, or matches its wildcard.
+// findsURL reports whether url exists on the server or, for mv and rm, whether anything matches its wildcard.
 func (g *safeguard) findsURL(ctx context.Context, url string, server *pb.Endpoint) (bool, error) {
 	at := proto.CloneOf(server)
 	at.Url, _ = place.CutLogin(url)

@@ -9,14 +9,15 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxPathFile bounds a file of patterns or paths, in bytes. Its lines may repeat the path of the source.
+// maxPathFile is the size limit in bytes for a pattern or path list. It is large because every line may repeat the
+// source path.
 const maxPathFile = 64 << 20
 
-// selector converts the flags that select files, and their lists, to a filter.
+// selector builds a file filter from the selection flags and the lists they refer to.
 type selector struct {
 	*invocation
 
-	// lists has what readLists has read, by flag, because a pipe can be read only once.
+	// lists caches readLists results by flag, because a pipe can be read only once.
 	lists map[string][]string
 }
 
@@ -54,8 +55,7 @@ func (sel *selector) filter(ctx context.Context, source *pb.Endpoint) (*pb.SyncF
 	return m, nil
 }
 
-// readLists returns the items in the files of a flag: their lines, or with --from0 the texts between
-// zero bytes.
+// readLists returns the items in the files given for a flag: one per line, or NUL-separated with --from0.
 func (sel *selector) readLists(flag string, names []string, read func(cli.File) ([]string, error)) ([]string, error) {
 	if all, found := sel.lists[flag]; found {
 		return all, nil

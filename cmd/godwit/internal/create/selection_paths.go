@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// sourcePrefixes returns the spellings of the source's own path with which the lines of --files-from
-// may begin. A relative one counts only if all lines have it, and do not mean a subfolder of that name.
+// sourcePrefixes returns the spellings of the source's path that --files-from lines may start with. A relative spelling
+// is included only if all lines start with it and do not refer to a subfolder of that name.
 func (sel *selector) sourcePrefixes(ctx context.Context, source *pb.Endpoint, lines []string) ([]string, error) {
 	folder, e := place.ParseFolder(source.GetUrl(), "")
 	if e != nil || len(lines) == 0 {
@@ -37,12 +37,12 @@ func (sel *selector) sourcePrefixes(ctx context.Context, source *pb.Endpoint, li
 	if prefix == "" || slices.ContainsFunc(lines, lacksPrefix) {
 		return prefixes, nil
 	}
-	for _, line := range lines { // find names folders beside their files; such a line covers nothing
+	for _, line := range lines { // find lists folders along with their files; ignore those lines
 		if parent := path.Dir(path.Clean(line)); !strings.HasSuffix(listed[parent], "/") {
 			delete(listed, parent)
 		}
 	}
-	covers := func(start, name string) bool { // the list has the file or one of its folders
+	covers := func(start, name string) bool { // whether the file or a parent folder is listed
 		for ; name != "." && name != "/"; name = path.Dir(name) {
 			if listed[start+name] != "" {
 				return true
@@ -76,7 +76,7 @@ func withoutURLs(source *pb.Endpoint, lines []string) ([]string, error) {
 	return lines, nil
 }
 
-// remotePrefixes returns the spellings of a source as REMOTE:PATH, if a line begins with its remote.
+// remotePrefixes returns the REMOTE:PATH spellings of the source if any line starts with the source's remote.
 func remotePrefixes(ctx context.Context, s *session.Session, source *pb.Endpoint, lines []string) ([]string, error) {
 	name := source.GetRemote()
 	if name == "" || !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, name+":") }) {
@@ -92,9 +92,9 @@ func remotePrefixes(ctx context.Context, s *session.Session, source *pb.Endpoint
 	return []string{name + ":/" + below, name + ":" + below}, nil
 }
 
-// listedPaths returns the path on each line, without the first of the prefixes that it has. A folder keeps
-// its trailing slash. A name may begin with # or a space, so there are no comments.
-// The output of "find ." also names the folders; those that contain a listed path are omitted.
+// listedPaths returns the path on each line, with the first matching prefix removed. Folders keep their trailing slash.
+// Comments are not supported, because a name may begin with # or a space. The output of "find ." also includes folders;
+// those that contain a listed path are omitted.
 func listedPaths(lines, prefixes []string) (paths []string) {
 	folders := map[string]bool{".": true}
 	for _, line := range lines {
@@ -104,7 +104,7 @@ func listedPaths(lines, prefixes []string) (paths []string) {
 		}
 		paths = append(paths, name)
 	}
-	if !slices.Contains(paths, ".") { // in a bucket, a file may have the name of a folder
+	if !slices.Contains(paths, ".") { // not find output; in a bucket, a file and a folder may share a name
 		return paths
 	}
 	return slices.DeleteFunc(paths, func(name string) bool { return folders[name] })

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxPatternWarnings is the number of patterns that get a warning of their own.
+// maxPatternWarnings is the maximum number of individual pattern warnings printed.
 const maxPatternWarnings = 10
 
 // listedPatterns returns the pattern on each line. As in rsync and rclone, a line that begins with
@@ -32,8 +32,8 @@ func listedPatterns(lines []string) (patterns []string) {
 	return patterns
 }
 
-// checkPatterns refuses invalid patterns. A copy warns of
-// mistaken patterns, and a command that removes files refuses them.
+// checkPatterns rejects invalid patterns. Patterns that look like mistakes cause a warning when copying, and an error
+// in commands that remove files.
 func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error {
 	for _, text := range slices.Concat(m.GetInclude(), m.GetExclude(), m.GetFiles()) {
 		if !utf8.ValidString(text) {
@@ -46,7 +46,7 @@ func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error 
 		return e
 	}
 	warnings := selection.Warnings()
-	if sel.destroys() { // the node also compares the patterns with the folders
+	if sel.destroys() { // the node also checks the patterns against the folders
 		if e := (plan.Destruction{Patterns: patterns}).Check(); e != nil {
 			return e
 		}
@@ -63,7 +63,7 @@ func (sel *selector) checkPatterns(m *pb.SyncFilter, source *pb.Endpoint) error 
 	return nil
 }
 
-// localView describes a folder without asking a server, because a warning is not worth a request.
+// localView describes a folder using only local information, because a warning does not justify a server request.
 func localView(at *pb.Endpoint) filter.Folder {
 	folder := place.EndAt(at.GetUrl())
 	folder.Account.Remote = at.GetRemote()

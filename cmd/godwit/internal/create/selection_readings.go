@@ -17,10 +17,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// listLookups is how many listed paths are looked up at a time.
+// listLookups is the maximum number of concurrent lookups for listed paths.
 const listLookups = 8
 
-// selectedPaths returns the paths that the lines of --files-from select in the source.
+// selectedPaths converts --files-from lines to paths in the source.
 func (sel *selector) selectedPaths(ctx context.Context, source *pb.Endpoint, lines []string) ([]string, error) {
 	paths, err := sel.relativePaths(ctx, source, lines)
 	if err != nil || len(lines) == 0 {
@@ -58,7 +58,7 @@ func (sel *selector) relativePaths(ctx context.Context, source *pb.Endpoint, lin
 
 func isBlank(line string) bool { return strings.TrimSpace(line) == "" }
 
-// checkListedURLs is checkUnambiguous for the lines that are URLs.
+// checkListedURLs is like checkUnambiguous for the list lines that are URLs.
 func (sel *selector) checkListedURLs(ctx context.Context, s *session.Session, source *pb.Endpoint, lines []string) error {
 	var urls []string
 	for _, line := range lines {
@@ -78,9 +78,9 @@ func (sel *selector) checkListedURLs(ctx context.Context, s *session.Session, so
 	})
 }
 
-// tidyPaths corrects the paths of lines with backslashes or surrounding white space, if only the corrected
-// path exists. A command that removes files refuses such a line instead: it may name a file that an
-// earlier run has removed, and the corrected path is then another file.
+// tidyPaths normalizes paths that contain backslashes or surrounding whitespace if only the normalized path exists.
+// Commands that remove files reject such lines instead: the line may name a file that an earlier run removed, in which
+// case the normalized path is a different file.
 func (sel *selector) tidyPaths(ctx context.Context, s *session.Session, source *pb.Endpoint, lines, paths []string) ([]string, error) {
 	tidyLines := make([]string, len(lines))
 	var untidy []int
@@ -116,8 +116,8 @@ func (sel *selector) tidyPaths(ctx context.Context, s *session.Session, source *
 	return slices.DeleteFunc(paths, func(path string) bool { return path == "" }), err
 }
 
-// lookUpAll calls lookUp for the items until one call fails. The first call is made alone, because a
-// wrong password that is sent many times may lock the account.
+// lookUpAll calls lookUp for the items concurrently and stops at the first error. The first call runs alone, because
+// sending a wrong password many times may lock the account.
 func lookUpAll[T any](ctx context.Context, items []T, lookUp func(T) error) error {
 	if len(items) == 0 {
 		return nil

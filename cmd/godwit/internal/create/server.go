@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// serverFlags are the flags that can be given for both ends together, and for each end alone.
+// serverFlags are the flags that can be set for both endpoints at once or for each one separately.
 type serverFlags struct {
 	user, proxy               string
 	caFile, certFile, keyFile string
@@ -24,15 +24,15 @@ type serverFlags struct {
 	insecure                  bool
 }
 
-// side has the flags that are for the source only, or for the destination only.
+// side holds the flags that apply only to the source or only to the destination.
 type side struct {
-	// prefix is the prefix of the flag names. noun is the word for this end in messages.
+	// prefix is the flag name prefix. noun is "source" or "destination", for use in messages.
 	prefix, noun string
 	serverFlags
 	headers []string
 }
 
-// over returns the shared flags, overridden by those of f.
+// over returns f with its unset fields filled in from shared.
 func (f serverFlags) over(shared serverFlags) serverFlags {
 	f.user = cmp.Or(f.user, shared.user)
 	f.proxy = cmp.Or(f.proxy, shared.proxy)
@@ -46,8 +46,8 @@ func (f serverFlags) over(shared serverFlags) serverFlags {
 	return f
 }
 
-// withKeyFor returns the flags without the key, if that is of the wrong kind for an end. A key with an
-// X.509 certificate is for TLS, and any other key is for SSH.
+// withKeyFor returns f with its key removed if the key is the wrong kind for e. A key with an X.509 certificate is for
+// TLS, and any other key is for SSH.
 func (f serverFlags) withKeyFor(e operand) serverFlags {
 	if e.Scheme().SSH != f.hasSSHKey() {
 		f.certFile = ""
@@ -61,7 +61,7 @@ func (f serverFlags) hasSSHKey() bool {
 	return f.keyFile != "" && (f.certFile == "" || login.IsSSHCertificate(f.certFile))
 }
 
-// server has the login and the settings for the servers at one end of a command.
+// server holds the credentials and settings for a command's source or destination servers.
 type server struct {
 	serverFlags
 	headers []string
@@ -70,30 +70,30 @@ type server struct {
 	ssh     *login.SSHSettings
 	netrc   login.Netrc
 	cookies *login.Cookies
-	// askPassword, if not nil, asks once on the terminal for the password of --user.
+	// askPassword, if not nil, prompts once on the terminal for the --user password.
 	askPassword func() (string, error)
 }
 
-// serverKey has the arguments of loadServer. The two ends never share a server, so that a password
-// which the user types for one is not sent to the other.
+// serverKey is the cache key for loadServer. The source and destination never share an entry, so a password typed for
+// one is not sent to the other.
 type serverKey struct {
 	side   *side
 	shared serverFlags
 }
 
-// connector gives requests the logins and the network settings of their servers.
+// connector adds server credentials and network settings to requests.
 type connector struct {
 	*invocation
 
-	// servers and netrc are what loadServer has loaded.
+	// servers and netrc cache the results of loadServer.
 	servers map[serverKey]*server
 	netrc   login.Netrc
-	// onlyGivenLogins means that the environment must not replace the stored settings of a sync.
+	// onlyGivenLogins prevents the environment from overriding a sync's stored settings.
 	onlyGivenLogins bool
 }
 
-// loadServer reads the files and the environment for one end, once. A godwit server gets only the
-// settings on the command line, not the proxies and passwords of this user's environment.
+// loadServer loads and caches the settings for one side from flags, files and the environment. With --server, only
+// command-line settings are used, not the proxies and passwords from the user's environment.
 func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err error) {
 	key := serverKey{own, shared}
 	if s := c.servers[key]; s != nil {
@@ -115,7 +115,7 @@ func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err er
 		login.ReadProxyVariables(n, a.Lookup)
 		c.netrc = login.ReadNetrc(a)
 		s.netrc = c.netrc
-		// Without --server, --tls-ca can only be meant for the server of the URL.
+		// Without --server, --tls-ca must be meant for the server in the URL.
 		s.caFile = cmp.Or(s.caFile, c.Target.CAFile)
 		if c.Target.CertFile != "" {
 			fmt.Fprintln(a.Stderr, "godwit: --tls-cert has no effect without --server; use --cert to authenticate to the file server")
@@ -152,7 +152,7 @@ func (c *connector) loadServer(own *side, shared serverFlags) (s *server, err er
 	return s, nil
 }
 
-// loadCookies loads the cookies of the command, which both ends share.
+// loadCookies loads the command's cookies, which the source and destination share.
 func (c *connector) loadCookies() error {
 	if c.Target.Cookies != nil {
 		return nil
@@ -178,7 +178,7 @@ func (s *server) connect(
 	return headers, network, err
 }
 
-// headersFor is connect without the network settings.
+// headersFor is like connect, but returns only the headers.
 func (s *server) headersFor(at *pb.Endpoint, moreHeaders []string) ([]*pb.Header, error) {
 	headers, err := cli.ParseHeaders(slices.Concat(s.headers, moreHeaders))
 	if err != nil {
@@ -193,7 +193,7 @@ func (s *server) headersFor(at *pb.Endpoint, moreHeaders []string) ([]*pb.Header
 	return s.cookies.Add(login.Add(headers, credentials), bare), nil
 }
 
-// limit gives an endpoint the limits of the command, unless it and its mirrors are local.
+// limit applies the command's host limits to an endpoint, unless it and all its mirrors are local.
 func (c *connector) limit(at *pb.Endpoint, mirrors ...string) {
 	overNetwork := place.Where(place.Scheme.OverNetwork)
 	if overNetwork(at.GetUrl()) || slices.ContainsFunc(mirrors, overNetwork) {
@@ -201,7 +201,7 @@ func (c *connector) limit(at *pb.Endpoint, mirrors ...string) {
 	}
 }
 
-// bucketNetwork returns the network settings that apply to the buckets among some ends, or nil.
+// bucketNetwork returns the network settings for any buckets among the endpoints, or nil if there are no such settings.
 func (c *connector) bucketNetwork(ends ...*pb.Endpoint) *pb.Network {
 	n := &pb.Network{FirstByteTimeout: optionalDuration(cli.Duration(c.firstByte))}
 	if c.both.proxy != "" && proxyReachesS3(!c.local(), ends...) {
@@ -218,23 +218,25 @@ func (c *connector) bucketNetwork(ends ...*pb.Endpoint) *pb.Network {
 	return n
 }
 
-// proxyReachesS3 reports whether --proxy applies to an end in S3. A service reaches its remotes with its own settings.
+// proxyReachesS3 reports whether --proxy applies to an S3 endpoint in ends. A service uses its own settings to connect
+// to its remotes.
 func proxyReachesS3(onService bool, ends ...*pb.Endpoint) bool {
 	inS3 := func(at *pb.Endpoint) bool { return place.SchemeOf(at.GetUrl()).S3 }
 	inRemote := func(at *pb.Endpoint) bool { return at.GetRemote() != "" }
 	return slices.ContainsFunc(ends, inS3) && (!onService || !slices.ContainsFunc(ends, inRemote))
 }
 
-// connectBuckets adds the network settings for buckets, once the server, if any, has its own.
+// connectBuckets adds the network settings for buckets. It must run after the settings for the server endpoint, if any,
+// were added.
 func (c *connector) connectBuckets(t *pb.Transfer, f *file) {
 	n := c.bucketNetwork(t.GetSource(), t.GetDestination())
 	hasServer := f.from.Scheme().HasHost() || f.to.Scheme().HasHost()
 	switch server := cmp.Or(t.GetNetwork(), t.GetSource().GetNetwork(), t.GetDestination().GetNetwork()); {
-	case !hasServer && server != nil: // a single transfer has the settings as a whole
+	case !hasServer && server != nil: // a single transfer already has transfer-wide settings
 		return
 	case !hasServer:
-		t.Source.Network = n // it applies to both ends
-	case n.GetProxy() != server.GetProxy(): // --source-proxy and --dest-proxy are for the server alone
+		t.Source.Network = n // applies to both endpoints
+	case n.GetProxy() != server.GetProxy(): // --source-proxy and --dest-proxy apply only to the server
 		return
 	}
 	for _, at := range []*pb.Endpoint{t.GetSource(), t.GetDestination()} {
@@ -263,8 +265,8 @@ func (s *server) loginFor(bare, userinfo string) (string, error) {
 	return given + ":" + password, err
 }
 
-// dropCredentials removes the credentials from a download whose URL came from a document, if that
-// URL names a different server from the original URL, for which the credentials were given.
+// dropCredentials removes the credentials from a download whose URL came from a document, if the download is on a
+// different server than original, the URL they were given for.
 func (c *connector) dropCredentials(t *pb.Transfer, original string) {
 	from, err := url.Parse(original)
 	to, err2 := url.Parse(t.GetSource().GetUrl())
@@ -277,7 +279,7 @@ func (c *connector) dropCredentials(t *pb.Transfer, original string) {
 	t.Headers = c.Target.Cookies.Add(login.Add(others, c.netrc.Login(to.Hostname(), false)), to.String())
 }
 
-// connectEnds adds the headers, the login and the network settings of each end.
+// connectEnds adds headers, credentials and network settings for both endpoints.
 func (c *connector) connectEnds(t *pb.Transfer, r route, f *file) error {
 	err := c.connectServers(t, r, f)
 	if err == nil && (f.from.Scheme().HasBuckets() || f.to.Scheme().HasBuckets()) {
@@ -296,7 +298,7 @@ func (c *connector) connectServers(t *pb.Transfer, r route, f *file) error {
 	}
 
 	if r != folders && !twoServers {
-		// The settings of the only server are those of the transfer, where all versions look for them.
+		// With only one server, store its settings on the transfer, where all godwit versions expect them.
 		s := &c.source
 		at := t.GetSource()
 		if r == uploads {

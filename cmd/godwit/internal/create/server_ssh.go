@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// withSSH returns the network settings with the SSH settings for an endpoint and for its mirrors. The
-// headers have the login.
+// withSSH returns the network settings plus the SSH settings for an endpoint and its mirrors. The credentials are taken
+// from headers.
 func (s *server) withSSH(at *pb.Endpoint, mirrors []*pb.Endpoint, headers []*pb.Header) (*pb.Network, error) {
 	network := s.network
 	user, password, _ := place.BasicLogin(toHeaders(headers))

@@ -17,18 +17,19 @@ import (
 	"godwit/transfer/place"
 )
 
-// spellingCheck refuses files whose destinations differ only in case or Unicode normalization, if their folder
-// ignores that difference. The second file would replace the first, and a move would lose it.
+// spellingCheck rejects files whose destinations differ only in case or Unicode normalization, if the destination
+// folder ignores that difference. The second file would overwrite the first, and a move would lose data.
 type spellingCheck struct {
 	*invocation
 	session *session.Session
-	// first has the first destination for each folded one.
+	// first maps each case-folded destination to the first destination seen with that spelling.
 	first map[string]string
-	// settled has the folders that need no further probe.
+	// settled records the folders that need no further probing.
 	settled map[probeKey]bool
 }
 
-// probeKey is a folder and a class of names. A folder that tells two ASCII names apart does so with all.
+// probeKey identifies a folder and a class of names. A folder that distinguishes one pair of ASCII names distinguishes
+// all of them.
 type probeKey struct {
 	folder string
 	ascii  bool
@@ -58,15 +59,15 @@ func (f *file) writtenURL() string {
 
 func (f *file) spelling() string { return spellingOf(f.writtenURL()) }
 
-// spellingOf returns a text that is equal for URLs which may be one file.
+// spellingOf returns a key that is the same for URLs that may refer to the same file.
 func spellingOf(url string) string {
 	to := place.Of(url)
 	return to.Host() + filter.Fold(to.Path())
 }
 
-// add adds the URL of a destination. The transfer t has its login.
+// add checks and records a destination URL. t supplies its credentials.
 func (c *spellingCheck) add(ctx context.Context, url string, t *pb.Transfer) error {
-	if !filter.MayFold(place.SchemeOf(url)) || c.sync.GetDryRun() { // a dry run writes no probe
+	if !filter.MayFold(place.SchemeOf(url)) || c.sync.GetDryRun() { // a dry run must not write a probe file
 		return nil
 	}
 	key := spellingOf(url)
@@ -102,8 +103,9 @@ func (c *spellingCheck) add(ctx context.Context, url string, t *pb.Transfer) err
 	return nil
 }
 
-// firstDifference returns the first names in which the path of a URL and another path with as many names
-// differ, and the URL of their folder. The names are equal if the paths are.
+// firstDifference compares the path of url with otherPath, which must have the same number of elements. It returns the
+// first pair of elements that differ and the URL of their parent folder. If the paths are equal, name and other are
+// equal.
 func firstDifference(url, otherPath string) (folder, name, other string) {
 	names := strings.Split(place.Of(url).Path(), "/")
 	others := strings.Split(otherPath, "/")
@@ -115,7 +117,7 @@ func firstDifference(url, otherPath string) (folder, name, other string) {
 	return url, name, other
 }
 
-// destinationAt returns the destination of a transfer with another URL, and with its login.
+// destinationAt returns a copy of t's destination, including its credentials, with the URL replaced.
 func destinationAt(t *pb.Transfer, url string) *pb.Endpoint {
 	at := proto.CloneOf(t.GetDestination())
 	at.Url = url

@@ -16,12 +16,12 @@ import (
 	"godwit/transfer/place"
 )
 
-// syncCommand executes sync or sync create.
+// syncCommand implements "godwit sync" and its create and set subcommands.
 type syncCommand struct {
 	*command
 }
 
-// NewSync returns the command that copies a folder, with sync create below it.
+// NewSync returns the "sync" command, which copies a folder, with its create, set and run subcommands.
 func NewSync(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sync SRC DST",
@@ -60,7 +60,7 @@ func (c *syncCommand) syncFolders(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	tuneCollector(longList) // a sync leaves as much garbage as a list, and keeps little
+	tuneCollector(longList) // like a list, a sync creates much garbage but has a small live heap
 	return c.Target.With(ctx, c.App, func(s *session.Session) error {
 		c.locator.warnOfMissingColon(ctx, s, args[1])
 		if cli.IsTerminal(c.App.Stdin) {
@@ -139,7 +139,7 @@ func (c *syncCommand) checkSchedule() error {
 	return nil
 }
 
-// warnOfDropped names the settings that a sync has lost since it was old, which may be nil.
+// warnOfDropped warns about settings that old had and its replacement does not. old may be nil.
 func (c *syncCommand) warnOfDropped(ctx context.Context, s *session.Session, old *pb.Sync) {
 	if old == nil || (old.GetDryRun() && !old.GetOnlyDryRuns()) { // a dry run stores no settings
 		return
@@ -156,7 +156,7 @@ func (c *syncCommand) printSecret(m *pb.Sync) {
 	}
 }
 
-// runFailed starts a run of the files that have failed.
+// runFailed starts a run that retries the failed files.
 func (c *command) runFailed(ctx context.Context, s *session.Session, name string) (*pb.Sync, error) {
 	if len(c.filesFrom) > 0 {
 		return nil, cli.Usagef("--failed cannot be used with --files-from")
@@ -222,7 +222,8 @@ func newSyncRun(a *cli.App) *cobra.Command {
 			return nil, err
 		}
 		if m.GetPaused() && !c.sync.GetDryRun() {
-			// Programs announce new files in this way, so their paths must neither defeat the pause nor be lost.
+			// Programs use --files-from to report new files, so the paths are queued: they must neither override the
+			// pause nor be lost.
 			c.App.Warn("sync is paused: the files are queued until you run " + submit.SyncCommandLine(&c.Target, "resume", name))
 		}
 		return s.RunSyncFiles(ctx, name, paths, c.sync.GetDryRun())

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// checkEarlierFailures fails if a file has failed since the last success of the whole sync, and no later run has
-// handled it. A run of listed files can complete despite such a file.
+// checkEarlierFailures returns an error if a file failed since the last fully successful run and no later run handled
+// it. A run limited to listed files can complete despite such a failure.
 func (c *command) checkEarlierFailures(ctx context.Context, s *session.Session, m *pb.Sync) error {
 	handled := map[string]bool{}
 	for _, run := range runsSinceFailure(m) {
@@ -35,8 +35,8 @@ func (c *command) checkEarlierFailures(ctx context.Context, s *session.Session, 
 	return nil
 }
 
-// runsSinceFailure returns the real runs that have reports, from the newest back to the first in which a file
-// failed after the last success.
+// runsSinceFailure returns the runs that have reports, excluding dry runs, from the newest back to the earliest run
+// with a failed file since the last success.
 func runsSinceFailure(m *pb.Sync) []*pb.SyncRun {
 	var runs []*pb.SyncRun
 	end := 0

@@ -13,8 +13,8 @@ import (
 	"godwit/syncs/plan"
 )
 
-// checkSyncArguments wants two folders. A single word is taken for a mistyped subcommand only if no folder has
-// that name, and if it has at least three letters: shorter words resemble too many commands.
+// checkSyncArguments requires two folder arguments. A single word is treated as a mistyped subcommand only if no folder
+// has that name and it has at least three letters, since shorter words resemble too many commands.
 func checkSyncArguments(cmd *cobra.Command, args []string) error {
 	if len(args) != 1 {
 		return cli.Arguments(2, 2)(cmd, args)
@@ -26,8 +26,8 @@ func checkSyncArguments(cmd *cobra.Command, args []string) error {
 	return cli.Usagef("missing destination: %s", cmd.UseLine())
 }
 
-// refuseGuessedCommand fails if the two arguments of sync are meant as a subcommand and the name of a sync. The
-// first is then no local folder, and either a usual word for a subcommand or followed by a sync that exists.
+// refuseGuessedCommand returns an error if the two arguments look like an unknown subcommand and a sync name. That is
+// the case if word is not a local folder, and either word is a subcommand synonym or name is an existing sync.
 func (c *syncCommand) refuseGuessedCommand(ctx context.Context, word, name string) error {
 	if plan.CheckName(word) != nil || plan.CheckName(name) != nil {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// confirmReversal asks before a sync replaces newer files or deletes files, if a known sync copies the other way.
-// Swapped arguments would otherwise replace the user's work with its backup.
+// confirmReversal asks for confirmation before overwriting newer files or deleting files if an existing sync copies in
+// the opposite direction. Swapped arguments would otherwise overwrite the user's files with their backup.
 func (c *syncCommand) confirmReversal(ctx context.Context, s *session.Session, want *pb.Sync) error {
 	overwrites := c.ifExists == "overwrite" || (c.ifExists == "" && !c.removesSource() && !c.sync.GetOutbox())
 	if want.GetDryRun() || want.GetUpdate() || !overwrites {
@@ -35,15 +35,16 @@ func (c *syncCommand) confirmReversal(ctx context.Context, s *session.Session, w
 	return c.App.Confirm(ctx, question, "nothing was copied")
 }
 
-// reverseOf returns the name of a sync that has the ends of want in the other order, or "". The direction that was known
-// first reverses nothing. Otherwise one restore would make each later backup ask.
+// reverseOf returns the name of an existing sync that copies in the opposite direction to want, or "". The oldest sync
+// between the two folders defines the normal direction; otherwise a single restore would make every later backup
+// prompt.
 func reverseOf(ctx context.Context, s *session.Session, want *pb.Sync) string {
 	from := folderOf(want.GetTemplate().GetSource())
 	to := folderOf(want.GetTemplate().GetDestination())
 	var first *pb.Sync
 	for m, err := range s.Syncs(ctx) {
 		if err != nil {
-			return "" // the sync itself reports a server that fails
+			return "" // the sync itself reports server errors
 		}
 		ends := [2]string{folderOf(m.GetTemplate().GetSource()), folderOf(m.GetTemplate().GetDestination())}
 		between := ends == [2]string{from, to} || ends == [2]string{to, from}
@@ -57,7 +58,7 @@ func reverseOf(ctx context.Context, s *session.Session, want *pb.Sync) string {
 	return first.GetName()
 }
 
-// folderOf returns the URL of a folder without its login and its final slash.
+// folderOf returns a folder's URL without credentials or a trailing slash.
 func folderOf(e *pb.Endpoint) string {
 	url, _ := place.CutLogin(e.GetUrl())
 	folder, _ := place.ParseFolder(url, "")
@@ -70,7 +71,7 @@ func previewUpdate(ctx context.Context, s *session.Session, want *pb.Sync) (coun
 	preview := proto.CloneOf(want)
 	preview.DryRun = true
 	preview.Update = true
-	preview.Template.Upload = nil // --update refuses --inplace
+	preview.Template.Upload = nil // --update cannot be combined with --inplace
 	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: preview, Replace: true, Run: true})
 	if err != nil {
 		return nil

@@ -71,7 +71,7 @@ func (c *syncCommand) setSync(ctx context.Context, s *session.Session, name stri
 	return progress.PrintSync(c.App, m)
 }
 
-// newValues returns the values of the flags for a sync that exists.
+// newValues builds the updated settings for an existing sync from the flags.
 func (c *syncCommand) newValues(ctx context.Context, old *pb.Sync) (*pb.Sync, error) {
 	source := old.GetTemplate().GetSource()
 	from := storedOperand(source)
@@ -107,9 +107,9 @@ func storedOperand(at *pb.Endpoint) operand {
 	return op
 }
 
-// printChanges shows the settings that differ, which include those that have followed the given ones.
+// printChanges prints the settings that changed, including those changed as a side effect.
 func (c *syncCommand) printChanges(old, now *pb.Sync) {
-	old.HiddenSettings = nil // the response to an update has none
+	old.HiddenSettings = nil // update responses omit this field
 	if text := progress.SettingsOnlyIn(old, now); text != "" {
 		fmt.Fprintln(c.App.Stderr, "Dropped:", text)
 	}

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// changedFields returns the fields that the command line sets or unsets. Environment variables change none.
+// changedFields returns the fields that the command line sets or unsets. Environment variables are ignored.
 func (inv *invocation) changedFields(old *pb.Transfer) ([]string, error) {
 	var fields []string
 	for _, f := range inv.typedFlags() {
@@ -29,7 +29,7 @@ func (inv *invocation) changedFields(old *pb.Transfer) ([]string, error) {
 	return forEachEnd(fields, old)
 }
 
-// unsetNames returns the flags that --unset names.
+// unsetNames returns the flag names passed to --unset.
 func (inv *invocation) unsetNames() []string {
 	names := strings.FieldsFunc(strings.Join(inv.unset, ","), func(r rune) bool { return r == ',' })
 	for i, name := range names {
@@ -54,7 +54,7 @@ func (inv *invocation) checkUnset(name string) error {
 	return nil
 }
 
-// forEachEnd replaces the "*" of fields.
+// forEachEnd expands the "*" in field paths to each non-local endpoint of t.
 func forEachEnd(fields []string, t *pb.Transfer) (all []string, _ error) {
 	for _, field := range fields {
 		rest, ofEnds := strings.CutPrefix(field, "*")

@@ -10,10 +10,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// excludeField is the field of UpdateSync that has the exclusions.
+// excludeField is the UpdateSync field path for exclude patterns.
 const excludeField = "filter.exclude"
 
-// checkDestruction refuses an update that leaves in doubt which files the sync may delete or remove.
+// checkDestruction rejects an update that could make the sync delete or remove files unintentionally.
 func (c *syncCommand) checkDestruction(old, values *pb.Sync, fields []string) error {
 	after := func(field string) *pb.Sync {
 		if slices.Contains(fields, field) {
@@ -32,7 +32,7 @@ func (c *syncCommand) checkDestruction(old, values *pb.Sync, fields []string) er
 	return nil
 }
 
-// checkExclusions refuses to drop a pattern without --unset.
+// checkExclusions rejects an update that drops an exclude pattern without --unset.
 func (c *syncCommand) checkExclusions(old *pb.Sync, patterns []string) error {
 	dropped := slices.DeleteFunc(slices.Clone(old.GetFilter().GetExclude()), func(p string) bool { return slices.Contains(patterns, p) })
 	stated := slices.ContainsFunc(c.unsetNames(), func(name string) bool { return c.rows[name].field == excludeField })

@@ -37,8 +37,7 @@ func (r *totalRate) apply(t *pb.Transfer, flags *pflag.FlagSet) {
 		return
 	}
 	if r.key == "" {
-		// Without the host and the folder, identical commands from different places would share a
-		// rate.
+		// Include the hostname and working directory so that identical commands run elsewhere do not share the limit.
 		host, _ := os.Hostname()
 		folder, _ := os.Getwd()
 		identity := append([]string{host, folder}, flags.Args()...)

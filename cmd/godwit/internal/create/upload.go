@@ -26,7 +26,7 @@ type uploader struct {
 	producer []string
 }
 
-// prepare makes the request of an upload.
+// prepare builds the request for an upload.
 func (u *uploader) prepare(f *file) error {
 	presigned := string(outgoing.ProtocolS3)
 	switch {
@@ -48,8 +48,8 @@ func (u *uploader) prepare(f *file) error {
 	return nil
 }
 
-// complete adds to a request what only uploads have. An upload of standard input gets no id,
-// because its content differs each time.
+// complete adds the upload-specific fields to a request. No ID is derived for standard input, because its content
+// differs each time.
 func (u *uploader) complete(t *pb.Transfer, f *file) (err error) {
 	t.Direction = pb.Transfer_UPLOAD
 	t.Upload = proto.CloneOf(&u.upload)
@@ -63,7 +63,7 @@ func (u *uploader) complete(t *pb.Transfer, f *file) (err error) {
 	}
 	switch {
 	case f.from.isStream():
-		t.Source = nil // spool sets it
+		t.Source = nil // set later by spool
 	case f.from.URL() == "":
 		t.Source = nil
 		if t.Upload.Form, err = u.makeForm(); err != nil {
@@ -74,7 +74,7 @@ func (u *uploader) complete(t *pb.Transfer, f *file) (err error) {
 		return downloadToStore(t, f)
 	}
 	name := f.nameInFolder
-	if !utf8.ValidString(name) { // only a URL can carry such a name
+	if !utf8.ValidString(name) { // non-UTF-8 names can only be sent in a URL
 		t.Destination.Url = place.BelowURL(t.GetDestination().GetUrl(), name)
 		name = ""
 	}
@@ -103,8 +103,8 @@ func (u *uploader) complete(t *pb.Transfer, f *file) (err error) {
 	return nil
 }
 
-// downloadToStore turns an upload to a bucket or a folder into a download: the node fetches the source
-// into its store. Options that only uploads have stay in the request, so that the node refuses them.
+// downloadToStore converts an upload to a bucket or folder into a download, in which the node fetches the source into
+// its store. Upload-only options are left in the request so that the node rejects them.
 func downloadToStore(t *pb.Transfer, f *file) error {
 	url := t.GetDestination().GetUrl()
 	if f.to.IsFolder() {
@@ -140,8 +140,7 @@ func readPresigned(file string) (*pb.Presigned, error) {
 	return p, nil
 }
 
-// adviseLocalFile adds advice on sending a local file to err, if a server has refused the file's
-// path.
+// adviseLocalFile adds a hint about uploading local files if the godwit server rejected the source path.
 func (u *uploader) adviseLocalFile(from operand, err error) error {
 	code := errcode.Code(client.CodeOf(err))
 	if u.local() || from.Scheme().HasHost() || (code != errcode.PathDenied && code != errcode.SourceMissing) {

@@ -12,10 +12,10 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxTextFile bounds a file whose text becomes part of a request, in bytes.
+// maxTextFile is the size limit in bytes for a file whose text is embedded in a request.
 const maxTextFile = 1 << 20
 
-// makeForm reads the parts of a form, in their order.
+// makeForm builds a form from the --form flags, in order.
 func (u *uploader) makeForm() (*pb.Form, error) {
 	form := &pb.Form{}
 	if u.related {
@@ -64,7 +64,7 @@ func parsePart(text string, stdin io.Reader, local bool) (*pb.FormPart, error) {
 	return part, nil
 }
 
-// cutKind splits off the character that marks a path. The kind is 0 if there is no such character.
+// cutKind splits off the leading @ or < that marks a path. kind is 0 if there is none.
 func cutKind(s string) (kind byte, rest string) {
 	if s != "" && (s[0] == '@' || s[0] == '<') {
 		return s[0], s[1:]
@@ -104,8 +104,7 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 	}
 }
 
-// storedPart sets the source of a part to a file or an object, and gives the part the name of that
-// source.
+// storedPart sets a part's source to a file or object, and uses the source's base name as the part's file name.
 func storedPart(part *pb.FormPart, source string, local bool) error {
 	if source == "" || source == standardStream {
 		return cli.Usagef("missing path; use name=<- to read text from standard input")
@@ -132,7 +131,7 @@ func readValue(name string, stdin io.Reader) (string, error) {
 	return string(text), nil
 }
 
-// formIdentity returns a string that is equal for equal forms.
+// formIdentity returns a key that is the same for identical forms.
 func formIdentity(f *pb.Form) string {
 	var b strings.Builder
 	b.WriteString("form " + f.GetSubtype())

@@ -25,7 +25,7 @@ type producer struct {
 	cancel context.CancelFunc
 	// wait waits for the command to exit, and returns source.command_failed unless it succeeded.
 	wait func() error
-	// failed reports that Read returned the error of wait.
+	// failed is set once Read has returned the error from wait.
 	failed atomic.Bool
 }
 
@@ -70,6 +70,6 @@ func (p *producer) Read(b []byte) (int, error) {
 // stop terminates the command if it is still running, and waits for it to exit.
 func (p *producer) stop() {
 	p.cancel()
-	_ = p.output.Close() // unblocks a command that writes while it shuts down
-	_ = p.wait()         // Read reported any failure that matters
+	_ = p.output.Close() // unblock a command that writes during shutdown
+	_ = p.wait()         // Read already reported any relevant failure
 }

@@ -27,13 +27,13 @@ func (u *uploader) putInput(ctx context.Context, s *session.Session, t *pb.Trans
 	defer p.stop()
 	err = u.putFrom(ctx, s, t, p)
 	if err != nil && p.failed.Load() {
-		return cmp.Or(context.Cause(ctx), p.wait()) // Ctrl-C also ends the producer
+		return cmp.Or(context.Cause(ctx), p.wait()) // Ctrl-C also stops the producer
 	}
 	return err
 }
 
-// putFrom spools an input and uploads it. An upload to a bucket starts early if the input is too large for the disk and
-// the command can supply the rest.
+// putFrom spools input and uploads it. If the input is too large for the disk, an upload to a bucket starts early and
+// streams the rest, provided that this process stays attached to supply it.
 func (u *uploader) putFrom(ctx context.Context, s *session.Session, t *pb.Transfer, input io.Reader) error {
 	start := &startReader{r: contextReader{ctx: ctx, r: input}}
 	if s.Embedded() && !u.Detached() && !u.NoStart && place.SchemeOf(t.GetDestination().GetUrl()).HasBuckets() {
@@ -85,9 +85,9 @@ type spoolReader struct {
 	r   io.Reader
 	w   io.Writer
 	now func() time.Time
-	// inPlace reports that each line replaces the previous line.
+	// inPlace makes each progress line overwrite the previous one.
 	inPlace bool
-	// lastPrint is when the last line was printed; at first, when reading began.
+	// lastPrint is when the last line was printed. It is initially the start time.
 	lastPrint time.Time
 	n         int64
 	printed   bool
@@ -117,8 +117,7 @@ func (k *spoolReader) clearLine() {
 	}
 }
 
-// contextReader stops reading when its context ends. The wrapped reader must not be used after
-// that.
+// contextReader stops reading when its context is canceled. The wrapped reader must not be used afterward.
 type contextReader struct {
 	ctx context.Context
 	r   io.Reader

@@ -11,27 +11,28 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// The parts of a stream double in size after each 1,000, and must fit into the memory budget of 256 MiB.
+// A stream's part size doubles every 1,000 parts, and its parts must fit in the 256 MiB memory budget.
 const (
-	// streamPart is the size of the first parts in bytes. The parts of 100 GiB then stay within 64 MiB, and a stream
-	// can have 484 GiB.
+	// streamPart is the initial part size in bytes. It keeps parts within 64 MiB for the first 100 GiB, and allows
+	// streams of up to 484 GiB.
 	streamPart = 16 << 20
-	// maxStart is the size in bytes from which an input is spooled to its end, because the disk holds more than a stream.
+	// maxStart is the size in bytes beyond which an input is spooled completely, because the disk can then hold more
+	// than a stream could.
 	maxStart = 242 << 30
-	// streamGCPercent keeps garbage from growing as large as the parts.
+	// streamGCPercent keeps garbage small relative to the part buffers.
 	streamGCPercent = 20
-	// spaceInterval is how many bytes are read between two checks of the free space.
+	// spaceInterval is the number of bytes read between free space checks.
 	spaceInterval = 1 << 20
 )
 
-// startReader reads the start of an input, and ends early if the spool is full.
+// startReader reads the beginning of an input, and returns EOF early if the spool is full.
 type startReader struct {
 	r io.Reader
-	// isFull reports whether a spool of size bytes must not grow. It is nil if the whole input is spooled.
+	// isFull reports whether a spool of the given size has reached its limit. If it is nil, the whole input is spooled.
 	isFull func(size int64) bool
-	// size is how many bytes were read, and checked is the size at the last call of isFull.
+	// size is the number of bytes read. checked is its value at the last call to isFull.
 	size, checked int64
-	// full reports that the reader ended early.
+	// full reports whether the reader stopped early.
 	full bool
 }
 
@@ -64,7 +65,7 @@ func (u *uploader) stream(ctx context.Context, s *session.Session, t *pb.Transfe
 	if err := u.RunOne(ctx, s, t); err != nil {
 		return err
 	}
-	// After a skipped upload, the writer of the input would otherwise die of SIGPIPE.
+	// Drain the input. If the upload was skipped, the process writing it would otherwise be killed by SIGPIPE.
 	disconnect()
 	_, err = io.Copy(io.Discard, contextReader{ctx: ctx, r: rest})
 	return err

@@ -11,8 +11,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// retriesUnavailable reports whether the command's own lookups and removals retry a place that is unavailable, and not
-// only a busy one. A submission must not wait for its source.
+// retriesUnavailable reports whether the command's own lookups and removals retry when a location is unavailable, not
+// just when it is busy. A detached submission must not wait for its source.
 func (inv *invocation) retriesUnavailable() bool {
 	if inv.kind&(lsCmd|checkCmd|rmCmd) != 0 {
 		return inv.flagSet.Changed("retries")
@@ -20,10 +20,11 @@ func (inv *invocation) retriesUnavailable() bool {
 	return inv.kind&(fileCmds|syncCmd) != 0 && !inv.Detached()
 }
 
-// silentWait is how long a command may wait for a busy place without saying so.
+// silentWait is how long a command may wait for a busy location before printing a warning.
 const silentWait = 2 * time.Second
 
-// waitPrinter returns a function that prints a wait once the waits since the last line add up to silentWait.
+// waitPrinter returns a function that prints a retry warning once the delays since the last warning add up to
+// silentWait.
 func (inv *invocation) waitPrinter() func(*pb.RetryWait) {
 	var mu sync.Mutex
 	var silent time.Duration
@@ -41,7 +42,7 @@ func (inv *invocation) waitPrinter() func(*pb.RetryWait) {
 	}
 }
 
-// retryPrinter is like waitPrinter, for the retries of the command itself.
+// retryPrinter is like waitPrinter, but for retries performed by the command itself.
 func (inv *invocation) retryPrinter() func(cause error, delay time.Duration) {
 	printWait := inv.waitPrinter()
 	return func(cause error, delay time.Duration) {

@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// matcher decides whether a wildcard is a pattern or a name, and finds its matches.
+// matcher decides whether a wildcard is a pattern or a literal name, and finds its matches.
 type matcher struct {
 	*invocation
 	locator   *locator
@@ -26,7 +26,7 @@ type matcher struct {
 	safeguard *safeguard
 }
 
-// listing returns the request that lists all that may match a wildcard.
+// listing returns a request that lists every entry that might match a wildcard.
 func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesRequest, error) {
 	from, err := m.locator.locateFolder(w.Folder, "SRC")
 	if err != nil {
@@ -35,11 +35,10 @@ func (m *matcher) listing(w *address.Wildcard, to operand) (*pb.ListEntriesReque
 	return m.requests.listing(from, to, m.recursive || strings.Contains(w.Name, "/") || strings.Contains(w.Name, "**"))
 }
 
-// expands reports whether w should be treated as a pattern. That is the case if no entry has that
-// literal name and at least one file matches. It waits out an outage, as the transfer of a file with that
-// name would.
+// expands reports whether w should be treated as a pattern: no entry has that literal name and at least one file
+// matches. It retries during an outage, just as a transfer of the literal name would.
 func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
-	ctx = client.WithRetryUnavailable(ctx, false) // the loop below also works with a server of 0.9.0
+	ctx = client.WithRetryUnavailable(ctx, false) // retry here instead, which also works with 0.9.0 servers
 	policy := retry.Policy{Retries: int(m.retries), Retryable: isTransient, Waiting: m.retryPrinter()}
 	expands, err := retry.Get(ctx, policy, func() (bool, error) { return m.expandsNow(ctx, s, w, to) })
 	if err != nil && ctx.Err() != nil {
@@ -48,13 +47,13 @@ func (m *matcher) expands(ctx context.Context, s *session.Session, w *address.Wi
 	return expands, err
 }
 
-// isTransient reports whether a listing has failed with a temporary error for which the node has not waited.
+// isTransient reports whether a listing failed with a temporary error that the node did not already retry.
 func isTransient(err error) bool {
 	e, ok := errors.AsType[*client.Error](err)
 	return ok && submit.WorthRetrying(e) && !e.Busy
 }
 
-// expandsNow is one attempt of expands.
+// expandsNow is like expands, but does not retry.
 func (m *matcher) expandsNow(ctx context.Context, s *session.Session, w *address.Wildcard, to operand) (bool, error) {
 	listing, err := m.listing(w, to)
 	if err != nil {
@@ -67,13 +66,14 @@ func (m *matcher) expandsNow(ctx context.Context, s *session.Session, w *address
 	return matched, ifUndecided(w, err)
 }
 
-// undecidedError wraps the failure of a listing that was to show what a wildcard stands for.
+// undecidedError wraps a listing error that left a wildcard or source unresolved.
 type undecidedError struct{ error }
 
 func (e undecidedError) Unwrap() error { return e.error }
 
-// ifUndecided returns the error of a listing if using w as a name could wrongly report a missing file. Other
-// errors are left to that use. Without a star, w is a name wherever its folder cannot be listed at all.
+// ifUndecided returns err as an undecidedError if treating w as a literal name could wrongly report a missing file.
+// Otherwise it returns nil, and the error surfaces when the name is used. A wildcard without * is treated as a literal
+// name if its folder cannot be listed at all.
 func ifUndecided(w *address.Wildcard, err error) error {
 	code := errcode.Code(client.CodeOf(err))
 	unlistable := strings.HasPrefix(string(code), "list.") && code != errcode.NotFolder
@@ -83,8 +83,8 @@ func ifUndecided(w *address.Wildcard, err error) error {
 	return nil
 }
 
-// hasMatch reports whether a file of a listing matches w. Without --glob it reports false if the listing
-// has the literal name.
+// hasMatch reports whether any file in a listing matches w. Without --glob, it reports false if the listing contains
+// the literal name.
 func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.ListEntriesRequest, w *address.Wildcard) (bool, error) {
 	literal := strings.TrimSuffix(w.Name, "/")
 	scheme := place.SchemeOf(listing.GetPlace().GetUrl())
@@ -111,7 +111,7 @@ func (m *matcher) hasMatch(ctx context.Context, s *session.Session, listing *pb.
 			break
 		}
 	}
-	if !matched && hides { // otherwise the copy of the matches warns
+	if !matched && hides { // if there are matches, copying them prints the warning
 		m.warnOfDotFiles(&pb.SyncFilter{Include: selection.Include})
 	}
 	if !matched && w.HasStar && !m.glob {
@@ -147,7 +147,8 @@ func (m *matcher) candidates(ctx context.Context, s *session.Session, listing *p
 	}
 }
 
-// interruptedMove returns the former path of a file that mv has set aside. Moving that path finishes the move.
+// interruptedMove returns the original path of a file that an interrupted mv renamed to a temporary name. Moving the
+// original path again completes the move.
 func (m *matcher) interruptedMove(scheme place.Scheme, path string) (string, bool) {
 	if !m.moves || scheme.HasBuckets() {
 		return "", false
@@ -156,7 +157,7 @@ func (m *matcher) interruptedMove(scheme place.Scheme, path string) (string, boo
 	return original, ok
 }
 
-// selects reports whether an entry is a selected file, or a folder that could not be read and may have one.
+// selects reports whether entry is a selected file, or an unreadable folder that may contain one.
 func selects(selection *filter.Selection, entry *pb.Entry) bool {
 	name := client.EntryPath(entry)
 	if strings.HasSuffix(name, "/") {

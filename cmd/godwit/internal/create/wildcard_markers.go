@@ -11,20 +11,20 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// marker is an empty object such as "table" beside "table/part-0". As in a sync, it is not copied to a real
-// folder, where it would take the place of the folder.
+// marker is an empty object that stands for a folder, such as "table" next to "table/part-0". As in a sync, markers are
+// not copied to real file systems, where they would conflict with the folder.
 type marker struct {
-	// entry is from a listing of folder.
+	// entry comes from a listing of folder.
 	folder *pb.Endpoint
 	entry  *pb.Entry
 }
 
-// markerFinder finds the markers among the matches of a wildcard.
+// markerFinder finds folder markers among a wildcard's matches.
 type markerFinder struct {
-	// empty has the empty matches by their paths, until they turn out to be markers.
+	// empty holds the empty matches, by path, that are not yet known to be markers.
 	empty   map[string]emptyMatch
 	omitted map[*file]bool
-	// found has each marker before those in its folder.
+	// found lists the markers, parents before children.
 	found []marker
 }
 
@@ -37,14 +37,14 @@ func newMarkerFinder() *markerFinder {
 	return &markerFinder{empty: map[string]emptyMatch{}, omitted: map[*file]bool{}}
 }
 
-// addEmpty notes a match without content.
+// addEmpty records an empty match as a possible marker.
 func (m *markerFinder) addEmpty(f *file, candidate marker) {
 	if f.from.Scheme().HasBuckets() && !f.to.Scheme().HasBuckets() {
 		m.empty[f.nameInFolder] = emptyMatch{f, candidate}
 	}
 }
 
-// observe takes each path of the listing, in which a marker precedes the content of its folder.
+// observe must be called with each path in the listing. It relies on a marker preceding its folder's contents.
 func (m *markerFinder) observe(path string) {
 	for i := range len(path) {
 		if path[i] != '/' {
@@ -63,7 +63,7 @@ func (m *markerFinder) omit(files []*file) []*file {
 	return slices.DeleteFunc(files, func(f *file) bool { return m.omitted[f] })
 }
 
-// removeMarkers removes the markers of the folders that mv has emptied, which the next move would take for files.
+// removeMarkers removes the markers of folders that mv emptied. The next move would otherwise mistake them for files.
 func (c *copyCommand) removeMarkers(ctx context.Context, s *session.Session, markers []marker) {
 	if c.Detached() && len(markers) > 0 { // the folders are not empty yet
 		c.warn("--detach leaves the markers of emptied folders in place; use 'godwit mv -r' to remove them")
@@ -80,7 +80,7 @@ func (m marker) removeIfEmptied(ctx context.Context, s *session.Session) error {
 	below := &pb.ListEntriesRequest{Place: endpointIn(m.folder, client.EntryPath(m.entry)+"/"), Recursive: true}
 	for _, err := range s.Entries(ctx, below) {
 		if code := errcode.Code(client.CodeOf(err)); code != errcode.SourceMissing && code != errcode.NotFolder {
-			return err // nil if the folder has a file
+			return err // nil if the folder is not empty
 		}
 	}
 	results, err := s.RemoveEntries(ctx, &pb.RemoveEntriesRequest{Place: m.folder, Entries: []*pb.Entry{m.entry}})

@@ -20,8 +20,8 @@ var errNoMatch = &cli.Error{
 	Advice:  "Use ** to match across slashes, or -r to include the contents of folders.",
 }
 
-// isName reports whether a file, folder or link has the text of a wildcard as its name, so that the text
-// is no pattern. The endpoint is the wildcard's folder.
+// isName reports whether a file, folder or link with the wildcard's literal name exists, in which case w is not a
+// pattern. folder is the wildcard's folder.
 func (m *matcher) isName(ctx context.Context, s *session.Session, folder *pb.Endpoint, w *address.Wildcard) (bool, error) {
 	literal := strings.TrimSuffix(w.Name, "/")
 	req := &pb.ListEntriesRequest{Place: endpointIn(folder, literal), SortFirst: m.sync.GetSortFirst(), AnyIndex: m.sync.GetAnyIndex()}
@@ -32,7 +32,7 @@ func (m *matcher) isName(ctx context.Context, s *session.Session, folder *pb.End
 		return false, nil
 	}
 
-	// Only its folder shows a broken link, or a file that the server refuses to describe.
+	// List the parent folder. That is the only way to find a broken link or a file that the server refuses to stat.
 	parent, name := path.Split(literal)
 	req.Place = endpointIn(folder, parent)
 	for entry, err := range s.Entries(ctx, req) {

@@ -10,12 +10,12 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// bracketed converts a name to a pattern that matches nothing else.
+// bracketed escapes a name so that it matches only itself as a pattern.
 var bracketed = strings.NewReplacer("*", "[*]", "?", "[?]", "[", "[[]")
 
-// removesMatches reports whether rm and mv read w as a pattern. Only the command line decides that: if it
-// depended on which files exist, a repeated command would remove other files. A pattern that is also a
-// name is a usage error. The endpoint is the wildcard's folder.
+// removesMatches reports whether rm and mv treat w as a pattern. This depends only on the command line: if it depended
+// on which files exist, repeating a command could remove different files. A pattern that is also an existing name is a
+// usage error. folder is the wildcard's folder.
 func (m *matcher) removesMatches(ctx context.Context, s *session.Session, folder *pb.Endpoint, w *address.Wildcard) (bool, error) {
 	if m.glob || !w.HasStar {
 		return m.glob, nil
@@ -42,7 +42,7 @@ func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *addr
 		return false, err
 	}
 	if !isPattern {
-		if expands, _ := m.expandsNow(ctx, s, w, to); expands { // only the warning depends on it
+		if expands, _ := m.expandsNow(ctx, s, w, to); expands { // only used for the warning
 			m.warnOfName(w)
 		}
 		return false, nil
@@ -51,7 +51,7 @@ func (m *matcher) expandsSource(ctx context.Context, s *session.Session, w *addr
 		return false, err
 	}
 	switch matched, err := m.hasMatch(ctx, s, listing, w); {
-	case matched, !m.glob: // without a match, the source fails alone as a missing file
+	case matched, !m.glob: // without a match, only this source fails, as a missing file
 		return matched, ifUndecided(w, err)
 	case err != nil:
 		return false, err

@@ -19,22 +19,22 @@ import (
 )
 
 const (
-	// totalShards is the number of shards of a cluster.
+	// totalShards is the number of shards in a cluster.
 	totalShards = 1024
-	// startTimeout bounds the start of all nodes. pollInterval is the time between checks of their
+	// startTimeout limits how long the nodes may take to start. pollInterval is the interval between checks of the
 	// shard distribution.
 	startTimeout = 30 * time.Second
 	pollInterval = 100 * time.Millisecond
 )
 
-// process is a godwit serve in a process of its own.
+// process is a "godwit serve" child process.
 type process struct {
 	name, url string
 	cmd       *exec.Cmd
 	log       bytes.Buffer
 	// killed is set before the demo kills the process.
 	killed atomic.Bool
-	// exited is closed when the process has ended.
+	// exited is closed when the process exits.
 	exited chan struct{}
 }
 
@@ -62,12 +62,12 @@ func (p *demoRun) start(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		join = nodes[0].GetGossipAddr() // the node has chosen the port
+		join = nodes[0].GetGossipAddr() // the node picked its own port
 	}
 	return p.waitUntilBalanced(ctx)
 }
 
-// launch runs this program again as a node, which ends with the context.
+// launch starts this executable as a node. The node is killed when ctx is canceled.
 func (p *demoRun) launch(ctx context.Context, name, join string) error {
 	program, err := os.Executable()
 	if err != nil {
@@ -78,8 +78,8 @@ func (p *demoRun) launch(ctx context.Context, name, join string) error {
 	cmd := exec.CommandContext(ctx, program, "serve", "--name", name, "--data-dir", p.path(name), "--file-root", p.path("files"),
 		"--state-store", state.String(), "--secrets-key-file", p.path("secrets.key"), "--egress-allow", "127.0.0.1/32",
 		"--api-addr", anyPort, "--remote-addr", anyPort, "--gossip-addr", anyPort, "--join", join)
-	cmd.Args[0] = "godwit" // the name in process lists; go run would give a temporary one
-	// Settings in the environment are not meant for the demo's nodes.
+	cmd.Args[0] = "godwit" // show "godwit" in process lists instead of go run's temporary name
+	// The user's GODWIT_* settings must not affect the demo's nodes.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GODWIT_") })
 	cmd.SysProcAttr = dieWithParent()
 	n := &process{name: name, cmd: cmd, exited: make(chan struct{})}
@@ -92,11 +92,11 @@ func (p *demoRun) launch(ctx context.Context, name, join string) error {
 		return errorf("failed to start node %s: %v", name, err)
 	}
 	p.cluster = append(p.cluster, n)
-	address, _ := bufio.NewReader(out).ReadString('\n') // empty if the node has ended
+	address, _ := bufio.NewReader(out).ReadString('\n') // empty if the node exited
 	n.url = strings.TrimSpace(address)
 	go func() {
 		defer close(n.exited)
-		_ = cmd.Wait() // it ends by being killed
+		_ = cmd.Wait() // always fails, since the node is killed
 		if !n.killed.Load() {
 			output := n.log.String()
 			p.fail(errorf("node %s exited unexpectedly: %s", name, output[max(0, len(output)-2<<10):]))
@@ -109,16 +109,15 @@ func (p *demoRun) launch(ctx context.Context, name, join string) error {
 	return nil
 }
 
-// kill ends the process without giving it a chance to do anything, as kill -9
-// does, and returns when it is gone.
+// kill sends SIGKILL to the process and waits for it to exit.
 func (n *process) kill() {
 	n.killed.Store(true)
-	_ = n.cmd.Process.Kill() // fails only if it has ended already
+	_ = n.cmd.Process.Kill() // fails only if it already exited
 	<-n.exited
 }
 
-// waitUntilBalanced waits until the nodes report the same distribution of shards twice in a row.
-// From then on, no shard moves without a reason.
+// waitUntilBalanced waits until the nodes report the same shard distribution twice in a row, which indicates that
+// rebalancing is complete.
 func (p *demoRun) waitUntilBalanced(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, errorf("nodes failed to form a cluster within %s", startTimeout))
 	defer cancel()
@@ -126,15 +125,14 @@ func (p *demoRun) waitUntilBalanced(ctx context.Context) error {
 		if err := retry.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
-		nodes, _ := p.api.Nodes(ctx) // after an error there are none, and the loop repeats the call
+		nodes, _ := p.api.Nodes(ctx) // on error, nodes is empty and the loop retries
 		before = now
 		now = shardDistribution(nodes, p.nodes)
 	}
 	return nil
 }
 
-// shardDistribution returns how many shards each node has, or "" unless n nodes together own all
-// shards.
+// shardDistribution formats the number of shards per node. It returns "" unless exactly n nodes own all the shards.
 func shardDistribution(nodes []*pb.Node, n int) (share string) {
 	var all int32
 	for _, node := range nodes {

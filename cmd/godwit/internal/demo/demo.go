@@ -17,44 +17,42 @@ import (
 
 const (
 	mebibyte = 1 << 20
-	// minSize is the minimum size of a file in bytes. A much smaller file is fetched as one part,
-	// which a kill would lose completely.
+	// minSize is the minimum file size in bytes. A much smaller file is fetched as a single part, so a kill would lose
+	// all its progress.
 	minSize = 8 * mebibyte
 	// maxTransfers is small enough for all transfers to run on one node.
 	maxTransfers = 32
-	// maxNodes is how many processes one machine can run.
+	// maxNodes limits the cluster to a size that one machine can run.
 	maxNodes = 9
-	// maxConnections is how many parts of a file are fetched at a time. A file has at least 16 parts,
-	// and a kill affects only those being fetched.
+	// maxConnections is the number of parts fetched concurrently per file. A file has at least 16 parts, and a kill
+	// affects only those in flight.
 	maxConnections = 4
-	// maxWaste is how many bytes of a transfer may be sent twice even if its node is not killed.
-	// These bytes are in the socket buffers when a connection is closed because another connection
-	// has reached its range.
+	// maxWaste is the number of bytes per transfer that may be sent twice even if its node is not killed. Data in the
+	// socket buffers is lost when a connection is closed at the boundary with another connection's range.
 	maxWaste = maxConnections * mebibyte / 2
 	// defaultPace is how long the origin takes to send a file. It is long enough for a user to
 	// watch.
 	defaultPace = 9 * time.Second
-	// killAtPercent is the percentage of all bytes at which a node is killed.
+	// killAtPercent is the overall progress, in percent, at which a node is killed.
 	killAtPercent = 40
 )
 
-// command is one invocation of demo.
+// command holds the options of the "demo" command.
 type command struct {
 	a          *cli.App
 	nodes      int
 	transfers  int
 	size       int64
 	noProgress bool
-	// ui also shows the demo on the web page.
+	// ui also shows the demo in the web UI.
 	ui bool
 	// pace is how long the origin takes to send a file. Tests shorten it.
 	pace time.Duration
-	// corrupt makes the origin send a wrong byte, so that a test can see the demo
-	// fail.
+	// corrupt makes the origin send a wrong byte, so that tests can verify that the demo detects it.
 	corrupt bool
 }
 
-// New makes the command.
+// New returns the "demo" command.
 func New(a *cli.App) *cobra.Command {
 	d := &command{a: a, pace: defaultPace}
 	cmd := &cobra.Command{
@@ -92,13 +90,13 @@ if all checks pass.`,
 	return cmd
 }
 
-// totalSize is the size of all files in bytes.
+// totalSize returns the combined size of all files in bytes.
 func (d *command) totalSize() int64 { return int64(d.transfers) * d.size }
 
 func (d *command) partSize() int64 { return min(d.size/16, 4*mebibyte) }
 
-// connections returns the connections of a download. With a single one, the web page can show exactly
-// which node has fetched which bytes.
+// connections returns the number of connections per download. With --ui it is 1, so that the web UI can show exactly
+// which node fetched which bytes.
 func (d *command) connections() int32 {
 	if d.ui {
 		return 1
@@ -120,7 +118,7 @@ func (d *command) validate() error {
 	return nil
 }
 
-// run executes the demo, cleans up in every case, and prints the result.
+// run executes the demo and prints the result. It always cleans up.
 func (d *command) run(ctx context.Context) error {
 	if err := d.validate(); err != nil {
 		return err
@@ -143,7 +141,7 @@ func (d *command) run(ctx context.Context) error {
 	}
 	err := p.execute(ctx)
 	if ctx.Err() != nil {
-		err = context.Cause(ctx) // such as a node that ended by itself
+		err = context.Cause(ctx) // for example, a node exited unexpectedly
 	}
 	var report outcome
 	if err == nil {
@@ -191,7 +189,7 @@ func (p *demoRun) open() (err error) {
 
 func (p *demoRun) path(name string) string { return filepath.Join(p.folder, name) }
 
-// close ends the processes and removes the files.
+// close kills the nodes and removes the temporary files.
 func (p *demoRun) close() {
 	p.display.Close()
 	for _, n := range p.cluster {

@@ -14,42 +14,40 @@ import (
 	"godwit/transfer/place"
 )
 
-// groupID is the id of the completion group that all downloads are in.
+// groupID is the ID of the completion group that contains all downloads.
 const groupID = "dataset"
 
 // demoRun is the state of a running demo.
 type demoRun struct {
 	*command
 	display progress.Display
-	// fail ends the demo.
+	// fail aborts the demo.
 	fail    context.CancelCauseFunc
 	folder  string
 	server  *origin
 	cluster []*process
-	// api calls the first node that responds.
+	// api is a client that uses the first node that responds.
 	api *client.Client
-	// downloads are the downloads, in the order of their files.
+	// downloads holds one download per file, in order.
 	downloads []*download
-	// killed is the name of the killed node, or "" before the kill. percent is the percentage of
-	// all bytes that had arrived by then.
+	// killed is the name of the killed node, or "" before the kill. percent is the overall progress at that time.
 	killed   string
 	killedAt time.Time
 	percent  int64
 	group    *pb.CompletionGroup
 	synced   folderResult
-	// page is the node whose web page is open, nil for none.
+	// page is the node that serves the web UI, or nil.
 	page *process
 }
 
-// download is a file, and the last state of its download.
+// download is a served file and the latest state of its transfer.
 type download struct {
 	*servedFile
 	last *pb.Transfer
 	// owners are the nodes that owned the download, one for each epoch.
 	owners []string
 	epoch  int64
-	// orphaned reports that the killed node owned the download. resumed is when the download had an
-	// owner again.
+	// orphaned reports whether the killed node owned the download. resumed is when it got a new owner.
 	orphaned bool
 	resumed  time.Time
 }
@@ -127,7 +125,7 @@ func (p *demoRun) submit(ctx context.Context) (err error) {
 	return err
 }
 
-// follow shows the downloads until enough returns true, or until all have ended.
+// follow displays the downloads' progress until enough returns true or all of them finish.
 func (p *demoRun) follow(ctx context.Context, enough func() bool) error {
 	var ids []string
 	for _, d := range p.downloads {
@@ -148,9 +146,8 @@ func (p *demoRun) follow(ctx context.Context, enough func() bool) error {
 	return nil
 }
 
-// update stores the newest state, and reports whether the download has changed owners. A node
-// counts as the owner only once the epoch has increased; until the node claims the download, the
-// state shows the old epoch.
+// update stores the latest state and reports whether the download changed owners. A node counts as the owner only once
+// the epoch increases; until the node claims the download, the state still shows the old epoch.
 func (d *download) update(t *pb.Transfer) (again bool) {
 	d.last = t
 	owner := t.GetOwner()
@@ -179,7 +176,7 @@ func (p *demoRun) halfway() bool {
 	return p.percent >= killAtPercent
 }
 
-// kill ends the node that has most of the downloads.
+// kill kills the node with the most downloads.
 func (p *demoRun) kill() {
 	busiest, has := p.busiest()
 	p.killed = busiest.name
@@ -192,8 +189,8 @@ func (p *demoRun) kill() {
 		busiest.cmd.Process.Pid, p.killed, cli.Counted(len(has[p.killed]), "download", "downloads"), p.percent)
 }
 
-// busiest returns the node with the most downloads, and the downloads by node. The node whose web
-// page is open is excluded.
+// busiest returns the node with the most unfinished downloads, and the unfinished downloads by node. The node that
+// serves the web UI is never chosen.
 func (p *demoRun) busiest() (*process, map[string][]*download) {
 	has := map[string][]*download{}
 	for _, d := range p.downloads {

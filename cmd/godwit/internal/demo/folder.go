@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// The folder that the demo syncs.
+// Parameters of the demo's folder sync.
 const (
 	syncName       = "backup"
 	folderFiles    = 100
@@ -24,7 +24,7 @@ const (
 type folderResult struct {
 	Status string `json:"status"`
 	Files  int    `json:"files"`
-	// EqualFiles is how many copies have the content of their source.
+	// EqualFiles is the number of copies that match their source.
 	EqualFiles int `json:"equalFiles"`
 }
 
@@ -56,7 +56,7 @@ func (p *demoRun) startSync(ctx context.Context) error {
 	return err
 }
 
-// awaitSync waits for the end of the sync and compares both folders.
+// awaitSync waits for the sync to finish and compares the two folders.
 func (p *demoRun) awaitSync(ctx context.Context) error {
 	p.synced = folderResult{Files: folderFiles}
 	for s, err := range p.api.WatchSync(ctx, syncName, 1) {
@@ -67,7 +67,7 @@ func (p *demoRun) awaitSync(ctx context.Context) error {
 	}
 	for i := range folderFiles {
 		want, err := os.ReadFile(filepath.Join(p.path(sourceFolder), folderFile(i)))
-		got, _ := os.ReadFile(filepath.Join(p.path(copyFolder), folderFile(i))) // a missing copy differs
+		got, _ := os.ReadFile(filepath.Join(p.path(copyFolder), folderFile(i))) // a missing copy counts as different
 		if err == nil && bytes.Equal(got, want) {
 			p.synced.EqualFiles++
 		}

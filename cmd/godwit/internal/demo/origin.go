@@ -20,15 +20,15 @@ import (
 	"godwit/internal/webhook"
 )
 
-// servedFile is a file of the demo's server. Its content is a repeated random block; the length of
-// the block is odd, so that no two parts are the same.
+// servedFile is a file on the demo's server. Its content is a repeated random block. The block length is odd so that no
+// two parts are identical.
 type servedFile struct {
 	name  string
 	size  int64
 	block []byte
 	pace  *rate.Limiter
 
-	// sent is how many bytes were sent in all.
+	// sent is the total number of bytes sent.
 	sent atomic.Int64
 }
 
@@ -47,7 +47,7 @@ func newServedFile(name string, size int64, pace time.Duration) *servedFile {
 
 func randomBytes(n int) []byte {
 	b := make([]byte, n)
-	_, _ = rand.Read(b) // does not fail
+	_, _ = rand.Read(b) // never fails
 	return b
 }
 
@@ -67,10 +67,10 @@ func hexSHA256(r io.Reader) (string, error) {
 	return fmt.Sprintf("%x", h.Sum(nil)), err
 }
 
-// pacedWriter paces and counts the body of a response.
+// pacedWriter rate-limits a response body and counts its bytes.
 type pacedWriter struct {
 	http.ResponseWriter
-	ctx  context.Context // the request's, which ends when its client is gone
+	ctx  context.Context // request context; canceled when the client disconnects
 	file *servedFile
 }
 
@@ -89,8 +89,7 @@ type origin struct {
 	url, secret string
 	http        *http.Server
 
-	// runs holds the task ids of the group's signed deliveries. A repeated delivery has the same
-	// id.
+	// runs is the set of task IDs received in signed webhook deliveries. A redelivery has the same ID.
 	runs sync.Map
 }
 
@@ -125,16 +124,16 @@ func startOrigin(files []*download, corrupt bool) (*origin, error) {
 	return s, nil
 }
 
-// limitSendBuffer keeps the send buffer of a connection small, because bytes that are still
-// buffered when the connection ends count as sent but are never received.
+// limitSendBuffer keeps a connection's send buffer small, because bytes that are still buffered when the connection
+// closes count as sent but are never received.
 func limitSendBuffer(ctx context.Context, c net.Conn) context.Context {
 	if conn, ok := c.(*net.TCPConn); ok {
-		_ = conn.SetWriteBuffer(burst) // after an error the counts are less exact
+		_ = conn.SetWriteBuffer(burst) // on error, the counts are just less exact
 	}
 	return ctx
 }
 
-// finished handles a delivery of the webhook.
+// finished handles a webhook delivery.
 func (s *origin) finished(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, mebibyte))
 	if err == nil {

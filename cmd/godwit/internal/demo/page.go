@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	// pagePace is how long the origin takes for a file if the web page is shown. The speed chart gets a
-	// value every five seconds, and needs several before the kill.
+	// pagePace is how long the origin takes to send a file with --ui. The speed chart is sampled every five seconds and
+	// needs several samples before the kill.
 	pagePace = 45 * time.Second
-	// pageTimeout is how long the web page stays available.
+	// pageTimeout is how long the web UI stays available.
 	pageTimeout = 24 * time.Hour
 )
 
-// openPage shows the downloads on the web page of a node that will not be killed.
+// openPage opens the web UI of a node that will not be killed.
 func (p *demoRun) openPage(ctx context.Context) {
 	if !p.ui {
 		return
@@ -33,7 +33,7 @@ func (p *demoRun) openPage(ctx context.Context) {
 	openBrowser(ctx, p.a, address)
 }
 
-// keepPage keeps the web page until the user interrupts the command.
+// keepPage keeps the web UI running until the user interrupts the command.
 func (p *demoRun) keepPage(ctx context.Context) {
 	if p.ui {
 		p.notef("The demo finished and the completion group called its webhook. Press Ctrl-C to stop the web UI.")
@@ -41,8 +41,8 @@ func (p *demoRun) keepPage(ctx context.Context) {
 	}
 }
 
-// openBrowser opens an address in the browser. Without a graphical session it does nothing: the
-// address was printed.
+// openBrowser opens address in a browser. Without a graphical session it does nothing; the caller has already printed
+// the address.
 func openBrowser(ctx context.Context, a *cli.App, address string) {
 	program := "xdg-open"
 	if runtime.GOOS == "darwin" {

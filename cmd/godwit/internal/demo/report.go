@@ -14,17 +14,16 @@ import (
 
 // outcome is the machine-readable result of a demo.
 type outcome struct {
-	// OK reports that all checks passed.
+	// OK reports whether all checks passed.
 	OK         bool     `json:"ok"`
 	Nodes      int      `json:"nodes"`
 	KilledNode string   `json:"killedNode"`
 	Transfers  []result `json:"transfers"`
-	// Sync is the folder that was synced meanwhile.
+	// Sync is the result of the concurrent folder sync.
 	Sync folderResult `json:"sync"`
-	// TakeoverSeconds is the time from the kill until the last interrupted transfer had an owner
-	// again.
+	// TakeoverSeconds is the time from the kill until every interrupted transfer had a new owner.
 	TakeoverSeconds float64 `json:"takeoverSeconds"`
-	// TaskRuns is how many tasks the transfers' group has triggered.
+	// TaskRuns is the number of tasks that the completion group triggered.
 	TaskRuns int `json:"taskRuns"`
 	// Problems describes the failed checks.
 	Problems []string `json:"problems,omitempty"`
@@ -35,17 +34,17 @@ type result struct {
 	ID          string `json:"id"`
 	Status      string `json:"status"`
 	SHA256Match bool   `json:"sha256Match"`
-	// Restarts is how often the transfer restarted at byte 0.
+	// Restarts is the number of times the transfer restarted from byte 0.
 	Restarts int32 `json:"restarts"`
-	// Epochs is how many owners the transfer had.
+	// Epochs is the number of owners the transfer had.
 	Epochs int `json:"epochs"`
-	// RefetchedBytes is how many bytes were sent more than once.
+	// RefetchedBytes is the number of bytes sent more than once.
 	RefetchedBytes int64 `json:"refetchedBytes"`
 
 	*download `json:"-"`
 }
 
-// report checks the demo's downloads against what godwit promises.
+// report checks the demo's results against godwit's guarantees.
 func (p *demoRun) report() outcome {
 	r := outcome{Nodes: p.nodes, KilledNode: p.killed, Sync: p.synced}
 	p.server.runs.Range(func(any, any) bool { r.TaskRuns++; return true })
@@ -89,8 +88,8 @@ func (p *demoRun) report() outcome {
 	return r
 }
 
-// balancedMoves counts how often a download has left a healthy node. After a death, the cluster may also
-// move a few shards between the surviving nodes.
+// balancedMoves counts how often a download was moved off a healthy node by rebalancing. After a node dies, the cluster
+// may also move a few shards between the survivors.
 func balancedMoves(t *pb.Transfer) (moves int) {
 	for _, attempt := range t.GetAttemptHistory() {
 		if attempt.GetEndReason() == string(transfer.NodeBalanced) {
@@ -100,8 +99,7 @@ func balancedMoves(t *pb.Transfer) (moves int) {
 	return moves
 }
 
-// isSame reports whether the result has the server's content and the transfer has the right
-// checksum.
+// isSame reports whether the file at path matches the served content and the transfer reported the correct checksum.
 func (d *download) isSame(path string) bool {
 	result, err := os.Open(path)
 	if err != nil {
@@ -109,7 +107,7 @@ func (d *download) isSame(path string) bool {
 	}
 	defer result.Close()
 	got, err := hexSHA256(result)
-	want, _ := hexSHA256(d.content()) // no error: it is read from memory
+	want, _ := hexSHA256(d.content()) // reads from memory; cannot fail
 	return err == nil && got == want && d.last.GetChecksums().GetSha256() == want
 }
 

@@ -12,7 +12,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// NewCompletion makes the commands for completion groups.
+// NewCompletion returns the "completion" command, which manages completion groups.
 func NewCompletion(a *cli.App) *cobra.Command {
 	return cli.Group("completion", "Trigger a webhook or command when a set of transfers finishes",
 		`  godwit completion create release --webhook https://ci.example.com/hooks/godwit

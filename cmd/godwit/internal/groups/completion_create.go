@@ -16,7 +16,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// completionCommand is one invocation of completion create.
+// completionCommand holds the options of "completion create".
 type completionCommand struct {
 	a                    *cli.App
 	target               session.Target
@@ -91,7 +91,7 @@ func (c *completionCommand) addFlags(cmd *cobra.Command) {
 	fs.StringArrayVar(&c.notify, "notify", nil, "send a `message` when done: 'CHANNEL:SUCCESS|FAILURE' (repeatable)")
 }
 
-// request makes the group of the command line.
+// request builds a completion group from the command line.
 func (c *completionCommand) request(args []string, now time.Time) (*pb.CompletionGroup, error) {
 	g := &pb.CompletionGroup{
 		Exec:   c.exec,
@@ -127,7 +127,7 @@ func (c *completionCommand) request(args []string, now time.Time) (*pb.Completio
 	return g, c.addTask(g)
 }
 
-// addTask adds the group's task, whose parts may be in files.
+// addTask sets the group's task, reading any secret or template file.
 func (c *completionCommand) addTask(g *pb.CompletionGroup) error {
 	hook, err := c.webhook.message()
 	if err != nil {
@@ -189,7 +189,7 @@ func (c *completionCommand) run(ctx context.Context, s *session.Session, want *p
 	return nil
 }
 
-// parseDeadline parses a time, or a duration from now.
+// parseDeadline parses an RFC 3339 time or a duration from now.
 func parseDeadline(text string, now time.Time) (*timestamppb.Timestamp, error) {
 	if text == "" {
 		return nil, nil

@@ -13,10 +13,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxShownMembers is how many members 'completion show' and 'group show' list.
+// maxShownMembers is the maximum number of members that "completion show" and "group show" list.
 const maxShownMembers = 30
 
-// memberOrder has the statuses of members, from the most to the least urgent.
+// memberOrder lists member statuses from most to least urgent.
 var memberOrder = [][]pb.Transfer_Status{
 	{pb.Transfer_FAILED},
 	{pb.Transfer_CANCELED},
@@ -63,7 +63,7 @@ func firstMembers(ctx context.Context, s *session.Session, group string) (member
 			if err != nil {
 				return nil, err
 			}
-			// A member may change its status between two lists, or move to another group while it is read.
+			// A member may change status between two listings, or move to another group while it is being listed.
 			if !seen[t.GetId()] && t.GetCompletionGroup() == group {
 				seen[t.GetId()] = true
 				members = append(members, t)

@@ -22,7 +22,7 @@ func completionTable(a *cli.App, w io.Writer, groups []*pb.CompletionGroup, now 
 	tb.Print(w)
 }
 
-// completionDetails describes a completion group in full. With withIDs, it includes the IDs of unfinished members.
+// completionDetails prints a completion group's details. If withIDs is set, it includes the IDs of unfinished members.
 func completionDetails(w io.Writer, g *pb.CompletionGroup, withIDs bool) {
 	waitingOn := ""
 	if withIDs {

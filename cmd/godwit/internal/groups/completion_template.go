@@ -46,8 +46,8 @@ func parseTransfer(text []byte) (*pb.Transfer, error) {
 	return t, fillMessage(t.ProtoReflect(), doc, "")
 }
 
-// fillMessage sets the fields of a message from a YAML mapping. Errors name the line and the
-// field's path below parent.
+// fillMessage sets a message's fields from a YAML mapping. Errors include the line number and the field's path,
+// prefixed with parent.
 func fillMessage(m protoreflect.Message, node *yaml.Node, parent string) error {
 	if node.Kind != yaml.MappingNode {
 		return fmt.Errorf("line %d: %s must be an object", node.Line, strings.TrimSuffix(parent, "."))
@@ -115,7 +115,7 @@ func fillField(m protoreflect.Message, field protoreflect.FieldDescriptor, value
 	return nil
 }
 
-// fillWord sets an enum field. It also accepts the spelling of flags: "high" is HIGH.
+// fillWord sets an enum field. It also accepts the spelling used by flags, such as "high" for HIGH.
 func fillWord(m protoreflect.Message, field protoreflect.FieldDescriptor, value *yaml.Node, name string) error {
 	words := field.Enum().Values()
 	word := words.ByName(protoreflect.Name(strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(value.Value), "-", "_"))))

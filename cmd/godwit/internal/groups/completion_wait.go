@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// completionWaitCommand is one invocation of completion wait.
+// completionWaitCommand holds the options of "completion wait".
 type completionWaitCommand struct {
 	a       *cli.App
 	target  session.Target
@@ -58,7 +58,7 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 	var waiting error
 	last, err := s.WaitCompletionGroup(ctx, id, func(g *pb.CompletionGroup) {
 		show(g)
-		// Whoever names a timeout or runs a service has said how long to wait.
+		// With --timeout or a service, the user has already chosen how long to wait.
 		if c.timeout > 0 || !s.Embedded() {
 			return
 		}
@@ -70,7 +70,7 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 		return waiting
 	}
 	if err != nil {
-		if cli.StoppedWaiting(err) && c.quiet.NoProgress && !c.quiet.Quiet { // otherwise the progress has said it
+		if cli.StoppedWaiting(err) && c.quiet.NoProgress && !c.quiet.Quiet { // the progress output already shows this hint
 			adviseEnabling(c.a, last)
 		}
 		c.printNextSteps(s, id, err)
@@ -95,15 +95,15 @@ func (c *completionWaitCommand) run(ctx context.Context, s *session.Session, id 
 	return failure
 }
 
-// onlyWaitingMembers returns an error if a group would have ended without the patience that its members have
-// got by default. A script that has only passed --detach would otherwise wait for two weeks.
+// onlyWaitingMembers returns an error if all of a group's unfinished members would have failed without the default long
+// retry period. Otherwise a script that passed only --detach would wait for two weeks.
 func onlyWaitingMembers(ctx context.Context, s *session.Session, g *pb.CompletionGroup) error {
 	m := g.GetMembers()
 	open := m.GetTotal() - m.GetCompleted() - m.GetFailed() - m.GetCanceled()
 	waiting := &pb.ListTransfersRequest{CompletionGroup: g.GetId(), NeedsAttention: true, Statuses: []pb.Transfer_Status{pb.Transfer_QUEUED}}
 	for t, err := range s.List(ctx, waiting) {
 		if err != nil {
-			break // the next poll asks again
+			break // try again on the next poll
 		}
 		byDefault := t.GetRetryFor().AsDuration() == request.BackgroundRetryFor
 		if byDefault && session.WouldHaveFailed(t) && g.GetStatus() != pb.CompletionGroup_OPEN {
@@ -116,7 +116,7 @@ func onlyWaitingMembers(ctx context.Context, s *session.Session, g *pb.Completio
 	return nil
 }
 
-// progress writes a line on standard error when something has changed.
+// progress returns a callback that prints a line to standard error whenever the group's status changes.
 func (c *completionWaitCommand) progress(ctx context.Context, s *session.Session) func(*pb.CompletionGroup) {
 	if c.quiet.Quiet || c.quiet.NoProgress {
 		return func(*pb.CompletionGroup) {}
@@ -127,7 +127,7 @@ func (c *completionWaitCommand) progress(ctx context.Context, s *session.Session
 			adviseEnabling(c.a, g)
 		}
 		if client.CompletionEnded(g.GetStatus()) && cli.IsTerminal(c.a.Stdout) && cli.IsTerminal(c.a.Stderr) {
-			return // the result follows
+			return // the final result is printed next
 		}
 		if line := cli.JoinParts(progress.CompletionStatusLine(g), deliveryFailure(ctx, s, g.GetTask())); line != lastLine {
 			lastLine = line
@@ -136,23 +136,23 @@ func (c *completionWaitCommand) progress(ctx context.Context, s *session.Session
 	}
 }
 
-// adviseEnabling says what an open group waits for, unless it is enabled automatically.
+// adviseEnabling prints a hint that an open group must be enabled, unless that happens automatically.
 func adviseEnabling(a *cli.App, g *pb.CompletionGroup) {
 	if g.GetStatus() == pb.CompletionGroup_OPEN && g.GetParent() == "" && autoEnableText(g) == "" && !a.Structured() {
 		fmt.Fprintln(a.Stderr, a.WithTarget("The group accepts members until it is enabled: godwit completion enable "+cli.Quote(g.GetId())))
 	}
 }
 
-// deliveryFailure returns why a task waits for another attempt, or "".
+// deliveryFailure returns the error that caused a task to wait for a retry, or "".
 func deliveryFailure(ctx context.Context, s *session.Session, summary *pb.TaskSummary) string {
 	if summary.GetStatus() != pb.Task_PENDING || summary.GetAttempts() == 0 {
 		return ""
 	}
-	t, _ := s.Task(ctx, summary.GetId()) // the wait does not depend on the reason
+	t, _ := s.Task(ctx, summary.GetId()) // best effort; the reason is only informational
 	return progress.ErrorText(t.GetError())
 }
 
-// groupError returns the error for a group that has failed or has failed members.
+// groupError returns an error if the group or any of its members failed.
 func groupError(g *pb.CompletionGroup) error {
 	m := g.GetMembers()
 	if bad := m.GetFailed() + m.GetCanceled(); bad > 0 {
@@ -172,7 +172,7 @@ func groupError(g *pb.CompletionGroup) error {
 	return &cli.Error{Code: cli.CodeSomeFailed, Message: message}
 }
 
-// printNextSteps prints how to wait again, after the command was interrupted.
+// printNextSteps tells the user how to resume waiting after the command was interrupted.
 func (c *completionWaitCommand) printNextSteps(s *session.Session, id string, err error) {
 	if s.Embedded() || !cli.StoppedWaiting(err) || c.quiet.Quiet || c.a.Format == cli.JSON {
 		return

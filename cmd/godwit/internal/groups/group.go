@@ -13,7 +13,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// NewGroup makes the commands for groups.
+// NewGroup returns the "group" command, which manages transfer groups.
 func NewGroup(a *cli.App) *cobra.Command {
 	return cli.Group("group", "Manage transfer groups, which control order and concurrency",
 		`  godwit group create nightly --behavior serialized

@@ -40,7 +40,7 @@ func newGroupShow(a *cli.App) *cobra.Command {
 	})
 }
 
-// nextMembers returns the transfers with the first maxShownMembers IDs. It stops with a warning at an error.
+// nextMembers fetches the transfers for the first maxShownMembers IDs. On error, it prints a warning and stops.
 func nextMembers(ctx context.Context, a *cli.App, s *session.Session, ids []string) (members []*pb.Transfer) {
 	for _, id := range ids[:min(len(ids), maxShownMembers)] {
 		t, err := s.Get(ctx, id)

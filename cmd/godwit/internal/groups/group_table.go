@@ -20,7 +20,7 @@ func groupTable(w io.Writer, groups []*pb.Group, now time.Time) {
 	tb.Print(w)
 }
 
-// behaviorText describes the behavior of a group, and anything else that holds its members back.
+// behaviorText formats a group's behavior and any other settings that delay its members.
 func behaviorText(g *pb.Group) string {
 	if g.GetError() != nil {
 		return "unreadable"
@@ -45,12 +45,12 @@ func limitText(g *pb.Group) string {
 	return fmt.Sprint(g.GetLimit())
 }
 
-// memberText counts the members that have not ended.
+// memberText formats the counts of unfinished members.
 func memberText(m *pb.GroupMembers) string {
 	return fmt.Sprintf("%d running, %d queued, %d paused", m.GetRunning(), m.GetQueued(), m.GetPaused())
 }
 
-// groupDetails describes a group in full, followed by the numbered IDs of members.
+// groupDetails prints a group's details, followed by a numbered list of member IDs.
 func groupDetails(w io.Writer, g *pb.Group, ids []string) {
 	rows := [][2]string{
 		{"name", g.GetName()},

@@ -17,7 +17,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// NewTask makes the commands for tasks.
+// NewTask returns the "task" command.
 func NewTask(a *cli.App) *cobra.Command {
 	return cli.Group("task", "Manage the webhooks and commands triggered by transfers and syncs",
 		`  godwit task ls --status dead-letter
@@ -132,10 +132,10 @@ func taskTable(a *cli.App, w io.Writer, tasks []*pb.Task, now time.Time) {
 	tb.Print(w)
 }
 
-// setColors are the colours of groups, completion groups and tasks by status.
+// setColors maps completion group and task statuses to colors.
 var setColors = cli.Palette{"failed": cli.Red, "dead-letter": cli.Red, "done": cli.Green, "succeeded": cli.Green}
 
-// taskDetails describes a task in full, its last attempts at the end.
+// taskDetails prints a task's details, followed by its recent attempts.
 func taskDetails(w io.Writer, t *pb.Task, now time.Time) {
 	status := progress.TaskStatusLine(t, now)
 	if t.GetStatus() == pb.Task_PENDING && !t.GetNextAttemptTime().AsTime().After(now) {

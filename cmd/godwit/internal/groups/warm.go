@@ -21,7 +21,7 @@ import (
 	"godwit/transfer/warm"
 )
 
-// NewWarm makes the commands for warm sets.
+// NewWarm returns the "warm" command, which manages warm sets.
 func NewWarm(a *cli.App) *cobra.Command {
 	return cli.Group("warm", "Download a list of URLs on a schedule",
 		`  godwit warm create models --manifest https://example.com/models.txt --to /srv/models --every 6h
@@ -175,7 +175,7 @@ func (f *warmFlags) add(cmd *cobra.Command) {
 	fs.BoolVar(&f.replace, "replace", false, "replace the settings of an existing warm set, keeping its files")
 }
 
-// request makes the set of the command line.
+// request builds a warm set from the command line.
 func (f *warmFlags) request(name string, stdin io.Reader) (*pb.WarmSet, error) {
 	if f.manifest == "" || f.to == "" {
 		return nil, cli.Usagef("--manifest and --to are required")
@@ -238,7 +238,7 @@ func (f *warmFlags) request(name string, stdin io.Reader) (*pb.WarmSet, error) {
 	return set, err
 }
 
-// completion returns the group that is triggered after a run.
+// completion returns the completion group that is triggered after each run.
 func (f *warmFlags) completion() (*pb.CompletionGroup, error) {
 	hook := webhookFlags{url: f.webhook, secretFile: f.secretFile}
 	c := completionCommand{webhook: hook, exec: f.exec}

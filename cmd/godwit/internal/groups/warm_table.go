@@ -13,7 +13,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// warmOutcomes are counted in this order.
+// warmOutcomes lists the item outcomes in display order.
 var warmOutcomes = []string{"new", "unchanged", "failed", "skipped", "pending"}
 
 func warmTable(w io.Writer, sets []*pb.WarmSet, now time.Time) {
@@ -44,7 +44,7 @@ func warmStatus(s *pb.WarmSet) string {
 	return "idle"
 }
 
-// warmStatusLine is the state of a set in one line.
+// warmStatusLine returns a one-line summary of a warm set.
 func warmStatusLine(s *pb.WarmSet) string {
 	parts := []string{warmStatus(s)}
 	for _, word := range warmOutcomes {
@@ -54,7 +54,7 @@ func warmStatusLine(s *pb.WarmSet) string {
 	return cli.JoinParts(parts...)
 }
 
-// warmDetails describes a set and the state of each URL.
+// warmDetails prints a warm set's details and the state of each URL.
 func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
 	source := cmp.Or(s.GetDownload().GetSource().GetUrl(), "inline list")
 	when := s.GetCron()
@@ -107,7 +107,7 @@ func printWarmSet(a *cli.App, s *pb.WarmSet) error {
 	return a.Print(s, func(w io.Writer) { fmt.Fprintf(w, "%s %s\n", cli.Printable(s.GetName()), warmStatusLine(s)) })
 }
 
-// warmError returns the error for a run with failures.
+// warmError returns an error if the run had failures.
 func warmError(s *pb.WarmSet) error {
 	if why := progress.ErrorText(s.GetError()); why != "" {
 		return cli.WithoutCode(&cli.Error{Code: cli.CodeSomeFailed, Message: "failed to read URL list: " + why})
@@ -121,7 +121,7 @@ func warmError(s *pb.WarmSet) error {
 	return nil
 }
 
-// showSecret prints the secret of a webhook, unless it is "". JSON and YAML output already contains
+// showSecret prints a webhook secret, if there is one. It does nothing for JSON and YAML output, which already contain
 // the secret.
 func showSecret(a *cli.App, secret string) {
 	if secret == "" || a.Format != cli.Table {

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// webhookFlags specify which receiver a task calls, and how.
+// webhookFlags holds the flags that configure a task's webhook.
 type webhookFlags struct {
 	url, secretFile, format, timeout string
 	headers                          []string

@@ -12,8 +12,8 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 )
 
-// Ask reads a secret from the terminal without showing it. It returns "" if standard input is not a
-// terminal, and context.Canceled if the user interrupts the command.
+// Ask prompts for a secret on the terminal without echoing it. It returns "" if standard input is not a terminal, and
+// context.Canceled if the user interrupts the command.
 func Ask(a *cli.App, prompt string) (string, error) {
 	keyboard, ok := a.Stdin.(*os.File)
 	if !ok || !cli.IsTerminal(keyboard) {
@@ -37,7 +37,7 @@ func Ask(a *cli.App, prompt string) (string, error) {
 	}()
 	select {
 	case <-interrupted.Done():
-		_ = term.Restore(fd, state) // the command ends either way
+		_ = term.Restore(fd, state) // the command exits either way
 		return "", context.Canceled
 	case err := <-done:
 		if err != nil {

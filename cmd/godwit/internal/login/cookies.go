@@ -18,9 +18,9 @@ import (
 	"godwit/transfer/place"
 )
 
-// Cookies are the cookies of a command. A nil *Cookies has none.
+// Cookies holds a command's cookies. A nil *Cookies is empty.
 type Cookies struct {
-	// Shared means that each download gets the cookies that the downloads before it have received.
+	// Shared passes the cookies received by each download on to later downloads.
 	Shared bool
 	// loaded holds the cookies from the file. current also holds the cookies from responses.
 	loaded, current cookies.Jar
@@ -30,7 +30,7 @@ type Cookies struct {
 	reported map[string]bool
 }
 
-// ForNode returns the settings for the node that makes the requests of the command.
+// ForNode returns the cookie settings for the node that performs the command's requests.
 func (c *Cookies) ForNode() node.Cookies {
 	switch {
 	case c == nil:
@@ -41,17 +41,17 @@ func (c *Cookies) ForNode() node.Cookies {
 	return node.Cookies{File: []byte(c.loaded.File()), Store: c.current.Store}
 }
 
-// Empty reports whether there is no cookie to save.
+// Empty reports whether there are no cookies to save.
 func (c *Cookies) Empty() bool { return c.current.File() == new(cookies.Jar).File() }
 
-// Load reads a cookie file as browsers, curl and wget write it. Warn is called for lines that are
-// skipped, and later for cookies that a URL does not get because they have expired.
+// Load reads a cookie file in the format written by browsers, curl and wget. It calls warn for skipped lines, and saves
+// it to warn later about expired cookies that are not sent.
 func (c *Cookies) Load(flag, file string, warn func(string)) error {
 	saved, err := cli.File{Flag: flag, Name: file}.Bytes()
 	if err != nil {
 		return err
 	}
-	text := string(textfile.Normalize(saved)) // a line in another encoding is only an invalid cookie
+	text := string(textfile.Normalize(saved)) // a badly encoded line only invalidates that cookie
 	c.warn = func(warning string) { warn(flag + ": " + warning) }
 	c.reported = map[string]bool{}
 	c.current.Load(text)
@@ -85,8 +85,8 @@ func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
 	return withCookies(headers, &c.loaded, u)
 }
 
-// AddReceived is like [Cookies.Add], but includes the cookies that responses have set. It reports
-// whether the URL has more cookies than before.
+// AddReceived is like [Cookies.Add], but includes the cookies set by responses. It reports whether any of them are new
+// for the URL.
 func (c *Cookies) AddReceived(headers []*pb.Header, to string) (_ []*pb.Header, added bool) {
 	u, err := url.Parse(to)
 	if c == nil || err != nil || !place.SchemeOf(to).TakesHTTPOptions() {
@@ -115,8 +115,7 @@ func withCookies(headers []*pb.Header, jar *cookies.Jar, u *url.URL) []*pb.Heade
 	})
 }
 
-// Save writes the cookies to a file that only the user can read. An existing file is replaced in one
-// step.
+// Save writes the cookies to a file that only the user can read. An existing regular file is replaced atomically.
 func (c *Cookies) Save(flag, file string) error {
 	if err := replaceFile(file, c.current.File()); err != nil {
 		return cli.Usagef("%s: cannot write %s: %s", flag, cli.Printable(file), cli.Reason(err))
@@ -137,7 +136,7 @@ func replaceFile(path, content string) error {
 		err = os.Rename(f.Name(), path)
 	}
 	if err != nil {
-		_ = os.Remove(f.Name()) // the first error is reported
+		_ = os.Remove(f.Name()) // best effort; report the original error
 	}
 	return err
 }

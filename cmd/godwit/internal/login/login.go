@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Add adds a login to headers that have none.
+// Add appends an Authorization header for login, unless login is empty or headers already contains one.
 func Add(headers []*pb.Header, login string) []*pb.Header {
 	authorized := slices.ContainsFunc(headers, func(h *pb.Header) bool { return strings.EqualFold(h.GetName(), "Authorization") })
 	if login == "" || authorized {
@@ -23,7 +23,7 @@ func Add(headers []*pb.Header, login string) []*pb.Header {
 	return append(headers, &pb.Header{Name: h.Name, Value: h.Value})
 }
 
-// CurrentUser returns who runs the command, as user@host.
+// CurrentUser returns the current user as user@host.
 func CurrentUser(a *cli.App) string {
 	host, err := os.Hostname()
 	if err != nil {

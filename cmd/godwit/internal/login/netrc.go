@@ -12,10 +12,10 @@ import (
 	"godwit/node/config"
 )
 
-// Netrc is the text of a file that names logins for hosts.
+// Netrc is the content of a netrc file, which lists credentials by host.
 type Netrc string
 
-// NetrcPath returns the path of the file with logins for hosts: $NETRC, or .netrc in the home folder.
+// NetrcPath returns the path of the netrc file: $NETRC, or ~/.netrc.
 func NetrcPath(a *cli.App) string {
 	if path, _ := a.Lookup("NETRC"); path != "" {
 		return path

@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// netrcEntry is a machine, or the default, of a netrc file.
+// netrcEntry is a "machine" or "default" entry in a netrc file.
 type netrcEntry struct {
 	machine        string
 	isDefault      bool
@@ -14,7 +14,7 @@ type netrcEntry struct {
 // entries parses the file as curl does. A value may be on a different line from its keyword, and
 // unknown words are skipped.
 func (n Netrc) entries() []netrcEntry {
-	all := []netrcEntry{{}} // the first takes the words before any machine
+	all := []netrcEntry{{}} // dummy entry for tokens before the first machine
 	for rest := string(n); rest != ""; {
 		var word string
 		if rest = strings.TrimLeft(rest, netrcSpace); strings.HasPrefix(rest, "#") {
@@ -58,7 +58,7 @@ func cutNetrcValue(s string) (value, rest string) {
 	return cutNetrcWord(s)
 }
 
-// cutNetrcWord cuts the first word. In double quotes it may have spaces, and escapes with a backslash.
+// cutNetrcWord cuts the first word from s. A double-quoted word may contain spaces and backslash escapes.
 func cutNetrcWord(s string) (word, rest string) {
 	if strings.HasPrefix(s, `"`) {
 		var out []byte

@@ -9,11 +9,11 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// ReadProxyVariables reads the usual environment variables, in lower and upper case.
+// ReadProxyVariables fills n from the standard proxy environment variables, in lower or upper case.
 func ReadProxyVariables(n *pb.Network, lookup func(string) (string, bool)) {
 	env := httpproxy.FromEnvironment()
 	if env.CGI {
-		env.HTTPProxy = "" // a request's header may have set it
+		env.HTTPProxy = "" // under CGI, a request header can set HTTP_PROXY
 	}
 	variable := func(name string) string {
 		lower, _ := lookup(name)

@@ -22,17 +22,17 @@ import (
 )
 
 const (
-	// noConfig is the value of --ssh-config that names no file.
+	// noConfig is the --ssh-config value that disables the configuration file.
 	noConfig = "none"
-	// systemConfig is the file that ssh reads after that of the user.
+	// systemConfig is the system-wide file that ssh reads after the user's configuration.
 	systemConfig = "/etc/ssh/ssh_config"
-	// agentTimeout bounds the request for the keys of an agent.
+	// agentTimeout limits how long listing an SSH agent's keys may take.
 	agentTimeout = 5 * time.Second
-	// passphraseAttempts is how often the user is asked for one passphrase.
+	// passphraseAttempts is the maximum number of prompts for one passphrase.
 	passphraseAttempts = 3
 )
 
-// SSHFlags are the values of the flags for SSH.
+// SSHFlags holds the values of the SSH flags.
 type SSHFlags struct {
 	ConfigFile string
 	Options    []string
@@ -41,12 +41,13 @@ type SSHFlags struct {
 	Passphrase, PassphraseFile string
 }
 
-// SSHSettings resolves the flags and the files of a user into the settings of transfers. Files are read
-// when a transfer needs them, so that a defect in ~/.ssh does not stop other protocols.
+// SSHSettings resolves the SSH flags and the user's SSH files into transfer settings. Files are read lazily, so that a
+// problem in ~/.ssh does not affect other protocols.
 type SSHSettings struct {
 	SSHFlags
 	App *cli.App
-	// Personal means that there is no --server. A service gets nothing from ~/.ssh unless a flag names it.
+	// Personal is set when running without --server. Nothing from ~/.ssh is sent to a service unless a flag refers to
+	// it.
 	Personal bool
 
 	config *openssh.Config
@@ -87,16 +88,16 @@ func resolves(name string) bool {
 	return err == nil
 }
 
-// Names reports whether the configuration has a Host line for a name.
+// Names reports whether the SSH configuration has a Host line for host.
 func (s *SSHSettings) Names(host string) bool { return s.load() == nil && s.config.Names(host) }
 
-// SSHTarget is a server of a transfer, with the login options that the command line has for it.
+// SSHTarget is an SSH server used by a transfer, along with its command-line login options.
 type SSHTarget struct {
 	URL *url.URL
 	// User may be empty.
 	User                string
 	HasKey, HasPassword bool
-	// Mirror means that the server is only a mirror of the transfer, so no key is unlocked for it.
+	// Mirror is set if the server is only a mirror. No keys are decrypted for mirrors.
 	Mirror bool
 }
 
@@ -192,7 +193,7 @@ func firstPublic(text []byte) ssh.PublicKey {
 	return nil
 }
 
-// IsSSHCertificate reports whether a file has a certificate for SSH, and not one for TLS.
+// IsSSHCertificate reports whether a file contains an SSH certificate rather than a TLS certificate.
 func IsSSHCertificate(file string) bool {
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
 		return false // a pipe can be read only once
@@ -232,16 +233,17 @@ func (s *SSHSettings) hasUsableKey(h openssh.Host, files []string) bool {
 	}) || (!h.IdentitiesOnly && len(s.agentKeys(h.Agent)) > 0)
 }
 
-// unlockFile returns nil if the key needs no passphrase or if no passphrase is available.
+// unlockFile returns the decrypted key in file. It returns nil if the key needs no passphrase or no passphrase is
+// available.
 func (s *SSHSettings) unlockFile(file, agent string) (key []byte, err error) {
 	if key, done := s.unlocked[file]; done {
 		return key, nil
 	}
-	text, _ := openssh.ReadKeyFile(file) // a refused login names the files that are missing
+	text, _ := openssh.ReadKeyFile(file) // missing files are reported if the login fails
 	public, certificate := openssh.KeysBeside(file)
 	if keys := openssh.ParseKeys(text); len(keys) > 0 && keys[0].Locked && !s.inAgent(agent, slices.Concat(keys, openssh.ParseKeys(public))) {
 		if key, err = s.unlock(file, text); errors.Is(err, openssh.ErrPassphrase) {
-			s.App.Warn("incorrect passphrase for " + file) // it may be that of another key
+			s.App.Warn("incorrect passphrase for " + file) // the passphrase may be for another key
 		} else if err != nil {
 			return nil, err
 		}
@@ -256,7 +258,7 @@ func (s *SSHSettings) unlockFile(file, agent string) (key []byte, err error) {
 	return key, nil
 }
 
-// unlock takes the passphrase from the flags or from the terminal. It returns nil if there is none.
+// unlock decrypts a key with a passphrase from the flags or the terminal. It returns nil if no passphrase is available.
 func (s *SSHSettings) unlock(file string, text []byte) (key []byte, err error) {
 	if s.PassphraseFile != "" && s.Passphrase == "" {
 		if s.Passphrase, err = cli.ReadSecret("--pass-file", s.PassphraseFile); err != nil {
@@ -291,8 +293,8 @@ func (s *SSHSettings) askPassphrase(file string, text []byte) (key []byte, err e
 	return key, err
 }
 
-// agentKeys returns the public keys of the agent at socket. An empty socket means the agent of the
-// environment.
+// agentKeys returns the public keys held by the agent at socket. If socket is empty, the agent from the environment is
+// used.
 func (s *SSHSettings) agentKeys(socket string) (keys []ssh.PublicKey) {
 	if !s.Personal || socket == openssh.NoAgent {
 		return nil

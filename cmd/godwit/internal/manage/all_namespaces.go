@@ -8,14 +8,15 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 )
 
-// allNamespaces is the flag with which a list covers all namespaces.
+// allNamespaces is the --all-namespaces flag of list commands.
 type allNamespaces bool
 
 func (all *allNamespaces) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP((*bool)(all), "all-namespaces", "A", false, "list across all namespaces; requires the operator or root role")
 }
 
-// newTable returns a table for rows from [allNamespaces.row] whose second cell is a status.
+// newTable returns a table for rows built by [allNamespaces.row]. It colors the second cell passed to row, which must
+// be a status.
 func (all allNamespaces) newTable(a *cli.App, w io.Writer, colors cli.Palette) *cli.TextTable {
 	if all {
 		return a.NewTable(w, 2, colors)
@@ -23,7 +24,7 @@ func (all allNamespaces) newTable(a *cli.App, w io.Writer, colors cli.Palette) *
 	return a.NewTable(w, 1, colors)
 }
 
-// row returns the cells of a row, after the namespace if the flag is set.
+// row returns cells, preceded by the namespace if the flag is set.
 func (all allNamespaces) row(namespace string, cells ...string) []string {
 	if all {
 		return append([]string{namespace}, cells...)

@@ -17,12 +17,12 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// statusSection says how a section of the status is shown.
+// statusSection describes how to display a section of the status output.
 type statusSection struct {
 	title string
-	// rows is how many rows of each kind are shown at most.
+	// rows is the maximum number of rows shown per job kind.
 	rows int
-	// filters are the flags of transfer ls that together list the transfers of the section.
+	// filters holds the "transfer ls" flags that together list all of the section's transfers.
 	filters []string
 }
 
@@ -33,14 +33,14 @@ var statusSections = map[pb.StatusRow_Section]statusSection{
 	pb.StatusRow_ENDED:           {"Recently finished", 5, []string{"--status completed,canceled,failed"}},
 }
 
-// statusCommand is one invocation of status.
+// statusCommand holds the options of the "status" command.
 type statusCommand struct {
 	a      *cli.App
 	target session.Target
 	all    allNamespaces
 }
 
-// NewStatus returns the command status.
+// NewStatus returns the "status" command.
 func NewStatus(a *cli.App) *cobra.Command {
 	c := &statusCommand{a: a}
 	cmd := c.target.Command(a, &cobra.Command{
@@ -64,7 +64,7 @@ With a service, node and state store health is shown first. For details on a nod
 func (c *statusCommand) run(ctx context.Context, s *session.Session, _ []string) error {
 	cluster := readCluster(ctx, s)
 	if c.a.Format == cli.Table {
-		cluster.print(c.a.Stdout) // before the lists, which may be slow or fail
+		cluster.print(c.a.Stdout) // print first; listing jobs may be slow or fail
 	}
 	if err := cluster.checkDrained(); err != nil {
 		return err
@@ -102,8 +102,8 @@ func (c *statusCommand) readJobs(ctx context.Context, s *session.Session) (jobSt
 	return readJobs(ctx, c.a, s)
 }
 
-// shortReport orders rows, and keeps the first of each section. The kinds of work are counted
-// separately, so that a long list of files cannot hide a sync. The caller adds the rows to the report.
+// shortReport sorts rows and keeps the first few in each section. Each job kind has its own limit, so that a long list
+// of transfers cannot hide a sync. The caller adds the rows to the report.
 func shortReport(rows []statusRow) (report *pb.StatusReport, shown []statusRow) {
 	type category struct {
 		section pb.StatusRow_Section
@@ -124,8 +124,8 @@ func shortReport(rows []statusRow) (report *pb.StatusReport, shown []statusRow) 
 	return report, shown
 }
 
-// compareRows puts the next of the scheduled work first, and the latest of the ended work. The other
-// sections keep the order of [statusRows].
+// compareRows orders rows by section. Scheduled jobs are sorted soonest first and finished jobs newest first. Other
+// sections keep the order from [statusRows].
 func compareRows(x, y statusRow) int {
 	byTime := x.GetTime().AsTime().Compare(y.GetTime().AsTime())
 	switch {
@@ -187,7 +187,7 @@ func printPlainRows(w io.Writer, rows []statusRow) {
 	}
 }
 
-// printListCommands names the commands that list what a truncated section omits.
+// printListCommands prints the commands that list the rows omitted from a truncated section.
 func printListCommands(a *cli.App, w io.Writer, section []statusRow) {
 	shown := map[string]int{}
 	scope := map[string]string{}
@@ -213,7 +213,7 @@ func printListCommands(a *cli.App, w io.Writer, section []statusRow) {
 	}
 }
 
-// transferTotals returns a text like "2 running, 997 completed, 1 failed".
+// transferTotals formats transfer counts, such as "2 running, 997 completed, 1 failed".
 func transferTotals(s *pb.Summary) string {
 	var counts []string
 	for status := pb.Transfer_IDLE; status <= pb.Transfer_FAILED; status++ {

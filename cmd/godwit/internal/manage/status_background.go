@@ -11,25 +11,25 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// backgroundStatus adds to the rows of the status what the data folder knows about work in the background.
+// backgroundStatus annotates status rows with the data folder's information about background jobs.
 type backgroundStatus struct {
 	app      *cli.App
 	followed session.Followed
-	// stalls has the unfinished work that no process follows.
+	// stalls holds the unfinished jobs that no process is running.
 	stalls map[work]stall
-	// commands has a row for each command of --then that runs or has failed.
+	// commands holds a row for each running or failed --then command.
 	commands []statusRow
 }
 
 // work identifies a transfer or a sync.
 type work struct{ kind, id string }
 
-// stall says why background work does not proceed.
+// stall explains why a background job is not progressing.
 type stall struct {
 	reason string
-	// resumable reports that "godwit background" would resume the work.
+	// resumable reports whether "godwit background" would resume the job.
 	resumable bool
-	// denied reports that some of the work has failed for want of credentials, and will be repeated.
+	// denied reports whether part of the job failed because of missing credentials and will be retried.
 	denied bool
 }
 
@@ -61,7 +61,7 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 			}
 		}
 	}
-	followed, _ := folder.Followed() // no background worker follows a ticket that cannot be read
+	followed, _ := folder.Followed() // unreadable tickets have no background worker
 	for _, t := range followed {
 		if folder.BeganThen(t) {
 			row := thenRow(t, pb.StatusRow_RUNNING, t.ThenName()+" is running")
@@ -71,13 +71,13 @@ func readBackgroundStatus(ctx context.Context, a *cli.App, s *session.Session) *
 	return b
 }
 
-// thenRow returns the row for the shell command of a ticket, under the ID of its first work.
+// thenRow returns the row for a ticket's --then command, using the ID of the ticket's first job.
 func thenRow(t *background.Ticket, section pb.StatusRow_Section, description string) *pb.StatusRow {
 	first := workOf(t)[0]
 	return &pb.StatusRow{Section: section, Kind: first.kind, Id: first.id, Destination: cli.Printable(t.Then), Description: description}
 }
 
-// dismissThen removes the row of a failed shell command that has followed a transfer or a sync.
+// dismissThen dismisses the failed --then command of a transfer or sync.
 func dismissThen(s *session.Session, transfer, sync string) error {
 	if folder, ok := s.BackgroundFolder(); ok {
 		return folder.Dismiss(transfer, sync)
@@ -105,8 +105,8 @@ func stallOf(ctx context.Context, t *background.Ticket) stall {
 	return stall{reason: "interrupted while running in the background", resumable: true}
 }
 
-// describe completes the row of a transfer or a sync. The argument interrupted reports that the work is paused although
-// no user has asked for that.
+// describe adds background information to a transfer or sync row. interrupted indicates that the job is paused even
+// though no user paused it.
 func (b *backgroundStatus) describe(row statusRow, interrupted bool) statusRow {
 	followed := b.followed.Transfers[row.GetId()]
 	if row.GetKind() == kindSync {

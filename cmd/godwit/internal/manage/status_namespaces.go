@@ -9,7 +9,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// jobStatus has the rows and the totals of one or more namespaces.
+// jobStatus holds the rows and totals for one or more namespaces.
 type jobStatus struct {
 	rows    []statusRow
 	summary *pb.Summary
@@ -27,7 +27,7 @@ func readJobs(ctx context.Context, a *cli.App, s *session.Session) (jobs jobStat
 	return jobs, err
 }
 
-// readAllJobs returns the status of all namespaces that the caller may select.
+// readAllJobs returns the combined status of all namespaces that the caller can access.
 func readAllJobs(ctx context.Context, a *cli.App, s *session.Session, t *session.Target) (jobStatus, error) {
 	all := jobStatus{summary: &pb.Summary{Transfers: map[string]int32{}, Rates: map[string]int64{}, AttentionCodes: map[string]int32{}}}
 	caller, err := s.Caller(ctx)

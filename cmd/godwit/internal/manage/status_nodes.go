@@ -16,20 +16,20 @@ import (
 )
 
 const (
-	// outageTimeout is how long the status waits for the lists of jobs during an outage of the state store.
+	// outageTimeout is how long status waits for job listings during a state store outage.
 	outageTimeout = 2 * time.Second
-	// noStore is the impairment of a node that cannot use the state store.
+	// noStore is the impairment reported by a node that cannot reach the state store.
 	noStore = "no-store"
 )
 
-// clusterStatus has the nodes of a service. It is empty if the caller may not see them.
+// clusterStatus lists a service's nodes. It is empty if the caller is not allowed to see them.
 type clusterStatus []*pb.Node
 
 func readCluster(ctx context.Context, s *session.Session) clusterStatus {
 	if s.Embedded() {
 		return nil
 	}
-	// A refused call would add a line to the audit log.
+	// Check permission first, because a denied call would be written to the audit log.
 	if caller, _ := s.Caller(ctx); !slices.Contains(caller.GetMethods(), "ClusterService/ListNodes") {
 		return nil
 	}
@@ -37,7 +37,7 @@ func readCluster(ctx context.Context, s *session.Session) clusterStatus {
 	return append(list.GetNodes(), list.GetDeadNodes()...)
 }
 
-// checkDrained fails if drains left the jobs without a node, because their lists would then wait in vain.
+// checkDrained returns an error if all running nodes are drained, because listing jobs would then block.
 func (c clusterStatus) checkDrained() error {
 	unowned := !slices.ContainsFunc(c, func(n *pb.Node) bool { return n.GetShards() > 0 || n.GetState() == pb.Node_ALIVE })
 	for _, n := range c {
@@ -52,13 +52,13 @@ func (c clusterStatus) checkDrained() error {
 	return nil
 }
 
-// inOutage reports whether jobs depend on a node that cannot use the state store.
+// inOutage reports whether jobs depend on a node that cannot reach the state store.
 func (c clusterStatus) inOutage() bool {
 	return slices.ContainsFunc(c, func(n *pb.Node) bool { return n.GetImpairment() == noStore && n.GetShards() > 0 }) ||
 		(c.withoutStore() != "" && !slices.ContainsFunc(c, func(n *pb.Node) bool { return nodeResult(n) == resultAlive }))
 }
 
-// withoutStore returns the names of the nodes that cannot use the state store, or "".
+// withoutStore returns the comma-separated names of the nodes that cannot reach the state store.
 func (c clusterStatus) withoutStore() string {
 	var names []string
 	for _, n := range c {
@@ -69,11 +69,11 @@ func (c clusterStatus) withoutStore() string {
 	return strings.Join(names, ", ")
 }
 
-// outageError is the error of a status that cannot list jobs during an outage of the state store.
+// outageError returns the error to report when jobs cannot be listed because of a state store outage.
 func (c clusterStatus) outageError() error {
 	cause := ""
 	for _, n := range c {
-		if n.GetImpairment() == noStore && len(n.GetCause()) > len(cause) { // some nodes may know only of a timeout
+		if n.GetImpairment() == noStore && len(n.GetCause()) > len(cause) { // prefer the most detailed cause; some nodes only see a timeout
 			cause = n.GetCause()
 		}
 	}
@@ -84,7 +84,7 @@ func (c clusterStatus) outageError() error {
 	}
 }
 
-// print prints the state of the nodes and of the state store.
+// print prints the health of the nodes and the state store.
 func (c clusterStatus) print(w io.Writer) {
 	if len(c) == 0 {
 		return
@@ -106,10 +106,10 @@ func (c clusterStatus) print(w io.Writer) {
 	fmt.Fprintf(w, "Nodes:       %s\nState store: %s\n", cli.JoinParts(counts...), store)
 }
 
-// resultAlive is the result of a node that takes jobs.
+// resultAlive is the nodeResult of a node that accepts jobs.
 const resultAlive = "alive"
 
-// nodeResult returns the state of a node in one word.
+// nodeResult returns a one-word summary of a node's state.
 func nodeResult(n *pb.Node) string {
 	switch {
 	case n.GetState() == pb.Node_DEAD, n.GetState() == pb.Node_SUSPECT:
@@ -123,7 +123,7 @@ func nodeResult(n *pb.Node) string {
 	return cli.Lowered(n.GetState())
 }
 
-// rows returns a row for each node that cannot work, and for each warning of a node.
+// rows returns a row for each unhealthy node and for each node warning.
 func (c clusterStatus) rows(a *cli.App, now time.Time) (rows []statusRow) {
 	for _, n := range c {
 		if result := nodeResult(n); slices.Contains([]string{"dead", "suspect", "impaired"}, result) {

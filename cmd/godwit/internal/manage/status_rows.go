@@ -20,7 +20,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The values of [pb.StatusRow.Kind], which are also the commands for each kind.
+// Values of [pb.StatusRow.Kind]. Each is also the name of the command that manages that kind.
 const (
 	kindTransfer   = "transfer"
 	kindSync       = "sync"
@@ -29,22 +29,22 @@ const (
 	kindNode       = "node"
 )
 
-// statusRow is a row of the status with the parts that a terminal shows separately.
+// statusRow is a status row plus the details that are displayed separately on a terminal.
 type statusRow struct {
 	*pb.StatusRow
-	// result is the state in one word.
+	// result is a one-word summary of the state.
 	result string
 	// repair is a command that must run before the next step, or "".
 	repair string
-	// hint is the advice in the description, or "".
+	// hint is the hint included in the description, if any.
 	hint string
-	// namespace is set in a status of all namespaces.
+	// namespace is set only with --all-namespaces.
 	namespace string
-	// session reaches the job; it is nil for a node.
+	// session is the session for the job's namespace. It is nil for node rows.
 	session *session.Session
 }
 
-// qualifiedID returns the ID of a row, after its namespace if the status has several.
+// qualifiedID returns the row's ID, prefixed with its namespace if that is set.
 func (row statusRow) qualifiedID() string {
 	if row.namespace == "" {
 		return row.GetId()
@@ -52,13 +52,13 @@ func (row statusRow) qualifiedID() string {
 	return row.namespace + "/" + row.GetId()
 }
 
-// addHint appends advice to the description.
+// addHint appends a hint to the description.
 func (row *statusRow) addHint(hint string) {
 	row.hint = hint
 	row.Description += "; " + hint
 }
 
-// message returns the row for scripts, which has room for only one step.
+// message returns the machine-readable form of the row, which can hold only one next step.
 func (row statusRow) message() *pb.StatusRow {
 	m := proto.CloneOf(row.StatusRow)
 	m.Id = row.qualifiedID()
@@ -69,14 +69,14 @@ func (row statusRow) message() *pb.StatusRow {
 	return m
 }
 
-// resultWarning is the result of completed work that needs attention, and of a node with a warning.
+// resultWarning is the result for a completed job that needs attention, and for a node with a warning.
 const resultWarning = "warning"
 
-// maxExamined is how many transfers the status reads of one list, including those that belong to syncs.
+// maxExamined is the maximum number of transfers that status reads per listing, including those that belong to syncs.
 const maxExamined = 1000
 
-// statusLists returns the lists of transfers that the status reads, the most urgent first. It takes one
-// page of each, so its cost does not depend on the number of transfers.
+// statusLists returns the transfer queries that status runs, most urgent first. Only one page of each is used, so the
+// cost does not depend on the number of transfers.
 func statusLists() []*pb.ListTransfersRequest {
 	type statuses = []pb.Transfer_Status
 	return []*pb.ListTransfersRequest{
@@ -88,7 +88,8 @@ func statusLists() []*pb.ListTransfersRequest {
 	}
 }
 
-// statusRows returns a row for each sync, and for more of the other work of each section than is shown.
+// statusRows returns a row for every sync, and enough rows for other jobs to overflow each section's limit if that many
+// exist.
 func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]statusRow, error) {
 	inBackground := readBackgroundStatus(ctx, a, s)
 	rows := inBackground.commands
@@ -97,7 +98,7 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]statusRo
 	if err != nil {
 		return nil, err
 	}
-	seen := map[string]bool{} // a transfer can be in two lists
+	seen := map[string]bool{} // a transfer can appear in two listings
 	for _, filter := range statusLists() {
 		transfers, err := firstOwnTransfers(ctx, s, filter)
 		if err != nil {
@@ -107,7 +108,7 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]statusRo
 			if !seen[t.GetId()] {
 				seen[t.GetId()] = true
 				row := inBackground.describe(transferStatus(a, t, now), session.Unattended(t))
-				if !s.Embedded() { // without a service, the retry of a group would leave its members paused
+				if !s.Embedded() { // without a service, retrying a group would leave its members paused
 					adviseGroupRetry(a, row, t.GetCompletionGroup(), troubled)
 				}
 				rows = append(rows, row)
@@ -121,7 +122,7 @@ func statusRows(ctx context.Context, a *cli.App, s *session.Session) ([]statusRo
 	return append(rows, troubled...), err
 }
 
-// firstOwnTransfers returns one page of a list, without the transfers that copy the files of syncs.
+// firstOwnTransfers returns one page of transfers, excluding those that belong to syncs.
 func firstOwnTransfers(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest) (own []*pb.Transfer, _ error) {
 	for t, err := range firstTransfers(maxExamined, s.List(ctx, filter)) {
 		if err != nil {
@@ -137,8 +138,8 @@ func firstOwnTransfers(ctx context.Context, s *session.Session, filter *pb.ListT
 	return own, nil
 }
 
-// syncsWithFailures returns all syncs, those with the latest run first. A list lacks the failed files, so
-// they are requested for as many syncs as can be shown.
+// syncsWithFailures returns all syncs, most recently run first. Listings omit failed files, so it fetches those
+// separately for as many syncs as can be shown.
 func syncsWithFailures(ctx context.Context, s *session.Session) ([]*pb.Sync, error) {
 	all, err := session.Collect(s.Syncs(ctx))
 	slices.SortStableFunc(all, func(x, y *pb.Sync) int { return y.GetRunTime().AsTime().Compare(x.GetRunTime().AsTime()) })
@@ -148,7 +149,7 @@ func syncsWithFailures(ctx context.Context, s *session.Session) ([]*pb.Sync, err
 			continue
 		}
 		left--
-		if whole, err := s.Sync(ctx, m.GetName()); err == nil { // it may have been removed meanwhile
+		if whole, err := s.Sync(ctx, m.GetName()); err == nil { // it may have been removed in the meantime
 			all[i] = whole
 		}
 	}
@@ -200,7 +201,8 @@ func transferResult(t *pb.Transfer) string {
 	return cli.Lowered(t.GetStatus())
 }
 
-// addPace adds the speed and the time left to the row of work that runs. Work that cannot be read gets neither.
+// addPace adds the speed and remaining time to the row of a running job. The row is left unchanged if the job cannot be
+// read.
 func addPace(ctx context.Context, s *session.Session, row *pb.StatusRow) {
 	switch row.GetKind() {
 	case kindTransfer:
@@ -210,8 +212,8 @@ func addPace(ctx context.Context, s *session.Session, row *pb.StatusRow) {
 	}
 }
 
-// transferPace takes a second, because the API has no speed. A transfer that repeats a failed request has no pace:
-// it may read the same bytes again and again.
+// transferPace measures a transfer's speed over one second, because the API does not report it. It returns "" for a
+// transfer that is retrying, which may be reading the same bytes repeatedly.
 func transferPace(ctx context.Context, s *session.Session, id string) string {
 	flows := func(t *pb.Transfer) bool { return t.GetStatus() == pb.Transfer_RUNNING && t.GetWaitReason() == "" }
 	before, _ := s.Get(ctx, id)
@@ -226,7 +228,8 @@ func transferPace(ctx context.Context, s *session.Session, id string) string {
 	return progress.Pace(began, progress.Position(before), progress.Position(after), progress.Total(after))
 }
 
-// syncPace is the average of the run. A sync counts its bytes only every few seconds, so most seconds would show none.
+// syncPace returns the average speed of the current run. A sync updates its byte count only every few seconds, so a
+// one-second sample would usually be zero.
 func syncPace(ctx context.Context, s *session.Session, name string) string {
 	m, _ := s.Sync(ctx, name)
 	p := m.GetProgress()
@@ -327,19 +330,19 @@ func silenceText(m *pb.Sync, now time.Time) string {
 	return "silent: no files received for " + cli.Age(m.GetArrivalTime(), now)
 }
 
-// isInterrupted reports whether a run is paused only because its command has ended.
+// isInterrupted reports whether a run is paused only because the command that started it exited.
 func isInterrupted(m *pb.Sync) bool {
 	return m.GetStatus() == pb.Sync_PAUSED && !m.GetPaused() && m.GetError() == nil
 }
 
-// stateShows reports whether the description of the state of a sync already tells why it needs attention. It does
-// not tell a doubt, or the failure of an earlier run.
+// stateShows reports whether a sync's state description already explains why it needs attention. The description does
+// not cover warnings or the failure of an earlier run.
 func stateShows(m *pb.Sync, cause *pb.Error) bool {
 	ofSchedule := []errcode.Code{errcode.WorkPaused, errcode.SyncOverdue, errcode.SyncSilent}
 	return slices.Contains(ofSchedule, errcode.Code(cause.GetCode())) || !slices.Contains(healthyStatuses, m.GetStatus()) || progress.AwaitsReturn(m)
 }
 
-// endedText returns a text like "completed 3m12s ago".
+// endedText formats a status with its age, such as "completed 3m12s ago".
 func endedText(status string, row *pb.StatusRow, now time.Time) string {
 	if row.GetTime() == nil {
 		return status

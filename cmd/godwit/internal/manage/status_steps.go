@@ -14,23 +14,24 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file has the advice for work that needs attention. Only the node decides whether it does.
+// This file suggests next steps for jobs that need attention. Only the node decides whether a job needs attention.
 
-// steps are the subcommands that deal with a cause of attention, and that end the attention without doing so.
+// steps holds two subcommands for a job that needs attention: next addresses the problem, and dismiss clears it without
+// fixing it.
 type steps struct{ next, dismiss string }
 
-// advise moves a row into the section for attention.
+// advise moves a row to the "Needs attention" section and sets its suggested commands.
 func (s steps) advise(a *cli.App, row *pb.StatusRow) {
 	row.Section = pb.StatusRow_NEEDS_ATTENTION
 	row.NextStep = a.CommandLine(row.GetKind(), s.next, row.GetId())
 	row.DismissStep = a.CommandLine(row.GetKind(), s.dismiss, row.GetId())
 }
 
-// adviseRepair is like advise, but puts a repair before a step that would fail again.
+// adviseRepair is like advise, but also suggests a repair to apply first if the next step would otherwise fail again.
 func (s steps) adviseRepair(a *cli.App, row *statusRow, repair submit.Repair) {
 	if repair.Hint != "" {
 		row.addHint(repair.Hint)
-		if repair.Step == nil && s.next != "resume" { // work that waits may only be behind a portal
+		if repair.Step == nil && s.next != "resume" { // a waiting job may just be behind a captive portal
 			s.next = "show"
 		}
 	}
@@ -40,7 +41,7 @@ func (s steps) adviseRepair(a *cli.App, row *statusRow, repair submit.Repair) {
 	}
 }
 
-// dismissLabel returns the words before a step that dismisses a row. Only ack is harmless.
+// dismissLabel returns the label for a dismiss command. Only ack is nondestructive.
 func dismissLabel(step string) string {
 	if words := strings.Fields(step); len(words) > 2 && words[2] == "ack" {
 		return "dismiss"
@@ -48,7 +49,7 @@ func dismissLabel(step string) string {
 	return "dismiss by giving up"
 }
 
-// notForRetry are the failures that a retry would only repeat, or in which it could make a server execute a request twice.
+// notForRetry lists the errors for which a retry would fail again or could make a server execute a request twice.
 var notForRetry = map[errcode.Code]bool{
 	errcode.DestExists:     true,
 	errcode.MaybeDuplicate: true,
@@ -69,7 +70,7 @@ func transferSteps(t *pb.Transfer) steps {
 		return steps{"resume", "cancel"}
 	case status == pb.Transfer_COMPLETED:
 		return steps{"show", "ack"}
-	case t.GetDestination() == nil: // the record cannot be read, and so cannot be acknowledged
+	case t.GetDestination() == nil: // the record is unreadable, so it cannot be acknowledged
 		return steps{"explain", "rm"}
 	case notForRetry[errcode.Code(t.GetAttention().GetCode())], strings.HasSuffix(t.GetSource().GetUrl(), request.PipeSuffix):
 		return steps{"explain", "ack"}
@@ -77,7 +78,7 @@ func transferSteps(t *pb.Transfer) steps {
 	return steps{"retry", "ack"}
 }
 
-// mayHaveExpired reports whether a web server refuses a source that may be a signed link, or that has worked before.
+// mayHaveExpired reports whether a web server rejected a source URL that may be signed or that worked before.
 func mayHaveExpired(t *pb.Transfer) bool {
 	refusals := []string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN", "NOT_FOUND", "GONE"}
 	e := t.GetError()

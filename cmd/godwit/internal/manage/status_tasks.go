@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxTroubled is how many completion groups the status reads, and also how many tasks.
+// maxTroubled is the maximum number of completion groups, and of tasks, that status reads.
 const maxTroubled = 100
 
 // groupAndTaskRows returns rows for the completion groups and tasks that need attention.
@@ -105,18 +105,18 @@ func taskResult(t *pb.Task) string {
 	return cli.Lowered(t.GetStatus())
 }
 
-// hasLostGroup reports whether the group whose members a task reports has been removed or replaced. No attempt of
-// such a task can succeed.
+// hasLostGroup reports whether the completion group that triggered a task was removed or replaced. Such a task can
+// never succeed.
 func hasLostGroup(ctx context.Context, s *session.Session, t *pb.Task) bool {
 	if t.GetCompletionGroup() == "" || !strings.HasPrefix(t.GetId(), completion.TaskID("", "")) {
 		return false
 	}
-	g, _ := s.CompletionGroup(ctx, t.GetCompletionGroup()) // after an error, the advice is only more careful
+	g, _ := s.CompletionGroup(ctx, t.GetCompletionGroup()) // on error, assume lost, which only makes the hint more cautious
 	return g.GetTask().GetId() != t.GetId()
 }
 
-// adviseGroupRetry advises the retry of a failed group in place of the retry of its member, which would not lead to
-// the task.
+// adviseGroupRetry suggests retrying a failed group instead of its member, because retrying only the member would not
+// trigger the group's task.
 func adviseGroupRetry(a *cli.App, member statusRow, group string, groups []statusRow) {
 	retryGroup := a.CommandLine(kindCompletion, "retry", group)
 	for _, row := range groups {

@@ -17,31 +17,32 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Widths in the status on a terminal, in columns.
+// Column widths for status output on a terminal.
 const (
 	defaultWidth = 80
 	gap          = "  "
-	// measureWidth has room for "23h59m ago".
+	// measureWidth is wide enough for "23h59m ago".
 	measureWidth = 10
-	// minNameWidth is what the names keep beside long IDs.
+	// minNameWidth is the width reserved for names when IDs are long.
 	minNameWidth = 22
 )
 
 var (
-	// opening matches a status, a remark in parentheses, and an age or a percentage. Each may be missing.
+	// opening matches the start of a description: a status, a parenthesized remark, and an age or a percentage. Each
+	// part is optional.
 	opening = lazyregexp.New(`^([a-z-]*)(?: \(([^)]*)\))?[,:]? ?(\w+ ago|\d+%)?[,;]? ?`)
-	// generatedID matches the random ID of a transfer.
+	// generatedID matches a generated transfer ID.
 	generatedID = lazyregexp.New(`^t[a-z2-7]{26}$`)
 )
 
-// statusTable prints the rows of the status on a terminal. A row has a line with the result, the name, the age or
-// the percentage, and the ID. The rest of its description and its steps follow below the name.
+// statusTable prints status rows on a terminal. The first line of each row shows the result, the name, the age or
+// percentage, and the ID. The rest of the description and the suggested commands follow below the name.
 type statusTable struct {
 	width   int
 	colored bool
-	// local reports that no service is used, so that paths are those of this machine and commands accept short IDs.
+	// local is set when no service is used. Paths then refer to this machine, and commands accept short IDs.
 	local bool
-	// folder is the working folder.
+	// folder and home are the working and home directories.
 	folder, home string
 
 	names                  []string
@@ -50,7 +51,7 @@ type statusTable struct {
 
 func newStatusTable(a *cli.App, w io.Writer, local bool, rows []statusRow) *statusTable {
 	t := &statusTable{width: cmp.Or(a.Columns(w), defaultWidth), colored: a.Colored(w), local: local}
-	t.folder, _ = os.Getwd() // without it, paths stay absolute
+	t.folder, _ = os.Getwd() // on error, paths stay absolute
 	t.home, _ = a.Lookup("HOME")
 	idWidth := 0
 	for _, row := range rows {
@@ -64,7 +65,7 @@ func newStatusTable(a *cli.App, w io.Writer, local bool, rows []statusRow) *stat
 	return t
 }
 
-// printRows prints the rows of a section. Rows with the same advice are printed together, and the advice once.
+// printRows prints a section's rows. Rows with the same advice are grouped so that the advice is printed once.
 func (t *statusTable) printRows(w io.Writer, rows []statusRow) {
 	indent := strings.Repeat(" ", t.resultWidth+2*len(gap))
 	room := t.width - len(indent)
@@ -89,7 +90,8 @@ func (t *statusTable) printRows(w io.Writer, rows []statusRow) {
 	}
 }
 
-// adviceKey is equal for rows whose advice differs only in the ID, and unique for a row without advice.
+// adviceKey returns a grouping key that is the same for rows whose advice differs only in the ID, and unique for a row
+// without advice.
 func adviceKey(row statusRow) string {
 	advice := strings.Join(append(stepLines(row), row.hint), "\n")
 	if advice == "" {
@@ -98,7 +100,7 @@ func adviceKey(row statusRow) string {
 	return withPlaceholder(row, advice)
 }
 
-// withPlaceholder replaces the ID of a row in the commands of a text.
+// withPlaceholder replaces the row's ID with "ID" in the commands that appear in text.
 func withPlaceholder(row statusRow, text string) string {
 	command := regexp.MustCompile(`(?m)(godwit ` + row.GetKind() + ` \w+) ` + regexp.QuoteMeta(row.GetId()) + `([ ']|$)`)
 	return command.ReplaceAllString(text, "$1 ID$2")
@@ -126,7 +128,7 @@ func stepLines(row statusRow) (lines []string) {
 	return lines
 }
 
-// printRow prints a row without its steps.
+// printRow prints a row without its suggested commands.
 func (t *statusTable) printRow(w io.Writer, row statusRow, indent string) {
 	measure, details := splitDescription(row)
 	name := cli.Pad(progress.ShortPath(t.name(row), t.names, t.nameWidth), t.nameWidth)
@@ -145,7 +147,7 @@ func (t *statusTable) printRow(w io.Writer, row statusRow, indent string) {
 	}
 }
 
-// paint colors the result of a row. No result that needs attention is green.
+// paint colors a row's result. Rows that need attention are never green.
 func (t *statusTable) paint(row statusRow, text string) string {
 	switch {
 	case !t.colored:
@@ -158,7 +160,7 @@ func (t *statusTable) paint(row statusRow, text string) string {
 	return progress.StatusColors.Paint(text)
 }
 
-// name returns what a row is about. A local path is relative to the working folder or the home folder, if possible.
+// name returns a row's display name. Local paths are shown relative to the working or home directory if possible.
 func (t *statusTable) name(row statusRow) string {
 	name := row.GetDestination()
 	switch kind := row.GetKind(); {
@@ -179,7 +181,7 @@ func (t *statusTable) name(row statusRow) string {
 	return name
 }
 
-// id returns the ID of a row, or as much of it as commands need.
+// id returns a row's ID, shortened if commands accept the short form.
 func (t *statusTable) id(row statusRow) string {
 	if t.local && row.GetKind() == kindTransfer && generatedID().MatchString(row.GetId()) {
 		return row.GetId()[:cli.ShortIDLength]
@@ -187,8 +189,8 @@ func (t *statusTable) id(row statusRow) string {
 	return cli.Printable(row.qualifiedID())
 }
 
-// splitDescription returns the age or the percentage at the beginning of the description of a row, and the rest
-// without the result. A description that does not begin with the result stays whole.
+// splitDescription splits a row's description into the leading age or percentage and the remaining details, dropping
+// the result word. A description that does not start with the result is returned whole as details.
 func splitDescription(row statusRow) (measure, details string) {
 	details = cli.Printable(row.GetDescription())
 	parts := opening().FindStringSubmatch(details)

@@ -18,7 +18,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// SyncCommands returns the commands for syncs that exist.
+// SyncCommands returns the subcommands that manage existing syncs.
 func SyncCommands(a *cli.App) []*cobra.Command {
 	return []*cobra.Command{
 		newSyncLs(a), newSyncExplain(a), newSyncHistory(a), newSyncReport(a), newSyncVerify(a),
@@ -65,13 +65,13 @@ func SyncCommands(a *cli.App) []*cobra.Command {
 	}
 }
 
-// newSyncVerb makes a command whose argument is the name of a sync.
+// newSyncVerb returns a command that takes a sync name as its argument.
 func newSyncVerb[T any](a *cli.App, v session.Verb[T]) *cobra.Command {
 	v.Resolve = (*session.Session).ResolveSyncs
 	return session.NewVerb(a, v)
 }
 
-// requestedSync returns a sync with the run that was requested last.
+// requestedSync returns a sync with its most recently requested run.
 func requestedSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
 	return submit.CurrentRun(ctx, s, name, 0)
 }
@@ -83,7 +83,7 @@ func acknowledgeSync(s *session.Session, ctx context.Context, name string) (*pb.
 	return s.AcknowledgeSync(ctx, name, 0)
 }
 
-// printAcknowledged prints a sync, and says so if acknowledging it was not enough.
+// printAcknowledged prints a sync, and warns if it still needs attention after being acknowledged.
 func printAcknowledged(a *cli.App, m *pb.Sync) error {
 	if e := m.GetAttention(); e != nil {
 		a.Warn("sync still needs attention until you run or remove it: " + e.GetMessage())
@@ -91,7 +91,8 @@ func printAcknowledged(a *cli.App, m *pb.Sync) error {
 	return progress.PrintSync(a, m)
 }
 
-// cancelSync returns when the run has ended, so that an embedded node can remove its partial files.
+// cancelSync cancels the current run and waits for it to stop, so that an embedded node has time to remove the partial
+// files.
 func cancelSync(s *session.Session, ctx context.Context, name string) (*pb.Sync, error) { //nolint:revive // has the signature of (*Session).ResumeSync
 	last, err := s.CancelSync(ctx, name)
 	if err != nil || !client.SyncActive(last) {

@@ -39,7 +39,7 @@ func newSyncPause(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-// runsOrIsScheduled reports whether a sync copies files now, or will do so without a request.
+// runsOrIsScheduled reports whether a sync is running or has an active schedule.
 func runsOrIsScheduled(m *pb.Sync) bool {
 	scheduled := m.GetEvery() != nil || m.GetCron() != ""
 	return m.GetStatus() == pb.Sync_RUNNING || (scheduled && !m.GetPaused())

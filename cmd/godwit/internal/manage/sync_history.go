@@ -39,7 +39,7 @@ func runTable(a *cli.App, w io.Writer, runs []*pb.SyncRun) {
 	table.Print(w)
 }
 
-// runChanges counts what a run has changed or failed on.
+// runChanges formats a run's change and failure counts.
 func runChanges(run *pb.SyncRun) string {
 	c := run.GetCounts()
 	count := func(n int32, word string) string { return cli.CountedIf(int(n), word) }
@@ -55,8 +55,8 @@ func runChanges(run *pb.SyncRun) string {
 	))
 }
 
-// reportedRun returns the run with a number or, for 0, the last real run that has ended. The result is nil if
-// there is no such run.
+// reportedRun returns the run with the given number or, if number is 0, the last finished run that was not a dry run.
+// It returns nil if there is no such run.
 func reportedRun(runs []*pb.SyncRun, number int32) *pb.SyncRun {
 	i := slices.IndexFunc(runs, func(run *pb.SyncRun) bool {
 		return run.GetRun() == number || (number == 0 && !run.GetDryRun() && run.GetFinishTime() != nil)
@@ -67,7 +67,7 @@ func reportedRun(runs []*pb.SyncRun, number int32) *pb.SyncRun {
 	return runs[i]
 }
 
-// noteRun says which run a report shows, if a reader could expect another, and what the report lacks.
+// noteRun tells the user which run a report shows if it is not the latest one, and warns if the report is incomplete.
 func noteRun(a *cli.App, m *pb.Sync, run *pb.SyncRun, chosen bool) {
 	switch {
 	case chosen, len(m.GetRuns()) == 0, run == m.GetRuns()[0]:

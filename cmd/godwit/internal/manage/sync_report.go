@@ -15,7 +15,7 @@ import (
 
 const outcomeWords = "new, changed, repaired, adopted, unchanged, deleted, skipped, vanished, unstable or failed"
 
-// entriesCommand makes a command that prints entries of the sync in its argument.
+// entriesCommand sets up a command that takes a sync name and prints that sync's entries.
 func entriesCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *session.Session, string) error) *cobra.Command {
 	var t session.Target
 	t.Add(cmd)

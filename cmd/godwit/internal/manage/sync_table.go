@@ -20,7 +20,7 @@ var syncColors = cli.Palette{
 	"needs-approval": cli.Yellow,
 }
 
-// healthyStatuses do not show that a sync may need attention.
+// healthyStatuses are the statuses that give no indication that a sync needs attention.
 var healthyStatuses = []pb.Sync_Status{pb.Sync_RUNNING, pb.Sync_COMPLETED, pb.Sync_CANCELED}
 
 func syncSchedule(m *pb.Sync) string {
@@ -50,7 +50,7 @@ func syncTable(a *cli.App, w io.Writer, found []*pb.Sync, all allNamespaces, now
 	table.Print(w)
 }
 
-// countedIf returns a number with its noun, or "" for 0.
+// countedIf formats a count with its noun, or returns "" if n is 0.
 func countedIf(n int32, noun string) string {
 	if n == 0 {
 		return ""
@@ -77,7 +77,7 @@ func syncDetails(w io.Writer, m *pb.Sync) {
 		{"webhook", m.GetWebhook().GetUrl()},
 		{"exec", m.GetExec()},
 	}
-	for _, n := range m.GetNotifications() { // the address and the secret of a channel are in the node's configuration
+	for _, n := range m.GetNotifications() { // channel addresses and secrets are in the node's configuration
 		rows = append(rows, [2]string{"notify", n.GetChannel() + ":" + n.GetSuccess() + "|" + n.GetFailure()})
 	}
 	rows = append(rows, [2]string{"node", m.GetNode()})

@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// NewTransfer makes the commands.
+// NewTransfer returns the "transfer" command and its subcommands.
 func NewTransfer(a *cli.App) *cobra.Command {
 	return cli.Group("transfer", "List, watch, pause, resume and cancel transfers",
 		`  godwit transfer ls --server http://127.0.0.1:7480   # list transfers and their nodes
@@ -97,13 +97,13 @@ func printReasons(a *cli.App, r *pb.ExplainTransferResponse) error {
 	})
 }
 
-// transferVerb is a command that does one thing to each transfer that is named or selected.
+// transferVerb describes a command that applies one action to each named or selected transfer.
 type transferVerb struct {
 	name, short string
 	action      pb.BulkTransfersRequest_Action
 	do          func(*session.Session, context.Context, string) (*pb.Transfer, error)
-	// runs is the status of the transfers that the verb starts. Without a server the command works on
-	// them until they have ended, or sends them to the background.
+	// runs is the status of the transfers that the verb starts, if any. Without a server, the command runs them to
+	// completion or sends them to the background.
 	runs string
 }
 
@@ -158,7 +158,7 @@ Without --server, the transfers run in the foreground until they finish, unless 
 	return cmd
 }
 
-// selectedTransfers are the ids of the transfers that a filter selects and that have a status.
+// selectedTransfers returns the IDs of the transfers that match filter and have the given status.
 func selectedTransfers(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest, status string) (ids []string, err error) {
 	for t, err := range s.List(ctx, filter) {
 		if err != nil {
@@ -171,7 +171,7 @@ func selectedTransfers(ctx context.Context, s *session.Session, filter *pb.ListT
 	return ids, nil
 }
 
-// finish starts transfers, and waits until they have ended or sends them to the background.
+// finish starts transfers, and then waits for them to finish or sends them to the background.
 func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []string, do func(*session.Session, context.Context, string) (*pb.Transfer, error)) error {
 	for _, id := range ids {
 		s.RenewProxy(ctx, w.a, id)
@@ -183,7 +183,7 @@ func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []str
 				return t, err
 			}
 			if s.Embedded() && t.GetRetryFor() == nil && t.GetRetries() == request.DefaultRetries {
-				// The transfer may have ended meanwhile, and then needs no patience.
+				// Ignore errors: if the transfer already finished, it needs no long retry period.
 				_, _ = s.Update(ctx, &pb.UpdateTransferRequest{Id: id, RetryFor: durationpb.New(request.BackgroundRetryFor)})
 			}
 			s.Keep(t.GetId(), t.GetStatus(), t)
@@ -224,7 +224,8 @@ func eachTransfer(a *cli.App, ids []string, do func(id string) (*pb.Transfer, er
 	return first
 }
 
-// stateAfterCommand describes a transfer. After a change, the old error would read as a failure of that change.
+// stateAfterCommand describes a transfer after a command. After "set" it omits the old error, which would look like a
+// failure of the update.
 func stateAfterCommand(a *cli.App, t *pb.Transfer) string {
 	next := map[pb.Transfer_Status]string{pb.Transfer_FAILED: "retry", pb.Transfer_PAUSED: "resume"}[t.GetStatus()]
 	if a.Command.Name() == "set" && t.GetError() != nil && next != "" {

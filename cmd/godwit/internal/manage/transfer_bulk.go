@@ -15,7 +15,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// selectionFlags select the transfers of a command: those named, or those that match the filters.
+// selectionFlags select a command's transfers, either by ID or by filter.
 type selectionFlags struct {
 	filters     listFilters
 	all, dryRun bool
@@ -27,8 +27,8 @@ func (c *selectionFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "list the selected transfers without making changes")
 }
 
-// request returns the request for the transfers that the filters select, or nil if the transfers
-// are named. The request of a dry run shares ids with the caller, who may still resolve them.
+// request returns a bulk request for the selected transfers, or nil if they are given by ID and this is not a dry run.
+// A dry run request aliases ids, so the caller can still resolve them in place.
 func (c *selectionFlags) request(action pb.BulkTransfersRequest_Action, ids []string) (*pb.BulkTransfersRequest, error) {
 	filter, err := c.filters.request()
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *selectionFlags) request(action pb.BulkTransfersRequest_Action, ids []st
 	return &pb.BulkTransfersRequest{Action: action, Filter: filter, DryRun: c.dryRun}, nil
 }
 
-// changeInBulk changes many transfers and prints the result.
+// changeInBulk sends a bulk request and prints the result.
 func changeInBulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.BulkTransfersRequest) error {
 	done, err := s.Bulk(ctx, req)
 	if err != nil {
@@ -57,7 +57,7 @@ func changeInBulk(ctx context.Context, a *cli.App, s *session.Session, req *pb.B
 	if err := a.Print(done, func(w io.Writer) { bulkText(w, done, req.GetDryRun()) }); err != nil {
 		return err
 	}
-	// A server of 0.9.0 does not list the transfers that it keeps as refused.
+	// A 0.9.0 server counts kept transfers but does not list them in Refused.
 	if n := max(len(done.GetRefused()), int(done.GetKept())); n > 0 {
 		return &cli.Error{
 			Code:    cli.CodeSomeFailed,

@@ -28,7 +28,7 @@ func newTransferCat(a *cli.App) *cobra.Command {
 				ctx, stop := context.WithCancelCause(cmd.Context())
 				defer stop(nil)
 				go func() {
-					for t, err := range s.Watch(ctx, args[0]) { // reading reports the errors
+					for t, err := range s.Watch(ctx, args[0]) { // errors are reported by Cat
 						if err == nil && session.WouldHaveFailed(t) {
 							stop(submit.TransferResult(t).Err)
 						}

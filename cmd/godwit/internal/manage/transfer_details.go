@@ -14,7 +14,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// accountText names the remote, or else the S3 server or profile, of an end; "" for none.
+// accountText returns an endpoint's remote, or else its S3 server or profile. It returns "" if there is none.
 func accountText(end *pb.Endpoint) string {
 	switch {
 	case end.GetRemote() != "":
@@ -25,7 +25,7 @@ func accountText(end *pb.Endpoint) string {
 	return end.GetS3().GetEndpoint()
 }
 
-// transferDetails describes a transfer in full, one property per line.
+// transferDetails prints a transfer's details, one property per line.
 func transferDetails(w io.Writer, t *pb.Transfer, now time.Time) {
 	cli.PrintProperties(w, [][2]string{
 		{"id", t.GetId()},
@@ -64,7 +64,7 @@ func transferDetails(w io.Writer, t *pb.Transfer, now time.Time) {
 		{deadlineLabel(t), cli.Stamp(t.GetAttentionDeadline())},
 		{"etag", t.GetEtag()},
 	})
-	// On a terminal, the timeline has all that the attempts would add, except for their URLs.
+	// On a terminal, the timeline shows everything that the attempt table would, except for the URLs.
 	if !cli.IsTerminal(w) || usedSeveralURLs(t.GetAttemptHistory()) {
 		attemptTable(w, t.GetAttemptHistory())
 	}
@@ -138,7 +138,7 @@ func sourceText(t *pb.Transfer) string {
 	return "a form: " + strings.Join(names, ", ")
 }
 
-// protocolText is how an upload is sent, and why.
+// protocolText describes an upload's protocol and why it was chosen.
 func protocolText(u *pb.Upload) string {
 	if u.GetChosenProtocol() != "" && u.GetChosenReason() != "" {
 		return u.GetChosenProtocol() + ", because " + u.GetChosenReason()

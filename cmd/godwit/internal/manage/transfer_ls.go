@@ -65,8 +65,9 @@ sources and destinations are not truncated.`,
 	return cmd
 }
 
-// warnOfUnknownNode keeps the empty list for a mistyped name from suggesting that the node is idle. It is only a warning,
-// because a node that left the cluster may have owned transfers. A caller who may not read nodes gets no warning.
+// warnOfUnknownNode warns if the named node does not exist, so that an empty list for a mistyped name does not suggest
+// an idle node. It is not an error, because a node that left the cluster may have owned transfers. Callers who cannot
+// view nodes get no warning.
 func warnOfUnknownNode(ctx context.Context, a *cli.App, s *session.Session, name string) {
 	if name == "" {
 		return
@@ -76,7 +77,7 @@ func warnOfUnknownNode(ctx context.Context, a *cli.App, s *session.Session, name
 	}
 }
 
-// transfersOfKind returns the entries of a list that have a kind; "" means all.
+// transfersOfKind filters a list by transfer kind. An empty kind matches all transfers.
 func transfersOfKind(kind string, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
 	return func(yield func(*pb.Transfer, error) bool) {
 		for t, err := range list {
@@ -109,7 +110,7 @@ type transferLsFlags struct {
 	limit                int
 }
 
-// sortFields are the fields of the API for the words of --sort.
+// sortFields maps --sort values to API field names.
 var sortFields = map[string]string{
 	"":        "create_time",
 	"created": "create_time",

@@ -10,14 +10,14 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// A long list is printed in pages, so that memory does not grow with its length. The columns of a table
-// are aligned within tableRows rows, and never become narrower. Encoding needs far more memory for each transfer.
+// Long lists are printed in pages to bound memory use. Table columns are aligned within each page of tableRows rows and
+// never shrink. JSON and YAML use smaller pages because encoding needs far more memory per transfer.
 const (
 	tableRows   = 1000
 	encodedRows = 50
 )
 
-// printTransferList prints a list in the format of the command.
+// printTransferList prints a list in the selected output format.
 func printTransferList(a *cli.App, list iter.Seq2[*pb.Transfer, error], all allNamespaces) error {
 	if a.Format != cli.Table {
 		return printEncodedList(a, list)
@@ -37,15 +37,15 @@ func printTransferList(a *cli.App, list iter.Seq2[*pb.Transfer, error], all allN
 	})
 }
 
-// listMarks has, for each format, the texts before and after the transfers of an encoded
-// [pb.ListTransfersResponse], and the text between two of them.
+// listMarks holds, for each format, the text before, after and between the transfers in an encoded
+// [pb.ListTransfersResponse].
 var listMarks = map[string]struct{ before, after, between string }{
 	cli.JSON: {"\"transfers\": [\n", "\n  ]", ",\n"},
 	cli.YAML: {"transfers:\n", "\nnextPageToken:", "\n"},
 }
 
-// printEncodedList prints the document that the whole list would have as one message. After an error
-// the document has no end, so that a script cannot take it for the whole list.
+// printEncodedList streams the list as a single JSON or YAML document. On error the document is left unterminated, so
+// that a script cannot mistake it for the complete list.
 func printEncodedList(a *cli.App, list iter.Seq2[*pb.Transfer, error]) error {
 	marks := listMarks[a.Format]
 	var end []byte
@@ -71,7 +71,7 @@ func printEncodedList(a *cli.App, list iter.Seq2[*pb.Transfer, error]) error {
 	return err
 }
 
-// eachPage calls visit with up to size entries of a list at a time. Only an empty list has an empty page.
+// eachPage calls visit with successive pages of up to size entries. A page is empty only if the whole list is.
 func eachPage(list iter.Seq2[*pb.Transfer, error], size int, visit func([]*pb.Transfer) error) error {
 	var page []*pb.Transfer
 	for t, err := range list {

@@ -14,10 +14,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// latestEnded is how many ended transfers a list on a terminal has at most.
+// latestEnded is the maximum number of finished transfers listed on a terminal.
 const latestEnded = 100
 
-// printRecent prints the unfinished transfers of a list and the latest ended ones, and says how many it omits.
+// printRecent prints the unfinished and the most recently finished transfers, and notes how many were omitted.
 func (f *transferLsFlags) printRecent(ctx context.Context, a *cli.App, s *session.Session, filter *pb.ListTransfersRequest) error {
 	ended, omitted, err := f.latestEnded(ctx, s, filter)
 	if err != nil {
@@ -37,19 +37,19 @@ func (f *transferLsFlags) printRecent(ctx context.Context, a *cli.App, s *sessio
 	return nil
 }
 
-// latestEnded returns the transfers of a list that have ended last, and the number of the others.
+// latestEnded returns the most recently finished transfers and the number of older ones.
 func (f *transferLsFlags) latestEnded(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest) (latest []*pb.Transfer, omitted int, _ error) {
 	filter = proto.CloneOf(filter)
 	filter.NewestFirst = false
 	unfiltered := f.kind == "" && proto.Equal(filter, &pb.ListTransfersRequest{PageSize: filter.GetPageSize()})
-	filter.OrderBy = "finish_time desc" // a long download must not leave the list at the moment when it fails
+	filter.OrderBy = "finish_time desc" // so that a long download does not drop off the list as soon as it fails
 	for t, err := range f.listWhere(ctx, s, filter, true) {
 		switch {
 		case err != nil:
 			return nil, 0, err
 		case len(latest) < latestEnded:
 			latest = append(latest, t)
-		case unfiltered: // the summary has the number, which saves reading the rest
+		case unfiltered: // get the count from the summary instead of reading the rest
 			summary, err := s.Summary(ctx)
 			counts := summary.GetTransfers()
 			return latest, max(int(counts["COMPLETED"]+counts["CANCELED"]+counts["FAILED"])-latestEnded, 1), err
@@ -60,7 +60,7 @@ func (f *transferLsFlags) latestEnded(ctx context.Context, s *session.Session, f
 	return latest, omitted, nil
 }
 
-// listWhere returns either the ended or the unfinished transfers of a list.
+// listWhere lists the matching transfers that are finished if ended is set, and unfinished otherwise.
 func (f *transferLsFlags) listWhere(ctx context.Context, s *session.Session, filter *pb.ListTransfersRequest, ended bool) iter.Seq2[*pb.Transfer, error] {
 	part := proto.CloneOf(filter)
 	part.Statuses = nil
@@ -76,7 +76,7 @@ func (f *transferLsFlags) listWhere(ctx context.Context, s *session.Session, fil
 	return transfersOfKind(f.kind, s.List(ctx, part))
 }
 
-// mergeByCreation merges two lists that are in the same order.
+// mergeByCreation merges two lists that are sorted by creation time.
 func mergeByCreation(list iter.Seq2[*pb.Transfer, error], others []*pb.Transfer, newestFirst bool) iter.Seq2[*pb.Transfer, error] {
 	precedes := func(x, y *pb.Transfer) bool {
 		return x.GetCreateTime().AsTime().Before(y.GetCreateTime().AsTime()) != newestFirst

@@ -10,7 +10,7 @@ import (
 	"godwit/cmd/godwit/internal/session"
 )
 
-// clockMargin is how far the clock of a server may be behind that of the command.
+// clockMargin is how far a server's clock may lag behind the local clock.
 const clockMargin = time.Minute
 
 func newTransferOpen(a *cli.App) *cobra.Command {

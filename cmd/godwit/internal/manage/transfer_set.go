@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// transferSetFlags are the settings that can be changed.
+// transferSetFlags holds the flags of "transfer set".
 type transferSetFlags struct {
 	url, user      string
 	headers        []string

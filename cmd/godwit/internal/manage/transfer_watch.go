@@ -18,14 +18,13 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// watchCommand is one invocation of transfer watch.
+// watchCommand holds the options of "transfer watch".
 type watchCommand struct {
 	a       *cli.App
 	target  session.Target
 	quiet   progress.Verbosity
 	timeout time.Duration
-	// resume means that transfers that no command works on are resumed. Otherwise they are only
-	// watched.
+	// resume makes the command resume transfers that no process is running, instead of only watching them.
 	resume bool
 }
 
@@ -111,7 +110,7 @@ func (w *watchCommand) follow(ctx context.Context, s *session.Session, ids []str
 	d := w.display(len(ids))
 	defer d.Close()
 	last := make(map[string]*pb.Transfer, len(ids))
-	settled := map[string]bool{} // those that have ended, or would have without patience
+	settled := map[string]bool{} // finished, or out of normal retries
 	states := s.Watch
 	if w.resume {
 		states = s.WatchAndResume
@@ -148,14 +147,14 @@ func (w *watchCommand) follow(ctx context.Context, s *session.Session, ids []str
 	return last, nil
 }
 
-// unattended reports whether no command, including this command, works on a transfer.
+// unattended reports whether no command, including this one, is running a transfer.
 func (w *watchCommand) unattended(s *session.Session, t *pb.Transfer) bool {
 	paused := slices.Contains(t.GetPauseReasons(), pb.Transfer_APPLICATION)
 	return session.Unattended(t) || (paused && !w.resume && s.Embedded())
 }
 
-// checkUnattended returns an error if none of the unfinished transfers has a command working on it,
-// because waiting would then be pointless.
+// checkUnattended returns an error if no command is running any of the unfinished transfers, because the watch would
+// then never finish.
 func (w *watchCommand) checkUnattended(ctx context.Context, s *session.Session, last map[string]*pb.Transfer) error {
 	var ids []string
 	for id, t := range last {
@@ -169,7 +168,7 @@ func (w *watchCommand) checkUnattended(ctx context.Context, s *session.Session, 
 	}
 	kept := s.ResumeBackground(ctx).Transfers
 	if slices.ContainsFunc(ids, func(id string) bool { return kept[id] && session.Unattended(last[id]) }) {
-		return nil // its background worker is about to resume it
+		return nil // a background worker is about to resume it
 	}
 	slices.Sort(ids)
 	return &cli.Error{
@@ -201,7 +200,7 @@ func (w *watchCommand) printResult(last map[string]*pb.Transfer) {
 	}
 }
 
-// resultError returns the error of a single transfer, or how many of several failed.
+// resultError returns a single transfer's error, or an error that counts the failures among several.
 func resultError(failures []error, transfers int) error {
 	switch {
 	case len(failures) == 0:

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// maxBars is how many transfers have a bar at a time; the total counts all.
+	// maxBars is the maximum number of bars shown at once. The total line still counts all transfers.
 	maxBars = 8
 	// BarInterval is how often progress on a terminal is updated.
 	BarInterval = 200 * time.Millisecond
@@ -43,12 +43,12 @@ type Bars struct {
 	totalText atomic.Pointer[string]
 }
 
-// bar is one transfer on the screen.
+// bar is the progress bar for one transfer.
 type bar struct {
 	b     *mpb.Bar
 	meter meter
 	view  atomic.Pointer[view]
-	// name is the name of the transfer, and label is the form of it that fits the line.
+	// name is the transfer's name. label is the name shortened to fit the line.
 	name  string
 	label atomic.Pointer[string]
 }
@@ -59,8 +59,8 @@ type view struct {
 	meter meter
 }
 
-// newBars returns a display for a terminal that is columns wide; 0 means an unknown width. Expected
-// is the number of transfers, or 0 if unknown.
+// newBars returns a display for a terminal with the given number of columns, or 0 if unknown. expected is the number of
+// transfers, or 0 if unknown.
 func newBars(w io.Writer, columns, expected int) *Bars {
 	l := layoutFor(cmp.Or(columns, 80))
 	s := &Bars{
@@ -91,7 +91,7 @@ func (s *Bars) Show(t *pb.Transfer) {
 	}
 }
 
-// update returns a line to be left on the screen, or "".
+// update updates the bars and returns a line to print permanently, or "".
 func (s *Bars) update(t *pb.Transfer) string {
 	now := time.Now()
 	s.sum.update(t)
@@ -106,7 +106,7 @@ func (s *Bars) update(t *pb.Transfer) string {
 	}
 	before := Reason(b.view.Load().t)
 	b.meter.follow(now, t)
-	if t.GetDestination() != nil { // a brief state has no name to show
+	if t.GetDestination() != nil { // brief states omit the destination, and so the name
 		b.view.Store(&view{t: t, meter: b.meter})
 		s.rename(b, Name(t))
 	}
@@ -141,7 +141,7 @@ func (s *Bars) draw(t *pb.Transfer) *bar {
 	return b
 }
 
-// rename gives a bar its name, and chooses labels by which the bars can be told apart.
+// rename sets a bar's name and recomputes all labels so that they stay distinguishable.
 func (s *Bars) rename(b *bar, name string) {
 	if b.name == name {
 		return
@@ -169,14 +169,13 @@ func (s *Bars) end(b *bar, t *pb.Transfer) {
 // Note implements Display.
 func (s *Bars) Note(line string) {
 	if _, err := fmt.Fprintln(s.p, line); err != nil {
-		fmt.Fprintln(s.w, line) // the bars have ended
+		fmt.Fprintln(s.w, line) // the bars are already closed
 	}
 }
 
 // Close implements Display.
 func (s *Bars) Close() {
-	// The echo of Ctrl-C moved the cursor, which the library expects at the
-	// beginning of a line.
+	// The echoed ^C may have moved the cursor, but the library expects it at the start of a line.
 	fmt.Fprint(s.w, "\r")
 	s.mu.Lock()
 	for _, b := range s.drawn {

@@ -16,7 +16,7 @@ func TaskState(g *pb.CompletionGroup) string {
 	return ""
 }
 
-// TaskText describes the task of a group, "" for none.
+// TaskText describes a group's task, or returns "" if there is none.
 func TaskText(g *pb.CompletionGroup) string {
 	switch {
 	case g.GetWebhook() != nil:
@@ -30,7 +30,7 @@ func TaskText(g *pb.CompletionGroup) string {
 	return ""
 }
 
-// CompletionStatusLine is the state of a completion group in one line.
+// CompletionStatusLine returns a one-line summary of a completion group.
 func CompletionStatusLine(g *pb.CompletionGroup) string {
 	m := g.GetMembers()
 	task := TaskState(g)
@@ -45,7 +45,7 @@ func CompletionStatusLine(g *pb.CompletionGroup) string {
 		cli.CountedIf(int(m.GetCanceled()), "canceled"), task, ErrorText(g.GetError()))
 }
 
-// TaskStatusLine is the state of a task in one line.
+// TaskStatusLine returns a one-line summary of a task.
 func TaskStatusLine(t *pb.Task, now time.Time) string {
 	retry := ""
 	if next := t.GetNextAttemptTime(); next != nil && next.AsTime().After(now) {

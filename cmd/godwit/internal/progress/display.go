@@ -9,18 +9,18 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 )
 
-// Verbosity says how much is shown.
+// Verbosity controls how much output is printed.
 type Verbosity struct {
 	Quiet, NoProgress bool
 }
 
-// Add adds the flags.
+// Add registers --quiet and --no-progress.
 func (q *Verbosity) Add(fs *pflag.FlagSet) {
 	fs.BoolVarP(&q.Quiet, "quiet", "q", false, "print only errors and warnings")
 	fs.BoolVar(&q.NoProgress, "no-progress", false, "do not show progress")
 }
 
-// NewDisplay chooses the display for standard error. Expected is the number of transfers, 0 if
+// NewDisplay returns a suitable progress display for standard error. expected is the number of transfers, or 0 if
 // unknown.
 func NewDisplay(a *cli.App, q Verbosity, expected int) Display {
 	switch {
@@ -35,7 +35,7 @@ func NewDisplay(a *cli.App, q Verbosity, expected int) Display {
 	}
 }
 
-// NewWatchDisplay is like [NewDisplay] for a command whose purpose is to show each state of its transfers.
+// NewWatchDisplay is like [NewDisplay], but shows every state change, as watch commands require.
 func NewWatchDisplay(a *cli.App, q Verbosity, expected int) Display {
 	d := NewDisplay(a, q, expected)
 	if lines, ok := d.(*Lines); ok {
@@ -44,7 +44,8 @@ func NewWatchDisplay(a *cli.App, q Verbosity, expected int) Display {
 	return d
 }
 
-// NewListDisplay is like [NewDisplay] for a command that prints each failure itself, and shows each completed transfer once.
+// NewListDisplay is like [NewDisplay], but for a command that prints failures itself and passes each completed transfer
+// to Show only once.
 func NewListDisplay(a *cli.App, q Verbosity, expected int) Display {
 	d := NewDisplay(a, q, expected)
 	switch d := d.(type) {

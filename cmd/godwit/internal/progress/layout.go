@@ -11,7 +11,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Widths of the columns of a bar's line in characters, each with the spaces around it.
+// Column widths of a progress line in characters, including padding.
 const (
 	percentWidth = 6
 	amountWidth  = 21

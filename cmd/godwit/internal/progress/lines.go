@@ -12,10 +12,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// LineInterval is how often progress is written to output that is not watched live.
+// LineInterval is how often progress is printed when the output is not a terminal.
 const LineInterval = 5 * time.Second
 
-// ManyTransfers is the number above which only the total is written.
+// ManyTransfers is the number of transfers above which only the total is printed.
 const ManyTransfers = 20
 
 // Lines writes progress as plain lines: one at each change of state, and one
@@ -24,12 +24,12 @@ type Lines struct {
 	w        io.Writer
 	interval time.Duration
 	now      func() time.Time
-	// single reports that there is only one transfer. totalOnly reports that there are too many
-	// transfers to print a line for each.
+	// single is set if there is only one transfer. totalOnly is set if there are too many transfers to print a line for
+	// each.
 	single, totalOnly bool
-	// omitsFailures reports that the command prints the failures.
+	// omitsFailures is set if the command prints failures itself.
 	omitsFailures bool
-	// everyState reports that routine states get a line too; see [Lines.isRoutine].
+	// everyState enables lines for routine states too; see [Lines.isRoutine].
 	everyState bool
 	waits      waitNotices
 
@@ -40,7 +40,7 @@ type Lines struct {
 	last  time.Time
 }
 
-// line is the last output for one transfer.
+// line records the last output for one transfer.
 type line struct {
 	meter  meter
 	status pb.Transfer_Status
@@ -101,7 +101,7 @@ func (l *Lines) showOne(t *pb.Transfer) {
 	s.status = t.GetStatus()
 	s.error = t.GetError().GetCode()
 	if l.single && client.Terminal(t.GetStatus()) {
-		return // the command itself prints the result of its transfer
+		return // the command prints the result itself
 	}
 	if t.GetStatus() != pb.Transfer_RUNNING || t.GetWaitReason() != "" {
 		fmt.Fprintf(l.w, "%s: %s\n", Name(t), describe(t, now))
@@ -110,8 +110,8 @@ func (l *Lines) showOne(t *pb.Transfer) {
 	l.progress(t, &s.meter)
 }
 
-// isRoutine reports whether a new transfer has merely been queued or, among several, has merely started. Such a
-// state gets a line only if it lasts, so that a small file has one line and not three.
+// isRoutine reports whether a new transfer was just queued or, if there are several, just started. Such a state is
+// printed only if it persists, so that a small file produces one line instead of three.
 func (l *Lines) isRoutine(t *pb.Transfer, now time.Time) bool {
 	isNew := t.GetCreateTime() != nil && now.Sub(t.GetCreateTime().AsTime()) < l.interval
 	begins := t.GetStatus() == pb.Transfer_QUEUED || (t.GetStatus() == pb.Transfer_RUNNING && !l.single)

@@ -7,7 +7,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// smoothing is the time in which an old rate loses two thirds of its weight.
+// smoothing is the time constant of the rate's exponential moving average: a sample loses about two thirds of its
+// weight in this time.
 const smoothing = 4 * time.Second
 
 // minSampleInterval is the minimum time between two samples; over shorter times the rate is noise.
@@ -20,13 +21,12 @@ type meter struct {
 	// rate is in bytes per second, and is known after two samples.
 	rate  float64
 	known bool
-	// weight is the sum of the weights of all samples, which approaches 1. Without it, the first sample
-	// would stand for all the time before.
+	// weight is the total weight of all samples, which approaches 1. Normalizing by it keeps the first sample from
+	// dominating the average.
 	weight float64
 }
 
-// observe adds a sample. A lower position than before resets the meter, because the transfer has
-// restarted.
+// observe adds a sample. If the position decreased, the transfer restarted and the meter is reset.
 func (m *meter) observe(now time.Time, position int64) {
 	if m.at.IsZero() || position < m.position {
 		*m = meter{at: now, position: position}
@@ -46,10 +46,10 @@ func (m *meter) observe(now time.Time, position int64) {
 	m.position = position
 }
 
-// stable reports whether the samples cover a second, which evens out progress that comes in bursts.
+// stable reports whether the samples span at least one second, which is enough to smooth out bursts.
 func (m *meter) stable() bool { return m.weight >= 1-math.Exp(-1/smoothing.Seconds()) }
 
-// follow adds samples of a transfer only while it runs: waiting must not lower the rate.
+// follow samples a transfer only while it is running, so that waiting does not lower the rate.
 func (m *meter) follow(now time.Time, t *pb.Transfer) {
 	if t.GetStatus() == pb.Transfer_RUNNING {
 		m.observe(now, Position(t))
@@ -73,7 +73,7 @@ func Position(t *pb.Transfer) int64 {
 	return max(t.GetProgress().GetBytesDone(), t.GetProgress().GetBytesInFlight())
 }
 
-// Total is the size in bytes, or -1 when unknown.
+// Total returns a transfer's size in bytes, or -1 if it is unknown.
 func Total(t *pb.Transfer) int64 {
 	if p := t.GetProgress(); p != nil && p.BytesTotal != nil {
 		return p.GetBytesTotal()

@@ -8,8 +8,8 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 )
 
-// ShortPath shortens a path or a URL to a width. It omits the folders in the middle first, then all folders, and
-// then a part of the name. The argument others has the paths that are shown beside it.
+// ShortPath shortens a path or URL to fit width. It first omits folders in the middle, then all folders, and then part
+// of the name. others holds the paths shown alongside it, from which it should stay distinguishable.
 func ShortPath(whole string, others []string, width int) string {
 	if cli.Width(whole) <= width {
 		return whole
@@ -41,8 +41,8 @@ func ShortPath(whole string, others []string, width int) string {
 	return shortName(name, names, width)
 }
 
-// shortName shortens a name to a width. If another name would then look the same, it omits their common
-// beginning, so that the part in which they differ is shown.
+// shortName shortens name to fit width. If the result would look the same as another name, it omits their common prefix
+// so that the difference is visible.
 func shortName(name string, others []string, width int) string {
 	short := cli.Shorten(name, width)
 	runes := []rune(name)
@@ -65,7 +65,7 @@ func shortName(name string, others []string, width int) string {
 	return cli.Shorten("…"+string(runes[start:]), width)
 }
 
-// commonLength returns the length of the common beginning of two texts.
+// commonLength returns the length of the common prefix of a and b.
 func commonLength(a, b []rune) (n int) {
 	for n < min(len(a), len(b)) && a[n] == b[n] {
 		n++

@@ -10,11 +10,11 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// AllDrained is the warning of a node whose cluster takes no work.
+// AllDrained is the warning that a node reports when all nodes in its cluster are drained.
 const AllDrained = "all-drained"
 
-// NodeWarnings returns the descriptions of a node's warnings, which include the remedies. For a node that
-// does not respond, only their names are known.
+// NodeWarnings returns descriptions of a node's warnings, including how to fix them. For an unresponsive node, only the
+// warning names are available.
 func NodeWarnings(a *cli.App, n *pb.Node) (texts []string) {
 	details := n.GetWarningDetails()
 	names := slices.AppendSeq(slices.Clone(n.GetWarnings()), maps.Keys(details))
@@ -25,7 +25,7 @@ func NodeWarnings(a *cli.App, n *pb.Node) (texts []string) {
 	return texts
 }
 
-// nodeName returns the name of a node for display, or "" for the node inside a command, which users do not know of.
+// nodeName returns a node's display name, or "" for the embedded node, which is an implementation detail.
 func nodeName(name string) string {
 	if name == node.EmbeddedName {
 		return ""
@@ -33,7 +33,7 @@ func nodeName(name string) string {
 	return cli.Printable(name)
 }
 
-// OnNode returns a text like "on n1", or "" if no node of a service is named.
+// OnNode returns a phrase such as "on n1", or "" if name is empty or the embedded node.
 func OnNode(name string) string {
 	if nodeName(name) == "" {
 		return ""

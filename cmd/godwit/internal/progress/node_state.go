@@ -6,10 +6,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Drained reports whether the drain of a node has finished. The API still calls such a node DRAINING.
+// Drained reports whether a node has finished draining. The API still reports such a node as DRAINING.
 func Drained(n *pb.Node) bool { return n.GetState() == pb.Node_DRAINING && n.GetShards() == 0 }
 
-// NodeReason returns why a node is in its state.
+// NodeReason explains a node's current state.
 func NodeReason(n *pb.Node) string {
 	switch state := n.GetState(); {
 	case state == pb.Node_DEAD:

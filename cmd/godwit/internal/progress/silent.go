@@ -7,7 +7,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Silent shows notes, and why transfers are waiting. A full disk counts as an error.
+// Silent is a Display without progress output. It prints only notes and the reasons why transfers are waiting. A full
+// disk is reported to Errors.
 type Silent struct {
 	Notes, Errors io.Writer
 	waits         waitNotices

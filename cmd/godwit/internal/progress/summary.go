@@ -9,8 +9,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Summary returns the line that a command prints for its completed transfer t, which it has found
-// or created in the state first. elapsed is the duration of the command.
+// Summary returns the result line for the completed transfer t. first is the transfer's state when the command found or
+// created it, and elapsed is the command's duration.
 func Summary(first, t *pb.Transfer, elapsed time.Duration) string {
 	size := t.GetProgress().GetBytesDone()
 	words := []string{ShortSummary(t)}
@@ -20,7 +20,7 @@ func Summary(first, t *pb.Transfer, elapsed time.Duration) string {
 	if t.GetSkipped() {
 		return strings.Join(append(words, "skipped: already exists"), "  ")
 	}
-	if t.GetDirection() == pb.Transfer_UPLOAD && t.GetResponse() != nil { // SFTP has no statuses
+	if t.GetDirection() == pb.Transfer_UPLOAD && t.GetResponse() != nil { // SFTP has no status codes
 		words = append(words, answerText(t))
 	}
 	kept := ResumedAt(first, t)
@@ -41,7 +41,8 @@ func Summary(first, t *pb.Transfer, elapsed time.Duration) string {
 	return strings.Join(words, "  ")
 }
 
-// earlierAttempts returns the attempts that preceded a command. One that has just begun is its own.
+// earlierAttempts returns the number of attempts made before this command. An attempt that just started is attributed
+// to this command.
 func earlierAttempts(first *pb.Transfer) int32 {
 	if first.GetStatus() == pb.Transfer_RUNNING && first.GetProgress().GetBytesDone() == 0 {
 		return max(first.GetAttempts()-1, 0)
@@ -51,15 +52,15 @@ func earlierAttempts(first *pb.Transfer) int32 {
 
 // ListSummary counts the results of a list of transfers.
 type ListSummary struct {
-	// Verb says what was done with the files; see [Verb].
+	// Verb describes what was done with the files; see [Verb].
 	Verb string
 	// Moved counts the files that this command transferred, Kept the files that were already in
 	// place.
 	Moved, Kept, Failed   int
 	MovedBytes, KeptBytes int64
-	// Unfinished counts the files that an interruption has left.
+	// Unfinished counts the files left incomplete by an interruption.
 	Unfinished int
-	// ResumedBytes is the part of MovedBytes that earlier commands have transferred.
+	// ResumedBytes is the part of MovedBytes that earlier commands transferred.
 	ResumedBytes int64
 }
 
@@ -77,8 +78,7 @@ func (s ListSummary) String() string {
 	return fmt.Sprintf("%s: %s, %d kept", cli.JoinParts(files, cli.HumanBytes(s.MovedBytes+s.KeptBytes)), moved, s.Kept)
 }
 
-// answerText is the status of the last response to an upload, with its URL if that is not the
-// destination.
+// answerText formats the status of an upload's last response, with its URL if that differs from the destination.
 func answerText(t *pb.Transfer) string {
 	r := t.GetResponse()
 	text := fmt.Sprintf("response %d", r.GetStatusCode())
@@ -88,7 +88,7 @@ func answerText(t *pb.Transfer) string {
 	return text
 }
 
-// Checksums returns the SHA-256, if it was computed, with its algorithm.
+// Checksums returns the transfer's SHA-256 as "sha256:HEX", or nil if it was not computed.
 func Checksums(t *pb.Transfer) []string {
 	if s := t.GetChecksums().GetSha256(); s != "" {
 		return []string{"sha256:" + s}
@@ -108,7 +108,7 @@ func TimeAndRate(elapsed time.Duration, fetched int64) string {
 	return text
 }
 
-// ShortSummary is a Summary without time, rate and retries, for transfers that this command did
+// ShortSummary is like [Summary], but omits the time, rate and retries. It is used for transfers that this command did
 // not run.
 func ShortSummary(t *pb.Transfer) string {
 	words := append([]string{Destination(t), cli.HumanBytes(t.GetProgress().GetBytesDone())}, Checksums(t)...)

@@ -13,11 +13,11 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// minSyncBarColumns is the width of the narrowest terminal that has room for the bar of a sync.
+// minSyncBarColumns is the minimum terminal width for showing a sync's progress bar.
 const minSyncBarColumns = 76
 
-// Sync shows the progress of a run of a sync: on a terminal as one line that is redrawn, and elsewhere
-// as a line every few seconds. It is not safe for concurrent use.
+// Sync displays the progress of a sync run. On a terminal it redraws a single line; otherwise it prints a line every
+// few seconds. It is not safe for concurrent use.
 type Sync struct {
 	w io.Writer
 	// width is the width of the terminal, or 0 if w is not a terminal.
@@ -28,13 +28,13 @@ type Sync struct {
 	drawn        bool
 }
 
-// NewSync returns a display for a run that is followed from now.
+// NewSync returns a display for a sync run, starting at now.
 func NewSync(w io.Writer, now time.Time) *Sync {
 	return &Sync{w: w, width: cli.TerminalWidth(w), last: now}
 }
 
-// observe measures from the first progress that it sees. The time before is spent on connecting and
-// listing, and the first step includes what resumed files have kept.
+// observe samples the progress. Byte sampling starts only when the count first changes, because the time before that is
+// spent connecting and listing, and the first increase includes data kept by resumed files.
 func (s *Sync) observe(p *pb.SyncProgress, now time.Time) {
 	s.first = cmp.Or(s.first, p)
 	if p.GetBytesDone() != s.first.GetBytesDone() {
@@ -94,8 +94,8 @@ func (s *Sync) line(m *pb.Sync) string {
 	return line + ", " + cli.Shorten(path.Base(file), room)
 }
 
-// bar returns a text like " 45% [===>    ] ". It returns "" on a narrow terminal, while the total is unknown, and
-// when a reason or an error needs the room.
+// bar returns a progress bar such as " 45% [===>    ] ". It returns "" on a narrow terminal, while the total is
+// unknown, or when the space is needed for a reason or an error.
 func (s *Sync) bar(m *pb.Sync) string {
 	p := m.GetProgress()
 	if s.width < minSyncBarColumns || p.GetListing() || p.GetFilesTotal() == 0 || m.GetReason() != "" || m.GetError() != nil {
@@ -130,7 +130,7 @@ func (s *Sync) timeLeft(p *pb.SyncProgress) string {
 	return "ETA " + cli.ShortDuration(left)
 }
 
-// SyncAmount returns a text like "120/2000 files, 450.0 MiB/1.0 GiB".
+// SyncAmount formats a sync's progress, such as "120/2000 files, 450.0 MiB/1.0 GiB".
 func SyncAmount(p *pb.SyncProgress) string {
 	return fmt.Sprintf("%d/%d files, %s/%s", p.GetFilesDone(), p.GetFilesTotal(), cli.HumanBytes(p.GetBytesDone()), cli.HumanBytes(p.GetBytesTotal()))
 }

@@ -12,7 +12,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// PrintSyncEntries writes entries as they arrive. archives means that removed sources are in an archive folder.
+// PrintSyncEntries prints entries as they arrive. archives indicates that removed source files were moved to an archive
+// folder.
 func PrintSyncEntries(a *cli.App, archives bool, entries iter.Seq2[*pb.SyncEntry, error]) error {
 	return a.Stream(func(write func(string) error) error {
 		header := ""
@@ -64,9 +65,9 @@ func csvLine(fields ...string) string {
 	return line.String()
 }
 
-// csvText makes a text from a source safe to open in a spreadsheet. It escapes control characters,
-// and puts an apostrophe before what would be a formula. In many locales a semicolon separates cells,
-// so a formula can also begin after one.
+// csvText makes untrusted text safe to open in a spreadsheet. It escapes control characters and prefixes anything that
+// looks like a formula with an apostrophe. Many locales separate cells with semicolons, so a formula can also start
+// after one.
 func csvText(text string) string {
 	cells := strings.Split(cli.Printable(text), ";")
 	for i, cell := range cells {

@@ -11,14 +11,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// SettingsOnlyIn lists the settings of a sync that another does not have with the same value.
+// SettingsOnlyIn lists the settings of m that are missing from other or have a different value there.
 func SettingsOnlyIn(m, other *pb.Sync) string {
 	others := allSettings(other)
 	only := slices.DeleteFunc(allSettings(m), func(setting string) bool { return slices.Contains(others, setting) })
 	return cli.Printable(strings.Join(only, ", "))
 }
 
-// hiddenSettings describes the values of Sync.hidden_settings.
+// hiddenSettings maps the values of Sync.hidden_settings to descriptions.
 var hiddenSettings = map[string]string{
 	"checksums":                    "--checksum-file",
 	"template.objectHeaders":       "--s3-header or --storage-class",
@@ -28,7 +28,7 @@ var hiddenSettings = map[string]string{
 	"template.destination.network": "destination keys or network settings",
 }
 
-// allSettings is like SyncOptions, with the schedule, the task, and the settings whose values are not shown.
+// allSettings is like SyncOptions, but also includes the schedule, the task and the hidden settings.
 func allSettings(m *pb.Sync) []string {
 	all := flagList(SyncOptions(m))
 	all.add(m.GetEvery() != nil, "every", cli.ShortDuration(m.GetEvery().AsDuration()))
@@ -45,7 +45,7 @@ func allSettings(m *pb.Sync) []string {
 	return all
 }
 
-// flagList has flags with their values.
+// flagList is a list of formatted flags with their values.
 type flagList []string
 
 func (l *flagList) add(set bool, flag string, value ...string) {

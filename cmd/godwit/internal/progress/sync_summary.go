@@ -9,7 +9,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// SyncCounts lists the outcomes of a run. Rare outcomes appear only if files have them.
+// SyncCounts formats a run's outcome counts. Rare outcomes are omitted if their count is zero.
 func SyncCounts(c *pb.SyncCounts) string {
 	rare := func(n int32, word string) string { return cli.CountedIf(int(n), word) }
 	return cli.JoinParts(
@@ -37,7 +37,8 @@ func skipped(c *pb.SyncCounts) string {
 	return total + " (" + cli.JoinParts(causes, cli.CountedIf(int(kept), "kept")) + ")"
 }
 
-// OtherSyncCounts lists the counts that are not outcomes, after a semicolon, if files have them.
+// OtherSyncCounts formats the nonzero counts that are not outcomes, preceded by a semicolon. It returns "" if there are
+// none.
 func OtherSyncCounts(m *pb.Sync) string {
 	c := m.GetCounts()
 	removed := "removed from the source"
@@ -71,7 +72,7 @@ func OtherSyncCounts(m *pb.Sync) string {
 	return ""
 }
 
-// SyncSummary is the last line of a run. It begins with a label.
+// SyncSummary returns the final summary line for a run, prefixed with label.
 func SyncSummary(label string, m *pb.Sync) string {
 	line := cli.Printable(label) + ": " + SyncCounts(m.GetCounts())
 	if n := int(m.GetUnlistedFolders()); n > 0 {
@@ -116,7 +117,7 @@ func SyncStatus(m *pb.Sync) string {
 	return cli.Lowered(m.GetStatus())
 }
 
-// SyncEnds returns the two folders of a sync as they are shown to users.
+// SyncEnds formats a sync's source and destination for display.
 func SyncEnds(m *pb.Sync) (source, destination string) {
 	return cli.ShownPlace(m.GetTemplate().GetSource().GetUrl()), cli.ShownPlace(m.GetTemplate().GetDestination().GetUrl())
 }
@@ -132,7 +133,7 @@ func PrintSync(a *cli.App, m *pb.Sync) error {
 	})
 }
 
-// AwaitsReturn reports whether a long-retry run waits for a place that is away.
+// AwaitsReturn reports whether a long-retry run is waiting for an unreachable source or destination.
 func AwaitsReturn(m *pb.Sync) bool {
 	return m.GetAttentionDeadline() != nil
 }

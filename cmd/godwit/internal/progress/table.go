@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// defaultColumns is the width of a terminal that reports none.
+	// defaultColumns is the width assumed if the terminal does not report one.
 	defaultColumns = 80
 	columnGap      = "  "
 )
 
-// StatusColors are the colors of the statuses of transfers.
+// StatusColors maps transfer statuses to colors.
 var StatusColors = cli.Palette{"failed": cli.Red, "failed:": cli.Red, "paused": cli.Yellow, "running": cli.Green, "completed": cli.Green}
 
-// PrintTransfers prints a table with one line for each transfer. On a terminal, it shortens IDs and cells to fit,
-// and adds a line that tells transfers of the same name apart.
+// PrintTransfers prints a table with one line per transfer. On a terminal, it shortens IDs and cells to fit, and adds a
+// line to distinguish transfers with the same name.
 func PrintTransfers(a *cli.App, w io.Writer, transfers []*pb.Transfer, withNamespace bool) {
 	terminal := cli.IsTerminal(w)
 	rows := [][]string{{"NAMESPACE", "ID", "NAME", "STATUS", "PROGRESS", "NODE"}}
@@ -57,7 +57,8 @@ func PrintTransfers(a *cli.App, w io.Writer, transfers []*pb.Transfer, withNames
 	}
 }
 
-// sameNameNotes returns the age and the destination folder of each transfer whose name is not unique, by its index.
+// sameNameNotes returns, by index, a note with the age and destination folder of each transfer whose name is not
+// unique.
 func sameNameNotes(transfers []*pb.Transfer, now time.Time) map[int]string {
 	counts := map[string]int{}
 	for _, t := range transfers {
@@ -72,8 +73,8 @@ func sameNameNotes(transfers []*pb.Transfer, now time.Time) map[int]string {
 	return notes
 }
 
-// alignRows pads the cells of a table. It shortens the widest columns until a row fits into width, unless that is 0.
-// IDs stay whole, so that they can be pasted into commands.
+// alignRows pads a table's cells. Unless width is 0, it shrinks the widest columns until the rows fit. IDs are never
+// truncated, so that they can be pasted into commands.
 func alignRows(rows [][]string, width int) [][]string {
 	widths := make([]int, len(rows[0]))
 	columns := make([][]string, len(widths))
@@ -109,12 +110,12 @@ func Done(t *pb.Transfer) string {
 	return cmp.Or(strings.TrimSpace(Percent(t)), cli.HumanBytes(Position(t)))
 }
 
-// briefStatus returns the status of a transfer with its cause in a few words.
+// briefStatus returns a transfer's status with a short description of its cause.
 func briefStatus(t *pb.Transfer) string {
 	status := StatusText(t)
 	code := t.GetError().GetCode()
 	response := int(t.GetResponse().GetStatusCode())
-	if history := t.GetAttemptHistory(); len(history) > 0 { // a download keeps only an accepted response
+	if history := t.GetAttemptHistory(); len(history) > 0 { // a download's Response holds only accepted responses
 		response = int(history[len(history)-1].GetStatusCode())
 	}
 	switch {

@@ -8,14 +8,14 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// tally sums up many transfers.
+// tally aggregates the progress of many transfers.
 type tally struct {
 	expected int
 	shares   map[string]share
 	sum      share
-	// moved counts only the bytes that arrived while the transfers were shown.
+	// moved counts only the bytes transferred while the display was active.
 	moved int64
-	// forgets means that no state follows a completed one, so that its share need not be kept.
+	// forgets discards a transfer's share once it completes. It may be set only if no further updates follow.
 	forgets bool
 }
 
@@ -23,7 +23,7 @@ type tally struct {
 type share struct {
 	completed, failed int
 	position          int64
-	// sized is 1 if size is known. The size of an ended transfer is its position.
+	// sized is 1 if size is known. A finished transfer's size is its final position.
 	sized int
 	size  int64
 }
@@ -55,7 +55,7 @@ func (s *share) add(other share, sign int) {
 	s.size += int64(sign) * other.size
 }
 
-// newTally expects at least the given number of transfers.
+// newTally returns a tally for at least expected transfers.
 func newTally(expected int) tally { return tally{expected: expected, shares: map[string]share{}} }
 
 // update records the latest state of a transfer. A repeated state is counted once.

@@ -28,7 +28,7 @@ func Name(t *pb.Transfer) string {
 // Direction returns the direction of a transfer as one word.
 func Direction(t *pb.Transfer) string { return translate.Kind(t) }
 
-// Verb returns what a completed transfer has done, such as "uploaded".
+// Verb returns the past-tense verb for a transfer's direction, such as "uploaded".
 func Verb(t *pb.Transfer) string { return verbs[Direction(t)] }
 
 var verbs = map[string]string{
@@ -38,7 +38,7 @@ var verbs = map[string]string{
 	"move":     "moved",
 }
 
-// Source returns the source of a transfer as it is shown to users.
+// Source formats a transfer's source for display.
 func Source(t *pb.Transfer) string {
 	switch {
 	case t.GetUpload().GetForm() != nil:
@@ -49,8 +49,8 @@ func Source(t *pb.Transfer) string {
 	return cli.ShownPlace(t.GetSource().GetUrl())
 }
 
-// actualSource is like [Source] for a completed transfer. If the transfer has mirrors, its main source may have
-// been down, so the text names the sources that have delivered the content.
+// actualSource is like [Source], but for a completed transfer. If the transfer has mirrors, its main source may have
+// been down, so it lists the sources that actually delivered the content.
 func actualSource(t *pb.Transfer) string {
 	if len(t.GetMirrors()) == 0 || len(t.GetAttemptHistory()) == 0 {
 		return Source(t)
@@ -59,24 +59,25 @@ func actualSource(t *pb.Transfer) string {
 	storedLater := int64(math.MaxInt64)
 	for _, a := range slices.Backward(t.GetAttemptHistory()) {
 		stored := a.GetOffset() + a.GetLaterBytes()
-		if stored >= storedLater { // the request has added nothing that was kept
+		if stored >= storedLater { // this request contributed no data that was kept
 			continue
 		}
 		storedLater = stored
 		if source := cli.ShownPlace(a.GetUrl()); !slices.Contains(sources, source) {
 			sources = slices.Insert(sources, 0, source)
 		}
-		if a.GetStatusCode() == http.StatusOK { // the server has sent the file from its start, whatever was requested
+		if a.GetStatusCode() == http.StatusOK { // the server sent the whole file, ignoring any range
 			break
 		}
 	}
 	return strings.Join(sources, " and ")
 }
 
-// Destination returns the file that a transfer writes, as it is shown to users.
+// Destination formats a transfer's destination file for display.
 func Destination(t *pb.Transfer) string { return cli.ShownPlace(translate.DestinationFile(t)) }
 
-// ResumedAt returns how many bytes a transfer has kept of those that it had in the state first.
+// ResumedAt returns the offset that a transfer resumed from: its progress in the first state, or 0 if it restarted
+// since.
 func ResumedAt(first, last *pb.Transfer) int64 {
 	if last.GetProgress().GetRestarts() > first.GetProgress().GetRestarts() {
 		return 0
@@ -84,7 +85,7 @@ func ResumedAt(first, last *pb.Transfer) int64 {
 	return first.GetProgress().GetBytesDone()
 }
 
-// Amount returns a text like "450.0 MiB/1.0 GiB". The total is omitted if it is unknown.
+// Amount formats a transfer's progress, such as "450.0 MiB/1.0 GiB". The total is omitted if it is unknown.
 func Amount(t *pb.Transfer) string {
 	done := cli.HumanBytes(Position(t))
 	if size := Total(t); size >= 0 {
@@ -93,14 +94,14 @@ func Amount(t *pb.Transfer) string {
 	return done
 }
 
-// Percent returns a text like " 45%", which is blank if the size is unknown.
+// Percent formats a transfer's progress, such as " 45%". The result is blank if the size is unknown.
 func Percent(t *pb.Transfer) string {
 	size := Total(t)
 	switch {
 	case size < 0:
 		return "    "
 	case Position(t) >= size && t.GetStatus() != pb.Transfer_COMPLETED && place.SchemeOf(t.GetDestination().GetUrl()).HasBuckets():
-		return " 99%" // the store may still refuse the object
+		return " 99%" // the store may still reject the object
 	case size == 0:
 		return "100%"
 	}
@@ -122,15 +123,15 @@ func etaText(m *meter, total int64) string {
 	return "ETA " + cli.ShortDuration(left)
 }
 
-// Pace returns a text like "1.5 MiB/s, ETA 3m20s" for work that has got from one position to another since a time.
+// Pace formats the rate and ETA, such as "1.5 MiB/s, ETA 3m20s", of a job that advanced from one byte position to
+// another since the given time.
 func Pace(since time.Time, from, to, total int64) string {
 	m := meter{at: since, position: min(from, to)}
 	m.observe(time.Now(), to)
 	return cli.JoinParts(rateText(&m), etaText(&m, total))
 }
 
-// answerDue returns a text for an upload that has sent all bytes and waits for the response, else
-// "".
+// answerDue returns a status text if an upload has sent all its data and is waiting for the response, and "" otherwise.
 func answerDue(t *pb.Transfer) string {
 	if n := Total(t); t.GetDirection() == pb.Transfer_UPLOAD && t.GetStatus() == pb.Transfer_RUNNING && n > 0 && Position(t) >= n {
 		return "waiting for response"
@@ -138,7 +139,7 @@ func answerDue(t *pb.Transfer) string {
 	return ""
 }
 
-// StatusText returns the status of a transfer, with the reason if the transfer is not running.
+// StatusText returns a transfer's status, with the reasons if it is paused.
 func StatusText(t *pb.Transfer) string {
 	s := strings.ToLower(t.GetStatus().String())
 	if t.GetStatus() == pb.Transfer_PAUSED {
@@ -151,7 +152,7 @@ func StatusText(t *pb.Transfer) string {
 	return s
 }
 
-// pauseText is a reason for a pause in a word or two.
+// pauseText returns a short description of a pause reason.
 func pauseText(t *pb.Transfer, reason pb.Transfer_PauseReason) string {
 	switch {
 	case reason == pb.Transfer_APPLICATION:
@@ -177,7 +178,7 @@ func CodeMisleads(t *pb.Transfer) bool {
 		(source.HasHost() || destination.HasHost()) && !source.OverHTTP() && !destination.OverHTTP()
 }
 
-// Reason returns why a transfer waits or has failed, or "".
+// Reason returns why a transfer is waiting or failed, or "".
 func Reason(t *pb.Transfer) string {
 	if why := t.GetWaitReason(); why != "" {
 		return why
@@ -188,7 +189,7 @@ func Reason(t *pb.Transfer) string {
 	return ErrorText(t.GetError())
 }
 
-// retryText describes when a waiting transfer is retried, or returns "".
+// retryText describes when a waiting transfer will be retried, or returns "".
 func retryText(t *pb.Transfer, now time.Time) string {
 	waits := t.GetStatus() == pb.Transfer_QUEUED || t.GetStatus() == pb.Transfer_PAUSED
 	if !waits || t.GetRetryTime() == nil || t.GetWaitReason() != "" { // the wait reason includes the retry time
@@ -201,7 +202,7 @@ func retryText(t *pb.Transfer, now time.Time) string {
 	return "next try in " + cli.ShortDuration(wait)
 }
 
-// StatusLine is the state of a transfer in one line, for notes and plain logs.
+// StatusLine returns a one-line summary of a transfer, for notes and plain logs.
 func StatusLine(t *pb.Transfer, now time.Time) string {
 	if hasStaleError(t) {
 		return cli.JoinParts(StatusText(t), t.GetWaitReason())
@@ -209,19 +210,19 @@ func StatusLine(t *pb.Transfer, now time.Time) string {
 	return statusWithError(t, now)
 }
 
-// statusWithError is [StatusLine] for an error that is known to be new.
+// statusWithError is like [StatusLine], but always includes the error. Use it when the error is known to be new.
 func statusWithError(t *pb.Transfer, now time.Time) string {
 	return cli.JoinParts(StatusText(t), Reason(t), retryText(t, now))
 }
 
-// hasStaleError reports whether the error of a transfer is from before its current attempt or a user's retry.
-// Such an error would read as a new failure.
+// hasStaleError reports whether a transfer's error predates its current attempt or a manual retry. Showing such an
+// error would suggest a new failure.
 func hasStaleError(t *pb.Transfer) bool {
 	retried := t.GetStatus() == pb.Transfer_QUEUED && t.GetRetryTime() == nil
 	return (retried || t.GetStatus() == pb.Transfer_RUNNING) && t.GetAttention() == nil
 }
 
-// ErrorText is an error in a few words, "" for none.
+// ErrorText formats an error as "message [code]", or returns "" if there is none.
 func ErrorText(e *pb.Error) string {
 	if e.GetCode() == "" {
 		return ""
@@ -229,7 +230,7 @@ func ErrorText(e *pb.Error) string {
 	return cli.Printable(e.GetMessage() + " [" + e.GetCode() + "]")
 }
 
-// WarningText returns warnings as one line, "" for none.
+// WarningText formats warnings as one line, or returns "" if there are none.
 func WarningText(warnings []*pb.Error) string {
 	texts := make([]string, len(warnings))
 	for i, w := range warnings {

@@ -31,7 +31,8 @@ func (w *waitNotices) next(t *pb.Transfer) string {
 	return notice
 }
 
-// waitsBeyondRetries reports whether t is in a wait that is worth a notice. Most single failures are over in a second.
+// waitsBeyondRetries reports whether t is likely to wait long enough to justify a notice. Most one-off failures clear
+// within a second.
 func waitsBeyondRetries(t *pb.Transfer) bool {
 	publishing := t.GetStatus() == pb.Transfer_RUNNING && Position(t) == Total(t)
 	switch errcode.Code(t.GetError().GetCode()) {
@@ -45,7 +46,7 @@ func waitsBeyondRetries(t *pb.Transfer) bool {
 
 func isFull(t *pb.Transfer) bool { return t.GetError().GetCode() == string(errcode.StoreFull) }
 
-// WaitAdvice returns what the user can do about the error of a waiting transfer.
+// WaitAdvice returns a hint for resolving a waiting transfer's error.
 func WaitAdvice(t *pb.Transfer) string {
 	// Name the folder, because the user did not choose it for a download to standard output.
 	if file, isLocal := place.FilePath(t.GetDestination().GetUrl()); isLocal && isFull(t) {

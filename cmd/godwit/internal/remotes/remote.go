@@ -14,7 +14,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// NewRemote returns the command remote.
+// NewRemote returns the "remote" command.
 func NewRemote(a *cli.App) *cobra.Command {
 	return cli.Group("remote", "Manage named locations and their credentials",
 		`  godwit remote create lake s3://data/ml/ --endpoint https://s3.example --secret-file lake.key

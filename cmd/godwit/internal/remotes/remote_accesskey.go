@@ -8,9 +8,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// parseAccessKeys returns the only key in a file that the console of AWS offers for download, or nil if
-// the lines are something else. Such a file is a table, which a spreadsheet may have saved with other
-// separators. Earlier consoles wrote two NAME=VALUE lines for the root user.
+// parseAccessKeys parses an access key file downloaded from the AWS console. It returns nil unless the lines contain
+// exactly one key. The file is CSV, but a spreadsheet may have saved it with a different separator. Older consoles
+// wrote two NAME=VALUE lines for the root user.
 func parseAccessKeys(lines []string) *pb.RemoteSecret {
 	var tables [][][]string
 	if len(lines) == 2 {
@@ -23,7 +23,7 @@ func parseAccessKeys(lines []string) *pb.RemoteSecret {
 		r.Comma = separator
 		r.FieldsPerRecord = -1
 		r.TrimLeadingSpace = separator != '\t'
-		rows, _ := r.ReadAll() // with the wrong separator there may be none
+		rows, _ := r.ReadAll() // may fail if this is the wrong separator
 		tables = append(tables, rows)
 	}
 	for _, rows := range tables {
@@ -34,7 +34,7 @@ func parseAccessKeys(lines []string) *pb.RemoteSecret {
 	return nil
 }
 
-// accessKeysIn returns the keys in the rows below the headings of a table.
+// accessKeysIn returns the keys in the rows below a table's header.
 func accessKeysIn(rows [][]string) (keys []*pb.RemoteSecret) {
 	id := -1
 	secret := -1

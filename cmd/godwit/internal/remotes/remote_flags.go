@@ -28,7 +28,7 @@ type remoteFlags struct {
 	limits                                       cli.HostLimits
 }
 
-// remoteFlagFields has the field of a remote that each flag sets.
+// remoteFlagFields maps each flag to the remote field that it sets.
 var remoteFlagFields = map[string]string{
 	"url":             "url",
 	"user":            "user",
@@ -67,8 +67,8 @@ func (f *remoteFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.caFile, "cacert", "", "also trust the CA certificates in this PEM `file`")
 }
 
-// remote returns the remote that the command line describes. The name comes from current, as do the
-// URL and the user if the command line has none.
+// remote builds a remote from the flags. The name is taken from current, whose URL and user are also used to parse the
+// secret if the flags do not set them.
 func (f *remoteFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err error) {
 	r = &pb.Remote{
 		Name:       current.GetName(),
@@ -122,7 +122,7 @@ func (f *remoteFlags) changedFields(r *pb.Remote) (fields []string) {
 	return slices.Compact(slices.Sorted(slices.Values(fields)))
 }
 
-// setURL sets the root of a remote to a URL or a local path, and takes the login from the URL.
+// setURL sets a remote's root to a URL or local path, and extracts any credentials from the URL.
 func setURL(r *pb.Remote, at string) error {
 	url, userinfo := place.CutLogin(address.Complete(at))
 	if _, _, short := remote.Cut(url); short {
@@ -144,7 +144,7 @@ func setURL(r *pb.Remote, at string) error {
 	return nil
 }
 
-// maxSettingFile is the size limit of a secret file and of an rclone configuration in bytes.
+// maxSettingFile is the size limit in bytes for secret files and rclone configurations.
 const maxSettingFile = 4 << 20
 
 // readSettingFile reads a text file in any encoding; the name "-" means standard input.
@@ -155,7 +155,7 @@ func readSettingFile(flag, name string, stdin io.Reader) (string, error) {
 // parseSecret parses the text of a secret file for a remote with the given scheme. user is the user
 // name, if it is known. Errors never quote the text.
 func parseSecret(text string, scheme place.Scheme, user string) (string, *pb.RemoteSecret, error) {
-	if scheme.HasProvider() { // the node checks the form
+	if scheme.HasProvider() { // the node validates the format
 		if text = strings.TrimSpace(text); text == "" {
 			return "", nil, cli.Usagef("--secret-file: file is empty")
 		}

@@ -23,25 +23,25 @@ import (
 	"godwit/transfer/remote"
 )
 
-// importedRemote is the result of one section of an rclone configuration.
+// importedRemote is the result of converting one section of an rclone configuration.
 type importedRemote struct {
 	section string
-	// remote is nil if the section is skipped; the notes then say why.
+	// remote is nil if the section was skipped, in which case notes explains why.
 	remote *pb.Remote
 	notes  []string
 }
 
-// A fileReader reads a file with a key that a configuration names.
+// A fileReader reads a key file referenced by a configuration.
 type fileReader func(name string) (string, error)
 
-// rcloneConfig has the options of each section by name.
+// rcloneConfig holds each section's options, by section name.
 type rcloneConfig struct {
 	sections map[string]map[string]string
 	readFile fileReader
 }
 
-// parseRclone converts an rclone configuration. ReadFile reads the private keys that it names. Neither
-// notes nor errors contain a secret.
+// parseRclone converts an rclone configuration to remotes, using readFile to read the key files it references. Notes
+// and errors never contain secrets.
 func parseRclone(text string, readFile fileReader) ([]importedRemote, error) {
 	if strings.Contains(text, "RCLONE_ENCRYPT_V") {
 		return nil, cli.Usagef("rclone configuration is encrypted; use: rclone config show | godwit remote import -")
@@ -108,7 +108,7 @@ func (c rcloneConfig) convert(out *importedRemote) {
 	}
 }
 
-// rcloneSection is a section that is being converted. Options that were used are removed.
+// rcloneSection is a section being converted. Options are removed from it as they are consumed.
 type rcloneSection struct {
 	options map[string]string
 	remote  *pb.Remote
@@ -117,7 +117,7 @@ type rcloneSection struct {
 	err error
 }
 
-// maxAliases is how many aliases may follow each other.
+// maxAliases is the maximum length of an alias chain.
 const maxAliases = 16
 
 func (c rcloneConfig) section(name string, aliases int) (*rcloneSection, error) {
@@ -175,7 +175,7 @@ func (c rcloneConfig) alias(target string, aliases int) (*rcloneSection, error) 
 	root := s.remote.GetUrl()
 	if strings.HasPrefix(path, "/") && remote.IsHome(root) {
 		if root = strings.TrimSuffix(root, "~/"); !place.SchemeOf(root).SSH {
-			root += "/" // the path of an FTP URL is absolute after two slashes
+			root += "/" // a double slash makes an FTP path absolute
 		}
 	}
 	if path != "" && !strings.HasSuffix(path, "/") {
@@ -196,7 +196,7 @@ func (s *rcloneSection) take(key string) string {
 }
 
 func (s *rcloneSection) takeBool(key string) bool {
-	value, _ := strconv.ParseBool(s.take(key)) // rclone refuses other values
+	value, _ := strconv.ParseBool(s.take(key)) // rclone rejects other values
 	return value
 }
 
@@ -216,8 +216,8 @@ func (s *rcloneSection) refuse(keys ...string) {
 	}
 }
 
-// virtualProviders are providers that need the bucket in the host name. rclone puts it there without
-// an option in the section.
+// virtualProviders are the providers that require virtual-hosted-style addressing. rclone uses it for them even if the
+// section does not ask for it.
 var virtualProviders = []string{"Alibaba", "HuaweiOBS", "Netease", "RackCorp", "TencentCOS"}
 
 func (s *rcloneSection) s3() {
@@ -267,12 +267,12 @@ func (s *rcloneSection) s3() {
 		s.remote.ReadOnly = true
 		s.notes = append(s.notes, "imported as read-only because remotes cannot request server-side encryption; see --s3-header")
 	}
-	if s.options["acl"] == "private" { // the default of S3
+	if s.options["acl"] == "private" { // the S3 default
 		s.take("acl")
 	}
 }
 
-// server returns the host of a section with its port, or else with a default port, which may be "".
+// server returns a section's host and port. If the section has no port, it uses defaultPort, which may be empty.
 func (s *rcloneSection) server(defaultPort string) string {
 	host := strings.Trim(s.take("host"), "[]")
 	port := cmp.Or(s.take("port"), defaultPort)
@@ -315,13 +315,13 @@ func (s *rcloneSection) sftp(readFile fileReader) {
 	}
 }
 
-// noteHostKey says how to give a named remote the host key, which rclone does not check by default.
+// noteHostKey adds a note on how to set an SFTP remote's host key, which rclone does not check by default.
 func (s *rcloneSection) noteHostKey() {
 	if !place.SchemeOf(s.remote.GetUrl()).SSH {
 		return
 	}
 	command := "godwit remote set " + s.remote.GetName() + " --host-key FINGERPRINT"
-	if s.remote.GetSecret() != nil { // a new host key needs the secret again
+	if s.remote.GetSecret() != nil { // changing the host key requires the secret again
 		command += " --secret-file FILE"
 	}
 	s.notes = append(s.notes, "add the host key to known_hosts, or set it with '"+command+"'")
@@ -380,8 +380,8 @@ func (s *rcloneSection) webdav() {
 // obscureKey is the fixed, public key with which rclone obscures passwords.
 const obscureKey = "\x9c\x93\x5b\x48\x73\x0a\x55\x4d\x6b\xfd\x7c\x63\xc8\x86\xa9\x2b\xd3\x90\x19\x8e\xb8\x12\x8a\xfb\xf4\xde\x16\x2b\x8b\x95\xf6\x38"
 
-// reveal decodes an obscured password: Base64 of an initialization vector and of the password in
-// AES-CTR. Text that was not obscured nearly always decodes to invalid UTF-8.
+// reveal decodes an obscured password, which is the Base64 encoding of an initialization vector followed by the AES-CTR
+// ciphertext. Text that was not obscured nearly always decodes to invalid UTF-8.
 func reveal(obscured string) (password string, ok bool) {
 	data, err := base64.RawURLEncoding.DecodeString(obscured)
 	block, keyErr := aes.NewCipher([]byte(obscureKey))

@@ -8,7 +8,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// rcloneStores converts the sections of object stores other than S3, by their type.
+// rcloneStores maps the rclone types of non-S3 object stores to their converters.
 var rcloneStores = map[string]func(*rcloneSection, fileReader){
 	"azureblob":            (*rcloneSection).azure,
 	"google cloud storage": (*rcloneSection).google,
@@ -25,7 +25,7 @@ func (s *rcloneSection) azure(readFile fileReader) {
 	s.remote.Url = "az://"
 	s.remote.User = account
 	s.remote.S3 = &pb.S3Settings{Endpoint: endpoint}
-	if s.takeBool("env_auth") { // rclone prefers it to all other options
+	if s.takeBool("env_auth") { // in rclone, env_auth overrides all other options
 		s.credentials("")
 		return
 	}
@@ -46,14 +46,15 @@ func (s *rcloneSection) azure(readFile fileReader) {
 	s.credentials(secret)
 }
 
-// servicePrincipal returns a client secret in the form that Azure's command line prints, or "".
+// servicePrincipal returns the section's client secret in the JSON format printed by the Azure CLI, or "" if there is
+// none.
 func (s *rcloneSection) servicePrincipal() string {
 	password := s.take("client_secret")
 	if password == "" {
 		return ""
 	}
 	fields := map[string]string{"appId": s.take("client_id"), "password": password, "tenant": s.take("tenant")}
-	text, _ := json.Marshal(fields) // strings are always encoded
+	text, _ := json.Marshal(fields) // cannot fail for strings
 	return string(text)
 }
 

@@ -24,7 +24,7 @@ var (
 	}
 )
 
-// completeArguments makes shells complete the arguments of all commands below parent.
+// completeArguments enables shell completion for the arguments of all commands below parent.
 func completeArguments(a *cli.App, parent *cobra.Command) {
 	for _, cmd := range parent.Commands() {
 		completeArguments(a, cmd)
@@ -34,7 +34,7 @@ func completeArguments(a *cli.App, parent *cobra.Command) {
 	}
 }
 
-// completer finds the candidates for the word that a user has begun to type.
+// completer finds completion candidates for a partially typed argument.
 type completer struct{ app *cli.App }
 
 func (c completer) argument(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
@@ -57,8 +57,8 @@ func (c completer) argument(cmd *cobra.Command, args []string, prefix string) ([
 	return nil, cobra.ShellCompDirectiveDefault
 }
 
-// place offers remotes. A shell offers files only if it gets no candidates, so files are added
-// beside remotes and subcommands.
+// place completes a location with remote names. Shells fall back to file names only if there are no candidates, so
+// matching files are added explicitly alongside remotes and subcommands.
 func (c completer) place(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	var places []string
 	for _, name := range session.Names(c.app, cmd, session.RemoteNames, prefix) {
@@ -75,7 +75,7 @@ func (c completer) place(cmd *cobra.Command, args []string, prefix string) ([]st
 	return places, cobra.ShellCompDirectiveNoSpace
 }
 
-// placeholderAt returns the word of the usage line for an argument, or "" if cmd takes fewer arguments.
+// placeholderAt returns the usage line's placeholder for the argument at position, or "" if cmd takes fewer arguments.
 func placeholderAt(cmd *cobra.Command, position int) string {
 	for i, word := range strings.Fields(cmd.Use)[1:] {
 		if i == position || strings.Contains(word, "...") {
@@ -85,9 +85,10 @@ func placeholderAt(cmd *cobra.Command, position int) string {
 	return ""
 }
 
-// filesWithPrefix returns visible names in the current folder. Those of folders end with a slash.
+// filesWithPrefix returns the non-hidden names in the current folder that start with prefix. Folder names end with a
+// slash.
 func filesWithPrefix(prefix string) (names []string) {
-	entries, _ := os.ReadDir(".") // a shell cannot show an error
+	entries, _ := os.ReadDir(".") // completion cannot show errors
 	for _, entry := range entries {
 		name := entry.Name()
 		if !strings.HasPrefix(name, prefix) || strings.HasPrefix(name, ".") || cli.Printable(name) != name {

@@ -31,8 +31,8 @@ func newCompletionScript(a *cli.App) *cobra.Command {
 	}
 }
 
-// bashWords replaces the function with which cobra's script splits the command line if
-// bash-completion 2 is missing. The original calls a function of that package's version 1.
+// bashWords overrides the function that cobra's script uses to split the command line when bash-completion 2 is not
+// installed. The original depends on a function from bash-completion 1.
 const bashWords = `
 __godwit_init_completion()
 {

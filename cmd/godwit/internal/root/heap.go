@@ -25,8 +25,8 @@ func adjustHeapLimit(memory func() config.Memory) {
 	}
 }
 
-// heapLimit returns Go's memory limit in a cgroup. It leaves a tenth to the program's code and to the kernel. It
-// stays above the live memory, because the collector would otherwise run without pause.
+// heapLimit returns the Go memory limit for a cgroup limit. It reserves 10% for the program's code and the kernel. The
+// result stays above the live memory, because the collector would otherwise run continuously.
 func heapLimit(cgroup, live int64) int64 {
 	const minGarbage = 8 << 20
 	return max(cgroup-cgroup/10, live+max(live/16, minGarbage))

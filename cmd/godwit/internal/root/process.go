@@ -38,22 +38,21 @@ func Main() {
 	run()
 }
 
-// postponeCollection raises the heap size of the first garbage collection from 4 to 16 MiB: most
-// commands end before they reach it.
+// postponeCollection raises the threshold for the first garbage collection from 4 to 16 MiB. Most commands exit before
+// reaching it.
 func postponeCollection() {
 	const postponed = 400
 	usual := debug.SetGCPercent(postponed)
-	first := new(*byte) // becomes garbage at once, so the first collection runs the cleanup
+	first := new(*byte) // unreachable immediately, so the first collection runs the cleanup
 	runtime.AddCleanup(first, func(percent int) {
 		if chosen := debug.SetGCPercent(percent); chosen != postponed {
-			debug.SetGCPercent(chosen) // the command has set its own value meanwhile
+			debug.SetGCPercent(chosen) // the command set its own value in the meantime
 		}
 	}, usual)
 }
 
-// addProcessors doubles GOMAXPROCS on machines with one or two CPUs. A goroutine that syncs a file
-// keeps its processor until the runtime takes it away, often for longer than the sync takes. Two
-// such goroutines would block all others.
+// addProcessors doubles GOMAXPROCS on machines with one or two CPUs. A goroutine in fsync keeps its processor until the
+// runtime retakes it, which often takes longer than the fsync itself. Two such goroutines would block all others.
 func addProcessors() {
 	if n := runtime.GOMAXPROCS(0); n <= 2 && os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(2 * n)
@@ -65,6 +64,6 @@ func addProcessors() {
 // afterwards.
 func preloadCertificates(args []string) {
 	if slices.ContainsFunc(args, func(arg string) bool { return place.SchemeOf(arg).TLS }) {
-		go func() { _, _ = x509.SystemCertPool() }() // package x509 keeps the result and the error
+		go func() { _, _ = x509.SystemCertPool() }() // package x509 caches the result and the error
 	}
 }

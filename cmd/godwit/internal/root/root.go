@@ -17,8 +17,7 @@ import (
 	"godwit/cmd/godwit/internal/worker"
 )
 
-// New assembles the commands. Flags are filled from the environment before
-// any command runs.
+// New builds the command tree. Unset flags are filled from the environment before any command runs.
 func New(a *cli.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "godwit",
@@ -53,7 +52,7 @@ run it again to resume. With --detach, transfers continue in the background.`,
 	manFolder := root.Flags().String("help-man", "", "write man pages to this `folder`")
 	root.Flag("help-man").Hidden = true
 	root.RunE = func(cmd *cobra.Command, args []string) error {
-		// In rclone's "copy -v A B" the flag does not ask for the version.
+		// In an rclone-style "copy -v A B", -v does not mean --version.
 		foreign := len(args) > 1 && slices.Contains(cli.ForeignCommands(), args[0])
 		switch {
 		case *version && !foreign:
@@ -72,7 +71,7 @@ run it again to resume. With --detach, transfers continue in the background.`,
 	root.SetErr(a.Stderr)
 	root.SetFlagErrorFunc(a.FlagError)
 	a.RootFor = func(args []string) *cobra.Command { return New(&cli.App{Lookup: a.Lookup, Args: args}) }
-	// Defining the flags of all commands takes 3 ms, so only the one that is called is defined.
+	// Defining the flags of all commands takes 3 ms, so define only the invoked command.
 	for _, c := range topCommands {
 		if len(a.Args) > 0 && a.Args[0] == c.name {
 			root.AddCommand(c.define(a))
@@ -122,7 +121,7 @@ var topCommands = []struct {
 	{"completion-script", newCompletionScript},
 }
 
-// newSync returns the command that copies a folder, with the commands for existing syncs below it.
+// newSync returns the "sync" command, including the subcommands that manage existing syncs.
 func newSync(a *cli.App) *cobra.Command {
 	cmd := create.NewSync(a)
 	cmd.AddCommand(manage.SyncCommands(a)...)

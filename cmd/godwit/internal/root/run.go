@@ -14,7 +14,7 @@ import (
 	"godwit/cmd/godwit/internal/create"
 )
 
-// Run is the whole program: it returns the exit code.
+// Run runs the program with the given arguments and streams, and returns the exit code.
 func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	cli.SilenceLibraries()
 	a := &cli.App{
@@ -36,7 +36,7 @@ func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		ctx = client.WithTraceparent(ctx, traceparent)
 	}
 	cmd, err := root.ExecuteContextC(ctx)
-	if err != nil && a.Command == nil { // the flags are valid, but one may have taken an argument for its value
+	if err != nil && a.Command == nil { // the flags parsed, but one may have consumed an argument as its value
 		if misread := a.CheckLookalikes(cmd, true); misread != nil {
 			err = cli.WithAdvice(misread, "Usage: "+cmd.UseLine())
 		}
@@ -50,8 +50,9 @@ func runsService(root *cobra.Command, args []string) bool {
 	return err == nil && (cmd.Name() == "serve" || cmd.Name() == "demo")
 }
 
-// untilSignal ends the context at the first SIGINT or SIGTERM, and the process at the second. With
-// hangup, SIGHUP ends the context too, unless it is ignored as under nohup. A terminal that closes may send it twice.
+// untilSignal returns a context that is canceled on the first SIGINT or SIGTERM. A second signal exits the process. If
+// hangup is set, SIGHUP also cancels the context unless it is ignored, as under nohup. SIGHUP never forces an exit,
+// because a closing terminal may send it twice.
 func untilSignal(parent context.Context, hangup bool) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(parent)
 	signals := make(chan os.Signal, 2)

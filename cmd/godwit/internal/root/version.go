@@ -13,13 +13,13 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 )
 
-// Versions are the text of the file VERSION, and the version and the commit that a packager has set, if any.
+// Versions holds the content of the VERSION file, and the version and commit set by a packager, if any.
 type Versions struct{ Project, Package, Revision string }
 
-// Stamp has the versions of this program. Package main sets it before any command runs.
+// Stamp holds this program's version information. Package main sets it before any command runs.
 var Stamp Versions
 
-// build describes this program.
+// build describes how this program was built.
 type build struct {
 	Version  string `json:"version"`
 	Revision string `json:"revision,omitempty"`
@@ -31,7 +31,7 @@ type build struct {
 
 func (b build) String() string { return fmt.Sprintf("godwit %s, %s, %s", b.Version, b.Go, b.Platform) }
 
-// thisBuild returns what the packager and the Go tool have recorded about this program.
+// thisBuild returns the build information recorded by the packager and the Go toolchain.
 func thisBuild() build {
 	b := build{
 		Revision: Stamp.Revision,
@@ -56,8 +56,8 @@ func thisBuild() build {
 	return b
 }
 
-// deriveVersion returns the version of a program that was not packaged, given those of the project
-// and of the Go module. Only a build of the release's tag gets the plain number.
+// deriveVersion returns the version of an unpackaged build, given the project and Go module versions. Only a build of
+// the release tag gets the plain version number.
 func (b build) deriveVersion(project, module string) string {
 	switch {
 	case module == "v"+project:

@@ -17,7 +17,7 @@ import (
 	"godwit/node/secret"
 )
 
-// NewCerts makes the commands for certificates of a cluster.
+// NewCerts returns the "certs" command, which creates a cluster's certificates and keys.
 func NewCerts(a *cli.App) *cobra.Command {
 	return cli.Group("certs", "Create TLS certificates and keys for a small cluster",
 		`  godwit certs init certs
@@ -141,7 +141,7 @@ func serveCommands(all []secret.Bundle) []string {
 	return lines
 }
 
-// certsError gives an error its stable code.
+// certsError attaches an error code to err.
 func certsError(err error) error {
 	e := &cli.Error{Code: cli.CodeUnwritable, Message: err.Error(), Err: err}
 	switch {
@@ -159,7 +159,7 @@ func certsError(err error) error {
 	return e
 }
 
-// printBundles prints the created files and, to a terminal, what to do next.
+// printBundles prints the created files and, in table format, the next steps.
 func printBundles(a *cli.App, all []secret.Bundle, next []string) error {
 	return a.Print(map[string][]secret.Bundle{"made": all}, func(w io.Writer) {
 		for _, m := range all {

@@ -24,7 +24,7 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&c.APIAddr, "api-addr", config.DefaultAPIAddr, "listen for API requests on this `host:port`")
 	fs.StringVar(&c.RemoteAddr, "remote-addr", config.DefaultRemoteAddr, "listen for requests from other nodes on this `host:port`")
 	fs.StringVar(&c.GossipAddr, "gossip-addr", config.DefaultGossipAddr, "listen for gossip on this `host:port`, TCP and UDP")
-	// The defaults of these two depend on other settings, and are filled in later.
+	// These two defaults depend on other settings and are filled in later.
 	c.RemoteAddr = ""
 	c.GossipAddr = ""
 	fs.StringVar(&c.Advertise, "advertise", "", "`host` to advertise to other nodes (default: the listen address)")
@@ -99,13 +99,13 @@ func (n *nodeFlags) config(a *cli.App, given *pflag.FlagSet) (config.Config, err
 	return cfg, nil
 }
 
-// absoluteRoots resolves the file roots of a flag or a variable from the current folder. Those of a
-// configuration file must be absolute, because the same file would open other folders if the node
-// were started elsewhere.
+// absoluteRoots resolves file roots from a flag or environment variable against the current folder. Roots in a
+// configuration file must already be absolute, because the file would otherwise expose different folders depending on
+// where the node is started.
 func absoluteRoots(roots []string) ([]string, error) {
 	absolute := make([]string, len(roots))
 	for i, root := range roots {
-		if root == "" { // an unset variable in a script must not open the current folder
+		if root == "" { // an unset shell variable must not expose the current folder
 			return nil, config.Errorf("file-root", "must not be empty; use '.' for the current folder")
 		}
 		var err error
@@ -116,8 +116,8 @@ func absoluteRoots(roots []string) ([]string, error) {
 	return absolute, nil
 }
 
-// keepSetFlags calls load, which overwrites the variables of the flags, and then restores the
-// values of the flags that were set.
+// keepSetFlags calls load, which overwrites the flag variables, and then restores the values of the flags that were
+// set.
 func keepSetFlags(flags *pflag.FlagSet, load func()) error {
 	set := map[*pflag.Flag][]string{}
 	flags.VisitAll(func(f *pflag.Flag) {

@@ -11,7 +11,7 @@ import (
 	"godwit/node/config"
 )
 
-// NewDoctor makes the command that checks a configuration.
+// NewDoctor returns the "doctor" command, which checks a configuration.
 func NewDoctor(a *cli.App) *cobra.Command {
 	var flags nodeFlags
 	var buckets []string
@@ -62,7 +62,7 @@ func printReport(a *cli.App, r node.Report) error {
 	})
 }
 
-// printByArea prints findings below the names of their areas, wrapped to the width of a terminal.
+// printByArea prints findings grouped by area and wrapped to the terminal width.
 func printByArea(w io.Writer, findings []node.Finding, colors cli.Palette, width int) {
 	const margin = len("  warning  ")
 	for i, f := range findings {

@@ -6,8 +6,8 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 )
 
-// nodeLayout returns the help layout of a command that has the flags of a node. The flags of the
-// short page are separated by spaces.
+// nodeLayout returns the help layout for a command that takes node flags. common is a space-separated list of the flags
+// on the short help page.
 func nodeLayout(common string) cli.HelpLayout {
 	return cli.HelpLayout{
 		Common: strings.Fields(common),

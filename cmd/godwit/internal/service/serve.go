@@ -19,7 +19,7 @@ import (
 	"godwit/node/config"
 )
 
-// NewServe makes the command that runs a node.
+// NewServe returns the "serve" command, which runs a node.
 func NewServe(a *cli.App) *cobra.Command {
 	var flags nodeFlags
 	cmd := &cobra.Command{
@@ -40,7 +40,7 @@ folders as --file-root.`,
     --api-token-file /etc/godwit.tokens --tls-cert cert.pem --tls-key key.pem`,
 		Args: cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			// SIGHUP must not end a node that is still starting or has nothing to reload.
+			// SIGHUP must not kill a node that is still starting or has nothing to reload.
 			hangup := make(chan os.Signal, 1)
 			signal.Notify(hangup, syscall.SIGHUP)
 			defer signal.Stop(hangup)
@@ -76,8 +76,8 @@ folders as --file-root.`,
 	return cmd
 }
 
-// warnOfProxyVariables logs that a node without a configured proxy ignores the proxy of the
-// environment, unlike commands.
+// warnOfProxyVariables logs a warning if proxy environment variables are set but the node has no proxy configured.
+// Unlike other commands, serve ignores these variables.
 func warnOfProxyVariables(ctx context.Context, a *cli.App, cfg *config.Config) {
 	if cfg.Proxy != "" {
 		return

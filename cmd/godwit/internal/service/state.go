@@ -16,7 +16,7 @@ import (
 	"godwit/node/statestore"
 )
 
-// NewState makes the commands for copies of the state store.
+// NewState returns the "state" command, which backs up, restores and checks the state store.
 func NewState(a *cli.App) *cobra.Command {
 	return cli.Group("state", "Back up, restore and check the state store, and change its key",
 		`  godwit state export backup.tar --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070'
@@ -139,7 +139,7 @@ func createFile(a *cli.App, path string) (io.Writer, func(error) error, error) {
 	}, nil
 }
 
-// output adds the path to the errors of a writer.
+// output wraps a writer and adds the path to its errors.
 type output struct {
 	io.Writer
 	path string
@@ -192,7 +192,7 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 	return f, done, nil
 }
 
-// stateError gives an error its stable code.
+// stateError attaches an error code and a hint to err.
 func stateError(err error) error {
 	if errors.Is(err, statestore.ErrOtherKey) {
 		const advice = "Put the new key first in the key file on every node, send SIGHUP, and run the command again."
@@ -225,7 +225,8 @@ var stateAdvice = map[string]string{
 	cli.CodeStateInUse:    "Stop all nodes that use the store.",
 }
 
-// printSummary prints what was copied, to standard error if the copy goes to standard output.
+// printSummary prints a summary of an export or import. It uses standard error if the backup is written to standard
+// output.
 func printSummary(a *cli.App, s statestore.Summary, path, what string) error {
 	if a.Format != cli.Table && (path != "-" || what != "written") {
 		return a.Print(s, nil)
@@ -243,7 +244,7 @@ func printSummary(a *cli.App, s statestore.Summary, path, what string) error {
 	return nil
 }
 
-// printAccess prints who may use the cluster after an import.
+// printAccess prints who has access to the cluster after an import.
 func printAccess(w io.Writer, access *statestore.Access) {
 	if access.TeamsKept {
 		fmt.Fprintln(w, "The backup contains no namespaces or tokens. The existing ones were kept.")

@@ -79,7 +79,7 @@ func writeCheck(a *cli.App, w io.Writer, r statestore.Report) {
 	fmt.Fprintf(w, "%s; %s\n", strings.Join(counts, ", "), cli.Counted(len(r.Findings), "finding", "findings"))
 }
 
-// maxNamedByFormat is how many records of each format are named in text output.
+// maxNamedByFormat is the maximum number of records listed per format in text output.
 const maxNamedByFormat = 20
 
 // writeFormats lists the records that block a downgrade, beginning with the newest format.

@@ -14,10 +14,10 @@ import (
 	"godwit/node/statestore"
 )
 
-// serverTimeout is how long a command waits for the service in GODWIT_SERVER to name its cluster.
+// serverTimeout is how long to wait for the service in GODWIT_SERVER to report its cluster ID.
 const serverTimeout = 5 * time.Second
 
-// stateConfig is like config, but without a setting it selects the state of this machine's commands.
+// stateConfig is like config, but defaults to the data folder that local commands use.
 func (n *nodeFlags) stateConfig(a *cli.App, cmd *cobra.Command) (config.Config, error) {
 	cfg, err := n.config(a, cmd.Flags())
 	if err == nil && cfg.DataDir == "" && cfg.StateStore == "" {
@@ -26,8 +26,9 @@ func (n *nodeFlags) stateConfig(a *cli.App, cmd *cobra.Command) (config.Config, 
 	return cfg, err
 }
 
-// storeConfig is like stateConfig, for commands that open an existing state store. They never work through a service,
-// so with GODWIT_SERVER a user could take a backup of their own data folder for one of the service.
+// storeConfig is like stateConfig, but for commands that open an existing state store. These commands never use a
+// service, so it guards against a user with GODWIT_SERVER set mistaking a backup of their own data folder for a backup
+// of the service.
 func (n *nodeFlags) storeConfig(a *cli.App, cmd *cobra.Command) (config.Config, error) {
 	cfg, err := n.stateConfig(a, cmd)
 	server, _ := a.Lookup(cli.EnvVariable("server"))
@@ -51,7 +52,8 @@ func (n *nodeFlags) storeConfig(a *cli.App, cmd *cobra.Command) (config.Config, 
 	return cfg, nil
 }
 
-// clusterOfServer returns the id of the cluster that the environment selects, or "" if its service does not say.
+// clusterOfServer returns the cluster ID of the service that the environment selects, or "" if the service does not
+// report one.
 func clusterOfServer(ctx context.Context, a *cli.App) (cluster string) {
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()

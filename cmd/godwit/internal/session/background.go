@@ -21,45 +21,45 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Role says what a command without a server does about background work that has lost its background worker.
+// Role determines how a local command treats background jobs whose worker process is gone.
 type Role int
 
 const (
-	// Looks is for commands that start nothing.
+	// Looks is for commands that never start a job.
 	Looks Role = iota
-	// Ends is for commands that may end work. They let the --then command of that work run.
+	// Ends is for commands that may stop a job. They allow the job's --then command to run.
 	Ends
-	// Works is for commands that do work. They also resume what a crash or a reboot has interrupted.
+	// Works is for commands that run jobs. They also resume jobs that were interrupted by a crash or a reboot.
 	Works
-	// Resumes is like Works, but also resumes what a signal has stopped.
+	// Resumes is like Works, but also resumes jobs that were stopped by a signal.
 	Resumes
 )
 
-// settleTimeout bounds the search for ended background work when a command exits.
+// settleTimeout limits the search for finished background jobs when a command exits.
 const settleTimeout = 5 * time.Second
 
-// backgroundWork connects a session to the background work of its data folder.
+// backgroundWork connects a session to its data folder's background jobs.
 type backgroundWork struct {
 	app      *cli.App
 	folder   background.Folder
 	launcher background.Launcher
 	role     Role
-	// quiet means that the user wants no notes.
+	// quiet suppresses informational messages.
 	quiet bool
 
 	// handover and work are nil unless the command has --detach.
 	handover *background.Handover
 	work     *background.Work
-	// unfinished reports that some of the work has not ended yet.
+	// unfinished reports whether any of the detached jobs is still incomplete.
 	unfinished bool
 
-	// detached has the transfers that tickets named when it was first needed.
+	// detached is the set of transfers listed in tickets. It is loaded on first use.
 	detached     map[string]bool
 	readDetached sync.Once
 }
 
 func newBackgroundWork(a *cli.App, t *Target, dataDir string) *backgroundWork {
-	program, _ := os.Executable() // without it, the start of a background worker fails
+	program, _ := os.Executable() // on error, starting a background worker fails later
 	return &backgroundWork{
 		app:      a,
 		folder:   background.Folder{DataDir: dataDir},
@@ -69,7 +69,7 @@ func newBackgroundWork(a *cli.App, t *Target, dataDir string) *backgroundWork {
 	}
 }
 
-// openHandover prepares a command with --detach.
+// openHandover prepares to hand the command's jobs to a background worker for --detach.
 func (b *backgroundWork) openHandover(ctx context.Context, d *Detach, cfg node.EmbedConfig) (err error) {
 	b.work = &background.Work{Ticket: background.Ticket{Then: d.then, Notify: !b.quiet && onDesktop(b.app)}}
 	b.work.NotAsked = map[string]bool{}
@@ -81,7 +81,7 @@ func (b *backgroundWork) openHandover(ctx context.Context, d *Detach, cfg node.E
 			return cli.Usagef("--then requires the command and current folder to be valid UTF-8")
 		}
 	}
-	// If the output goes to a program such as head, SIGPIPE would end this process before it has written the ticket.
+	// If the output is piped to a program such as head, SIGPIPE could kill this process before it writes the ticket.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	b.handover, err = background.OpenHandover(ctx, background.Request{
 		Launcher:  b.launcher,
@@ -95,7 +95,7 @@ func (b *backgroundWork) openHandover(ctx context.Context, d *Detach, cfg node.E
 	return b.folderError(err)
 }
 
-// folderError describes a failure to use the data folder for background work.
+// folderError wraps a failure to use the data folder for background jobs.
 func (b *backgroundWork) folderError(err error) error {
 	if err == nil || cli.StoppedWaiting(err) {
 		return err
@@ -113,14 +113,14 @@ func (b *backgroundWork) folderError(err error) error {
 	return e
 }
 
-// attach connects to the node of the data folder. A background worker that it starts gets the chance to run that node.
+// attach connects to the data folder's node. If it starts a background worker, it lets that worker host the node.
 func (b *backgroundWork) attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
 	if b.handover == nil {
 		resumed := b.resume(ctx)
 		cfg.LeaveToBackgroundWorker = func(context.Context) (bool, error) { return resumed.Running(), nil }
 		return node.Attach(ctx, cfg)
 	}
-	// The background worker of this command starts first, because it takes over the tickets of its predecessor.
+	// Start this command's background worker first, because it takes over its predecessor's tickets.
 	at, err := b.handover.Attach(ctx, cfg)
 	if err == nil {
 		b.resume(ctx)
@@ -128,7 +128,7 @@ func (b *backgroundWork) attach(ctx context.Context, cfg node.EmbedConfig) (*nod
 	return at, err
 }
 
-// resume resumes the background work that a crash or a reboot has interrupted, if the role of the command allows that.
+// resume resumes background jobs that were interrupted by a crash or a reboot, if the command's role allows it.
 func (b *backgroundWork) resume(ctx context.Context) background.ResumeResult {
 	if b.role < Works {
 		return background.ResumeResult{}
@@ -143,7 +143,7 @@ func (b *backgroundWork) resume(ctx context.Context) background.ResumeResult {
 	return resumed
 }
 
-// close lets the background worker of a command with --detach exit.
+// close releases the background worker started for --detach, allowing it to exit.
 func (b *backgroundWork) close() {
 	if b != nil && b.handover != nil {
 		b.handover.Close()
@@ -163,8 +163,8 @@ func (b *backgroundWork) statusCommand() string {
 	return "godwit status"
 }
 
-// Keep sends a transfer to the background if the command has --detach and no server. Its places are taken from want.
-// It is not safe for concurrent use.
+// Keep sends a transfer to the background if the command has --detach and no server. The source and destination are
+// taken from want. Keep is not safe for concurrent use.
 func (s *Session) Keep(id string, status pb.Transfer_Status, want *pb.Transfer) {
 	if b := s.background; b != nil && b.work != nil {
 		b.work.AddTransfer(id, want)
@@ -172,14 +172,14 @@ func (s *Session) Keep(id string, status pb.Transfer_Status, want *pb.Transfer) 
 	}
 }
 
-// KeepNotAsked records for the command of --then that the server of a completed transfer was not asked for changes.
+// KeepNotAsked records, for the --then command, that a completed transfer's source was not checked for changes.
 func (s *Session) KeepNotAsked(id string) {
 	if b := s.background; b != nil && b.work != nil && b.work.Then != "" {
 		b.work.NotAsked[id] = true
 	}
 }
 
-// KeepSync is like Keep for the run of m.
+// KeepSync is like Keep for m's current run.
 func (s *Session) KeepSync(m *pb.Sync, kind background.RunKind) {
 	if b := s.background; b != nil && b.work != nil {
 		b.work.AddSync(m, kind)
@@ -187,7 +187,7 @@ func (s *Session) KeepSync(m *pb.Sync, kind background.RunKind) {
 	}
 }
 
-// commit writes the ticket of a command with --detach. The argument failed is the error of the command so far.
+// commit writes the ticket for a command with --detach. failed is the command's error so far.
 func (s *Session) commit(ctx context.Context, failed error) error {
 	b := s.background
 	if b == nil || b.work == nil || (!b.unfinished && b.work.Then == "") {
@@ -221,7 +221,8 @@ func (s *Session) commit(ctx context.Context, failed error) error {
 	return nil
 }
 
-// pauseWork stops work that has got no ticket. Otherwise it would run for as long as the background worker has other work.
+// pauseWork pauses jobs whose ticket could not be written. They would otherwise keep running for as long as the
+// background worker has other jobs.
 func (s *Session) pauseWork(ctx context.Context, t *background.Ticket) {
 	s.PauseAll(t.Transfers...)
 	for _, run := range t.Syncs {
@@ -229,7 +230,7 @@ func (s *Session) pauseWork(ctx context.Context, t *background.Ticket) {
 	}
 }
 
-// BackgroundFolder returns the background work of the data folder. A session with servers has none.
+// BackgroundFolder returns the folder that tracks background jobs. ok is false if the session uses servers.
 func (s *Session) BackgroundFolder() (_ background.Folder, ok bool) {
 	if s.background == nil {
 		return background.Folder{}, false
@@ -237,16 +238,16 @@ func (s *Session) BackgroundFolder() (_ background.Folder, ok bool) {
 	return s.background.folder, true
 }
 
-// Followed is the work that background workers follow. The end of a command does not stop it.
+// Followed is the set of jobs that background workers are running. They continue after the command exits.
 type Followed struct{ Transfers, Syncs map[string]bool }
 
-// InBackground returns the work that runs in the background of the data folder at present.
+// InBackground returns the jobs currently running in the background for the data folder.
 func (s *Session) InBackground() Followed {
 	f := Followed{Transfers: map[string]bool{}, Syncs: map[string]bool{}}
 	if s.background == nil {
 		return f
 	}
-	tickets, _ := s.background.folder.Followed() // no background worker follows a ticket that cannot be read
+	tickets, _ := s.background.folder.Followed() // unreadable tickets have no background worker
 	for _, t := range tickets {
 		for _, id := range t.Transfers {
 			f.Transfers[id] = true
@@ -258,15 +259,16 @@ func (s *Session) InBackground() Followed {
 	return f
 }
 
-// WasDetached reports whether a transfer belongs to background work, even if that is interrupted or paused. It reads the
-// tickets only once, because a list asks for each of its files.
+// WasDetached reports whether a transfer belongs to a background job, even an interrupted or paused one. It reads the
+// tickets only once, because it is called for every file in a list.
 func (s *Session) WasDetached(id string) bool {
 	b := s.background
 	if b == nil {
 		return false
 	}
 	b.readDetached.Do(func() {
-		// A ticket that cannot be read has no work. One that is resumed between these calls is seen by at least one.
+		// Unreadable tickets are treated as empty. A ticket that is resumed between these two calls is seen by at least
+		// one of them.
 		idle, _ := b.folder.Idle()
 		followed, _ := b.folder.Followed()
 		b.detached = map[string]bool{}
@@ -279,8 +281,8 @@ func (s *Session) WasDetached(id string) bool {
 	return b.detached[id]
 }
 
-// keepPaused records that a user has interrupted work. If that work has been in the background before, and its
-// background worker has died, the next login would otherwise resume it.
+// keepPaused records that the user interrupted the given jobs. Otherwise a job that once ran in the background and
+// whose worker died would be resumed at the next login.
 func (s *Session) keepPaused(transfers []string, syncName string) {
 	if s.background == nil {
 		return
@@ -290,7 +292,8 @@ func (s *Session) keepPaused(transfers []string, syncName string) {
 	}
 }
 
-// ResumeBackground resumes background work whose background worker has died since the command has started, and returns [Session.InBackground].
+// ResumeBackground resumes background jobs whose worker died after this command started, and returns
+// [Session.InBackground].
 func (s *Session) ResumeBackground(ctx context.Context) Followed {
 	if s.background != nil {
 		s.background.resume(ctx)
@@ -298,8 +301,8 @@ func (s *Session) ResumeBackground(ctx context.Context) Followed {
 	return s.InBackground()
 }
 
-// Settle finishes the idle tickets whose work has ended without their background worker, for example because a user has paused it,
-// and then resumed it in the foreground.
+// Settle cleans up idle tickets whose jobs finished without a background worker, for example because the user paused
+// them and then resumed them in the foreground.
 func (s *Session) Settle(ctx context.Context) {
 	b := s.background
 	if b == nil || b.role == Looks || ctx.Err() != nil {
@@ -307,7 +310,7 @@ func (s *Session) Settle(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	// Errors are not reported: the next command tries again, and resume has warned of a damaged ticket.
+	// Ignore errors: the next command tries again, and resume already warned about damaged tickets.
 	_, _ = b.folder.Resume(ctx, b.launcher, func(t *background.Ticket) bool {
 		if t.Owner == background.Failed || !s.HasEnded(ctx, t) {
 			return false
@@ -319,9 +322,9 @@ func (s *Session) Settle(ctx context.Context) {
 	})
 }
 
-// HasEnded reports whether all work of a ticket is known to have ended, or to be deleted.
+// HasEnded reports whether all of a ticket's jobs are known to be finished or deleted.
 func (s *Session) HasEnded(ctx context.Context, t *background.Ticket) bool {
-	for _, id := range slices.Backward(t.Transfers) { // the last ones end last
+	for _, id := range slices.Backward(t.Transfers) { // the last transfers usually finish last
 		found, err := s.Get(ctx, id)
 		if !client.Terminal(found.GetStatus()) && client.CodeOf(err) != string(errcode.NotFound) {
 			return false
@@ -347,19 +350,19 @@ func IsDenial(e *pb.Error) bool {
 	return slices.Contains([]errcode.Code{errcode.Login, errcode.StoreDenied, errcode.ListDenied}, errcode.Code(e.GetCode()))
 }
 
-// TransferFailed reports whether a transfer has failed with an error of some kind.
+// TransferFailed reports whether a transfer failed with an error that satisfies isKind.
 func TransferFailed(t *pb.Transfer, isKind func(*pb.Error) bool) bool {
 	return t.GetStatus() == pb.Transfer_FAILED && isKind(t.GetError())
 }
 
-// SyncFailed reports whether a run, or any of its files, has failed with an error of some kind.
+// SyncFailed reports whether a run, or any of its files, failed with an error that satisfies isKind.
 func SyncFailed(m *pb.Sync, isKind func(*pb.Error) bool) bool {
 	lostFiles := slices.ContainsFunc(m.GetFailures(), func(f *pb.SyncFailure) bool { return isKind(f.GetError()) })
 	return (m.GetStatus() == pb.Sync_FAILED || m.GetStatus() == pb.Sync_INCOMPLETE) && (isKind(m.GetError()) || lostFiles)
 }
 
-// Guests returns how many other commands use the node in this process. If the process that ran the node has
-// ended, it first attaches again.
+// Guests returns the number of other commands that use the node in this process. If the process that hosted the node
+// has exited, it reattaches first.
 func (s *Session) Guests(ctx context.Context) (int, error) {
 	at, err := s.node.current(ctx)
 	if err != nil {

@@ -9,17 +9,17 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 )
 
-// ThenDoesNotRun is the warning of a command with --then that has nothing to send to the background.
+// ThenDoesNotRun is the warning printed if --then is set but there is no job to send to the background.
 const ThenDoesNotRun = "skipping --then command: no job was started"
 
-// Detach has the flags that send the work of a command to the background.
+// Detach holds the flags that send a command's jobs to the background.
 type Detach struct {
-	// On reports that the command does not wait for its work.
+	// On reports whether --detach is set.
 	On   bool
 	then string
 }
 
-// Add adds the flags.
+// Add registers --detach and --then.
 func (d *Detach) Add(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.BoolVar(&d.On, "detach", false, "exit immediately and continue in the background")
@@ -29,7 +29,7 @@ func (d *Detach) Add(cmd *cobra.Command) {
 // HasThen reports whether the command has --then.
 func (d *Detach) HasThen() bool { return d.then != "" }
 
-// CheckDetach returns an error if the flags of [Detach] do not fit the others.
+// CheckDetach returns an error if the [Detach] flags conflict with other flags.
 func (t *Target) CheckDetach() error {
 	switch {
 	case !t.Detach.HasThen():
@@ -42,7 +42,7 @@ func (t *Target) CheckDetach() error {
 	return nil
 }
 
-// onDesktop reports whether a person has typed the command into a terminal of a desktop.
+// onDesktop reports whether the command is running in a terminal within a desktop session.
 func onDesktop(a *cli.App) bool {
 	isSet := func(name string) bool {
 		value, _ := a.Lookup(name)

@@ -18,16 +18,15 @@ type attachment interface {
 	Hosting() bool
 	// Guests returns how many other processes use the node in this process.
 	Guests() int
-	// Closed is closed when the process that runs the node has ended.
+	// Closed returns a channel that is closed when the process hosting the node exits.
 	Closed() <-chan struct{}
 	Close(ctx context.Context) error
 }
 
 var _ attachment = (*node.Attachment)(nil)
 
-// embeddedNode sends requests to the node of a data folder. When the process that ran the node has
-// ended, the next request attaches again, which may start the node in this process. It is safe for
-// concurrent use.
+// embeddedNode sends requests to a data folder's node. If the process hosting the node exits, the next request
+// reattaches, which may start the node in this process. It is safe for concurrent use.
 type embeddedNode struct {
 	dataDir string
 	join    func(ctx context.Context) (attachment, error)
@@ -35,8 +34,8 @@ type embeddedNode struct {
 	mu   sync.Mutex // guards the fields below; held while joining
 	at   attachment
 	left bool
-	// failure is the error with which the node in this process failed. The node is not restarted,
-	// because a new node would either fail too or not know what the old node did.
+	// failure is set if the node in this process failed. The node is not restarted, because a new node would either
+	// fail too or not know what the old one did.
 	failure error
 }
 
@@ -89,7 +88,8 @@ func (m *embeddedNode) hasGuests() bool {
 	return m.at != nil && m.at.Guests() > 0
 }
 
-// stopIfAlone stops the node if it runs in this process and has no guests, and reports whether it has done so.
+// stopIfAlone stops the node if it runs in this process and no other process uses it. It reports whether it stopped the
+// node.
 func (m *embeddedNode) stopIfAlone() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -100,7 +100,7 @@ func (m *embeddedNode) stopIfAlone() bool {
 	defer cancel()
 	m.at.HTTPClient().CloseIdleConnections()
 	if err := m.at.Close(ctx); err != nil {
-		m.failure = errors.Join(err, http.ErrServerClosed) // calls are not repeated after that error
+		m.failure = errors.Join(err, http.ErrServerClosed) // ErrServerClosed prevents retries
 	}
 	m.at = nil
 	return true
@@ -115,8 +115,8 @@ func (m *embeddedNode) Do(r *http.Request) (*http.Response, error) {
 	return at.HTTPClient().Do(r)
 }
 
-// leave closes the attachment. If the node runs in this process, running transfers are stopped and
-// recorded.
+// leave closes the attachment. If the node runs in this process, running transfers are stopped and their state is
+// saved.
 func (m *embeddedNode) leave(ctx context.Context) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -15,32 +15,33 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// stopTimeout is how long an interrupted command may take to end. Any state that it cannot record
-// in that time, for example because a disk is full, is recovered by the next command.
+// stopTimeout is how long an interrupted command may take to exit. Any state that it cannot save in that time, for
+// example because a disk is full, is recovered by the next command.
 const stopTimeout = 10 * time.Second
 
 // syncPauseTimeout is how long an interrupted command tries to pause its run.
 const syncPauseTimeout = 5 * time.Second
 
-// MaxCalls is how many calls, each for one transfer, a command makes at the same time.
+// MaxCalls is the maximum number of per-transfer API calls that a command makes concurrently.
 const MaxCalls = 64
 
-// Without a server, a transfer runs only while a command works on it. Other commands that use its
-// data folder meanwhile do not resume it.
+// Without a server, a transfer runs only while a command is driving it. Other commands that use the same data folder do
+// not resume it.
 
-// Unattended reports whether no command works on a transfer although no user has paused it.
+// Unattended reports whether a transfer is paused only because no command is running it.
 func Unattended(t *pb.Transfer) bool {
 	reasons := t.GetPauseReasons()
 	return slices.Contains(reasons, pb.Transfer_SYSTEM_POLICY) && !slices.Contains(reasons, pb.Transfer_APPLICATION) && t.GetWaitReason() == ""
 }
 
-// WouldHaveFailed reports whether a transfer has used up its retries, and waits only because of its patience.
+// WouldHaveFailed reports whether a transfer has used up its retries and is still waiting only because of its long
+// retry period.
 func WouldHaveFailed(t *pb.Transfer) bool {
 	return t.GetStatus() == pb.Transfer_QUEUED && t.GetAttention() != nil && t.GetAttentionDeadline() != nil
 }
 
-// WatchAndResume is like Watch, but also resumes transfers that no command works on, for example
-// because the process that ran the node has ended.
+// WatchAndResume is like Watch, but also resumes unattended transfers, for example after the process hosting the node
+// exits.
 func (s *Session) WatchAndResume(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
 	return s.Resuming(ctx, s.Watch(ctx, ids...))
 }
@@ -55,7 +56,7 @@ func (s *Session) Resuming(ctx context.Context, states iter.Seq2[*pb.Transfer, e
 			}
 			if err == nil && Unattended(t) {
 				if t, err = s.resumeUnattended(ctx, t.GetId()); client.CodeOf(err) == "state.conflict" {
-					continue // it was resumed before, and has ended: Watch yields that next
+					continue // already resumed and finished; Watch yields that state next
 				}
 			}
 			if !yield(t, err) || err != nil {
@@ -65,8 +66,8 @@ func (s *Session) Resuming(ctx context.Context, states iter.Seq2[*pb.Transfer, e
 	}
 }
 
-// resumeUnattended resumes a transfer unless a user has paused it. The state from a watch does not tell, because
-// it may be seconds old if a long list is being resumed.
+// resumeUnattended resumes a transfer unless a user paused it. It fetches the current state, because the state from a
+// watch may be seconds old while a long list is being resumed.
 func (s *Session) resumeUnattended(ctx context.Context, id string) (*pb.Transfer, error) {
 	t, err := s.Get(ctx, id)
 	if err != nil || !Unattended(t) {
@@ -75,29 +76,29 @@ func (s *Session) resumeUnattended(ctx context.Context, id string) (*pb.Transfer
 	return s.Resume(ctx, id)
 }
 
-// obstacle is the reason why a transfer waits, with the epoch of the transfer's owner.
+// obstacle is a transfer's wait reason together with its owner's epoch.
 type obstacle struct {
 	reason string
 	epoch  int64
 }
 
-// offerSettings tells the node that this command works on a waiting transfer, because the transfer
-// may be waiting for a command with credentials. It does so by calling Start, which has no other
-// effect on a transfer that is already started.
+// offerSettings tells the node that this command is running a waiting transfer, because the transfer may be waiting for
+// a command that has credentials. It does so by calling Start, which has no other effect on a transfer that is already
+// started.
 func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map[string]obstacle) {
 	now := obstacle{t.GetWaitReason() + t.GetError().GetCode(), t.GetOwner().GetEpoch()}
 	if now.reason == "" || now == offered[t.GetId()] || t.GetStatus() == pb.Transfer_IDLE || client.Terminal(t.GetStatus()) {
 		return
 	}
 	offered[t.GetId()] = now
-	_, _ = s.Start(ctx, t.GetId()) // after an error the transfer keeps its settings, and the watch shows why it waits
+	_, _ = s.Start(ctx, t.GetId()) // on error, the transfer keeps its settings and the watch shows the wait reason
 }
 
-// PauseAll pauses the transfers of an interrupted command. Other commands that work on the
-// transfers resume them. On a server or in the background the transfers keep running.
+// PauseAll pauses an interrupted command's transfers. Any other command that is running the same transfers resumes
+// them. Transfers on a server or in the background keep running.
 func (s *Session) PauseAll(ids ...string) { s.pauseAll(ids, s.Hosting()) }
 
-// PauseNow is like PauseAll for a command that does not end right afterwards.
+// PauseNow is like PauseAll, but for a command that does not exit immediately afterward.
 func (s *Session) PauseNow(ids ...string) { s.pauseAll(ids, false) }
 
 // Halt is like PauseNow, but stops the node if only this command uses it. Pausing thousands of transfers one by one
@@ -115,7 +116,7 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 	kept := s.InBackground().Transfers
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return kept[id] })
 	if nodeStops && len(ids) > MaxCalls {
-		return // they stop with the node, which is faster than a write for each
+		return // they stop with the node, which is faster than pausing each one
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), s.stopBy)
 	defer cancel()
@@ -129,7 +130,7 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 			break
 		}
 		g.Go(func() error {
-			// Errors are ignored: the transfer may have ended, or must not be interrupted.
+			// Ignore errors: the transfer may have finished, or may not be interruptible.
 			_, _ = transferService.PauseTransfer(ctx, connect.NewRequest(&pb.PauseTransferRequest{Id: id, Unattended: true}))
 			return nil
 		})
@@ -137,16 +138,16 @@ func (s *Session) pauseAll(ids []string, nodeStops bool) {
 	_ = g.Wait() // the functions return no errors
 }
 
-// Abandon cancels a transfer that cannot continue without its command, even if ctx has ended.
+// Abandon cancels a transfer that cannot continue without its command, even if ctx is already canceled.
 func (s *Session) Abandon(ctx context.Context, id string) {
 	s.stopBy = time.Now().Add(stopTimeout)
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), s.stopBy)
 	defer cancel()
-	_, _ = s.Cancel(ctx, id, "its command ended") // otherwise it fails when it runs again
+	_, _ = s.Cancel(ctx, id, "its command ended") // on error, the transfer fails the next time it runs
 }
 
-// PauseInterrupted stops the run of an interrupted command in the node of another process, unless it runs in the
-// background. A node in this process stops with the command, and no other node resumes what it leaves.
+// PauseInterrupted pauses an interrupted command's sync run if the node is in another process and the run is not a
+// background job. A node in this process needs no pause: it stops with the command, and no other node resumes its runs.
 func (s *Session) PauseInterrupted(ctx context.Context, name string) {
 	s.keepPaused(nil, name)
 	if !s.Embedded() || s.Hosting() || s.InBackground().Syncs[name] {
@@ -154,7 +155,7 @@ func (s *Session) PauseInterrupted(ctx context.Context, name string) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), syncPauseTimeout)
 	defer cancel()
-	_, _ = s.PauseSync(ctx, name) // the run may have ended
+	_, _ = s.PauseSync(ctx, name) // the run may have finished
 }
 
 // Hosting reports whether the node of the data folder runs in this process, so that its transfers

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Collect returns all values that a list yields.
+// Collect returns all values from list, or the first error.
 func Collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
 	for one, err := range list {
 		if err != nil {
@@ -20,8 +20,8 @@ func Collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
 	return all, nil
 }
 
-// CollectWithWarnings returns all entries of a list, and warns of those whose record cannot be read, because a
-// table has no room for the reason.
+// CollectWithWarnings is like Collect, but prints a warning for each entry whose record is unreadable, because a table
+// has no space for the reason.
 func CollectWithWarnings[T interface{ GetError() *pb.Error }](a *cli.App, list iter.Seq2[T, error]) ([]T, error) {
 	all, err := Collect(list)
 	for _, entry := range all {
@@ -32,7 +32,7 @@ func CollectWithWarnings[T interface{ GetError() *pb.Error }](a *cli.App, list i
 	return all, err
 }
 
-// IsSetAside reports whether an error in a list says that a record cannot be used.
+// IsSetAside reports whether a list entry's error indicates a quarantined or corrupt record.
 func IsSetAside(e *pb.Error) bool {
 	code := errcode.Code(e.GetCode())
 	return code == errcode.Quarantined || code == errcode.StoreCorrupt

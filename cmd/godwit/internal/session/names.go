@@ -20,7 +20,7 @@ import (
 // NameKind is a kind of object whose names a shell can complete.
 type NameKind int
 
-// The kinds.
+// Kinds of names that can be completed.
 const (
 	TransferIDs NameKind = iota
 	SyncNames
@@ -28,14 +28,14 @@ const (
 	NodeNames
 )
 
-// A shell waits at most namesTimeout, and gets at most maxNames.
+// Shell completion waits at most namesTimeout and returns at most maxNames names.
 const (
 	namesTimeout = 2 * time.Second
 	maxNames     = PageSize
 )
 
-// Names returns the names with a prefix, from the servers or the data folder that the flags of cmd
-// select. It starts no node and changes nothing. Errors are ignored, because a shell cannot show them.
+// Names returns the names that start with prefix, from the servers or data folder selected by cmd's flags. It does not
+// start a node or change anything. Errors are ignored, because shell completion cannot show them.
 func Names(a *cli.App, cmd *cobra.Command, kind NameKind, prefix string) (names []string) {
 	t, err := targetOf(a, cmd)
 	if err != nil {
@@ -75,8 +75,8 @@ func targetOf(a *cli.App, cmd *cobra.Command) (*Target, error) {
 	return &t, errors.Join(err, cli.FromEnvironment(own.Flags(), a.Lookup))
 }
 
-// readsOnlyFiles reports whether all credentials are in regular files. Reading a pipe or a terminal
-// could block, and would consume what the command needs.
+// readsOnlyFiles reports whether all credentials are in regular files. Reading a pipe or a terminal could block, and
+// would consume input that the command needs.
 func (t *Target) readsOnlyFiles() bool {
 	paths := []string{t.tokenFile, t.CAFile, t.CertFile, t.keyFile}
 	return !slices.ContainsFunc(paths, func(path string) bool {
@@ -97,7 +97,7 @@ func (t *Target) localNames(ctx context.Context, a *cli.App, kind NameKind) []st
 	return map[NameKind][]string{TransferIDs: found.Transfers, SyncNames: found.Syncs, RemoteNames: found.Remotes}[kind]
 }
 
-// names lists the names on the servers. It may omit those without the prefix.
+// names lists the names on the servers. It may omit names that do not start with prefix.
 func (s *Session) names(ctx context.Context, kind NameKind, prefix string) iter.Seq[string] {
 	switch kind {
 	case TransferIDs:
@@ -109,7 +109,7 @@ func (s *Session) names(ctx context.Context, kind NameKind, prefix string) iter.
 		return namesIn(s.Remotes(ctx), (*pb.Remote).GetName)
 	}
 	var names []string
-	nodes, _ := s.Nodes(ctx) // there are none after an error
+	nodes, _ := s.Nodes(ctx) // nodes is empty on error
 	for _, n := range nodes {
 		names = append(names, n.GetName())
 	}
@@ -127,7 +127,7 @@ func namesIn[T any](list iter.Seq2[T, error], name func(T) string) iter.Seq[stri
 	}
 }
 
-// matching returns the first maxNames names with a prefix, sorted.
+// matching returns the first maxNames names that start with prefix, sorted.
 func matching(all iter.Seq[string], prefix string) (names []string) {
 	for name := range all {
 		if strings.HasPrefix(name, prefix) {

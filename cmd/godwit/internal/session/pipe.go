@@ -16,12 +16,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// pipeIdle is how long a command waits for the streamed upload of another command that receives no input. That input
-// may come from a script that is waiting for this command to exit.
+// pipeIdle is how long a command waits for another command's streaming upload while that upload receives no input. The
+// input may come from a script that is itself waiting for this command to exit.
 const pipeIdle = time.Minute
 
-// Pipe returns the URL of a source that consists of spooled content and rest. The source can be read once, until ctx
-// ends. Only an embedded session may call it.
+// Pipe returns the URL of a source that consists of the spooled content at start followed by rest. The source can be
+// read once, until ctx is canceled. Pipe requires an embedded session.
 func (s *Session) Pipe(ctx context.Context, start string, rest io.Reader) (string, error) {
 	target := node.AttachedURL + node.PipePath + "?start=" + url.QueryEscape(start)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPut, target, io.NopCloser(rest))
@@ -36,13 +36,14 @@ func (s *Session) Pipe(ctx context.Context, start string, rest io.Reader) (strin
 		return "", cmp.Or[error](context.Cause(ctx), errcode.Errorf(errcode.InputLost, "cannot stream the input: %v", err))
 	}
 	go func() {
-		_, _ = io.Copy(io.Discard, resp.Body) // heartbeats; the transfer reports a failure
+		_, _ = io.Copy(io.Discard, resp.Body) // discard heartbeats; the transfer reports any failure
 		_ = resp.Body.Close()
 	}()
 	return start + request.PipeSuffix, nil
 }
 
-// awaitPipes keeps the node in this process running for the streamed uploads of other commands, which cannot resume.
+// awaitPipes keeps the node in this process running until other commands' streaming uploads finish, because they cannot
+// be resumed.
 func (s *Session) awaitPipes(ctx context.Context) {
 	if !s.Embedded() || !s.stopBy.IsZero() || !s.node.hasGuests() {
 		return

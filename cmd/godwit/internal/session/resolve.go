@@ -18,32 +18,31 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file decides which transfer or sync an argument means.
+// This file resolves command arguments to transfer IDs and sync names.
 
-// maxCandidates is how many candidates the error for an ambiguous argument lists.
+// maxCandidates is the maximum number of candidates listed in the error for an ambiguous argument.
 const maxCandidates = 10
 
-// candidate is a transfer or a sync that an argument may mean.
+// candidate is a transfer or sync that an argument may refer to.
 type candidate struct {
 	id, status, destination string
-	// byName means that the argument names the destination. Otherwise it is a prefix of the id.
+	// byName is set if the argument matches the destination's name rather than a prefix of the ID.
 	byName bool
 }
 
-// ResolveTransfers is [Session.ResolveTransfersFor] for commands that have no action, such as watch.
+// ResolveTransfers is like [Session.ResolveTransfersFor], but for commands without an action, such as watch.
 func (s *Session) ResolveTransfers(ctx context.Context, args []string) error {
 	return s.ResolveTransfersFor(ctx, pb.BulkTransfersRequest_ACTION_UNSPECIFIED, args)
 }
 
-// ResolveTransfersFor replaces each argument that is a unique prefix of an id, or the file name of a
-// destination, with the id. An argument that matches nothing stays, so that the command reports it. An
-// ambiguous one is a usage error.
+// ResolveTransfersFor replaces each argument that is a unique ID prefix or destination file name with the transfer's
+// ID. Arguments that match nothing are left for the command to report. An ambiguous argument is a usage error.
 func (s *Session) ResolveTransfersFor(ctx context.Context, action pb.BulkTransfersRequest_Action, args []string) error {
 	return resolve(args, "transfers", func(arg string) ([]candidate, error) { return s.matchTransfers(ctx, action, arg) })
 }
 
-// ResolveTransfersToDiscard is [Session.ResolveTransfersFor] for cancel and rm. On a service, a prefix that may be a
-// chosen id is replaced only if the user confirms it.
+// ResolveTransfersToDiscard is like [Session.ResolveTransfersFor], but for cancel and rm. With a service, it asks for
+// confirmation before expanding a prefix that could itself be a user-chosen ID.
 func (s *Session) ResolveTransfersToDiscard(ctx context.Context, a *cli.App, action pb.BulkTransfersRequest_Action, args []string) error {
 	return resolve(args, "transfers", func(arg string) ([]candidate, error) {
 		found, err := s.matchTransfers(ctx, action, arg)
@@ -55,30 +54,31 @@ func (s *Session) ResolveTransfersToDiscard(ctx context.Context, a *cli.App, act
 	})
 }
 
-// abbreviates reports whether an argument is a short form of a generated id, and too long to be one by chance.
+// abbreviates reports whether arg is a short form of the candidate's generated ID that is too long to match by chance.
 func (c candidate) abbreviates(arg string) bool {
 	const minPrefix = 6
 	short := cli.ShortID(c.id)
-	if short == c.id { // a chosen id
+	if short == c.id { // a user-chosen ID
 		return false
 	}
-	isFirst := !strings.Contains(short, "-") // the id of a repeated transfer begins with that of the first
+	isFirst := !strings.Contains(short, "-") // a repeated transfer's ID starts with the first transfer's ID
 	isPrefix := strings.HasPrefix(c.id, arg) || strings.HasPrefix(short, arg)
 	return arg == short || (isFirst && isPrefix && len(arg) >= minPrefix)
 }
 
-// matchesPrefix reports whether an argument may abbreviate an id. On a service, an argument that ends with a word of a
-// chosen id is more likely the id of a transfer that is gone, as with "export" and "export-eu", or "job1" and "job10".
+// matchesPrefix reports whether arg may abbreviate id. With a service, a prefix of a user-chosen ID that ends at a word
+// boundary does not match, because it is more likely the ID of a deleted transfer, as with "export" and "export-eu", or
+// "job1" and "job10".
 func (s *Session) matchesPrefix(id, arg string) bool {
 	rest, found := strings.CutPrefix(id, arg)
-	if short := cli.ShortID(id); short != id { // a generated id
+	if short := cli.ShortID(id); short != id { // a generated ID
 		return found || strings.HasPrefix(short, arg)
 	}
 	return found && (s.Embedded() || strings.TrimLeft(rest, "-_.0123456789") == rest)
 }
 
-// matchTransfers is like [Session.findTransfers], but does not guess for a script on a service. The script may pass the
-// id of a transfer that is gone, and that id may be the file name of somebody else's transfer, or a prefix of its id.
+// matchTransfers is like [Session.findTransfers], but does not guess when a script uses a service. The script may pass
+// the ID of a deleted transfer, which could match the file name or ID prefix of someone else's transfer.
 func (s *Session) matchTransfers(ctx context.Context, action pb.BulkTransfersRequest_Action, arg string) ([]candidate, error) {
 	found, err := s.findTransfers(ctx, action, arg)
 	if err == nil && len(found) == 0 && strings.HasPrefix(arg, "./") {
@@ -97,14 +97,14 @@ func (s *Session) matchTransfers(ctx context.Context, action pb.BulkTransfersReq
 	return nil, nil
 }
 
-// findTransfers returns the transfers that an argument may mean, or none if it is an exact id.
+// findTransfers returns the transfers that arg may refer to, or nil if arg is an exact ID.
 func (s *Session) findTransfers(ctx context.Context, action pb.BulkTransfersRequest_Action, arg string) ([]candidate, error) {
 	if request.CheckID(arg) == nil {
 		if request.IsDerivedID(arg) {
-			return nil, nil // a whole id
+			return nil, nil // a full ID
 		}
 		if _, err := s.Get(ctx, arg); client.CodeOf(err) != string(errcode.NotFound) {
-			return nil, nil // the id exists, or the command meets the same error
+			return nil, nil // the ID exists, or the command will report the same error
 		}
 	}
 	preferred := preferredStatuses(action)
@@ -117,8 +117,8 @@ func (s *Session) findTransfers(ctx context.Context, action pb.BulkTransfersRequ
 	return s.transferCandidates(ctx, arg, nil, preferred != nil)
 }
 
-// preferredStatuses returns the statuses of the transfers that a file name means first. Someone who pauses
-// big.iso means today's download, not that of last week. A removal prefers nothing, because either may be meant.
+// preferredStatuses returns the statuses to try first when matching by file name. A user who pauses big.iso means
+// today's download, not last week's. Removal has no preference, because either may be meant.
 func preferredStatuses(action pb.BulkTransfersRequest_Action) []pb.Transfer_Status {
 	switch action {
 	case pb.BulkTransfersRequest_DELETE:
@@ -129,16 +129,16 @@ func preferredStatuses(action pb.BulkTransfersRequest_Action) []pb.Transfer_Stat
 	return []pb.Transfer_Status{pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}
 }
 
-// transferCandidates returns the transfers with some statuses that an argument matches, newest first. With
-// latest, an ended transfer does not match by name if a newer candidate has the same destination.
+// transferCandidates returns the transfers with the given statuses that match arg, newest first. If latest is set, a
+// finished transfer does not match by name if a newer candidate has the same destination.
 func (s *Session) transferCandidates(ctx context.Context, arg string, statuses []pb.Transfer_Status, latest bool) (found []candidate, _ error) {
 	name := arg
 	if strings.HasPrefix(arg, "./") {
-		name, _ = filepath.Abs(arg) // without a working folder it is empty, and matches no file
+		name, _ = filepath.Abs(arg) // on error, name is empty and matches nothing
 	}
 	search := searchText(arg)
 	if head, _, _ := strings.Cut(arg, "-"); len(head) == cli.ShortIDLength {
-		search = searchText(head) // the short id of a repeated transfer is no prefix of its id
+		search = searchText(head) // a repeated transfer's short ID is not a prefix of its full ID
 	}
 	var short []candidate
 	filter := &pb.ListTransfersRequest{Search: search, Statuses: statuses, NewestFirst: true, PageSize: PageSize}
@@ -157,36 +157,37 @@ func (s *Session) transferCandidates(ctx context.Context, arg string, statuses [
 		if len(found) <= maxCandidates && (c.byName || s.matchesPrefix(c.id, arg)) {
 			found = append(found, c)
 		}
-		if len(found) > maxCandidates && len(arg) != cli.ShortIDLength { // a short id may follow its repetitions
+		if len(found) > maxCandidates && len(arg) != cli.ShortIDLength { // an exact short ID may be listed after its repeats
 			break
 		}
 	}
 	if len(short) > 0 {
 		return short, nil
 	}
-	// A script that removes job1 means that id, also if only job10 is left. So does one that names an upload of a series.
+	// Do not complete a prefix by adding only a number: a script that removes job1 does not mean job10. The same
+	// applies to the numeric suffix of a repeated upload.
 	if len(found) == 1 && !found[0].byName && strings.Trim(strings.TrimPrefix(found[0].id, arg), "-0123456789") == "" {
 		return nil, nil
 	}
 	return found, nil
 }
 
-// searchText returns the longest part of an argument that no URL escapes, or "".
+// searchText returns the longest part of arg that is never escaped in a URL, or "".
 func searchText(arg string) string {
 	parts := strings.FieldsFunc(arg, func(r rune) bool { return !chars.Only(string(r), "_.-") })
 	return slices.MaxFunc(append(parts, ""), func(a, b string) int { return cmp.Compare(len(a), len(b)) })
 }
 
-// ResolveSyncs is like [Session.ResolveTransfersFor], for prefixes of the names that godwit has generated.
-// A chosen name is never abbreviated, so that removing "photos" twice does not remove "photos-2025". A server
-// gets the names unchanged.
+// ResolveSyncs is like [Session.ResolveTransfersFor], but expands prefixes of generated sync names. User-chosen names
+// are never matched by prefix, so that removing "photos" twice does not remove "photos-2025". With a server, the names
+// are left unchanged.
 func (s *Session) ResolveSyncs(ctx context.Context, args []string) error {
 	if !s.Embedded() {
 		return nil
 	}
 	return resolve(args, "syncs", func(arg string) (found []candidate, _ error) {
 		if _, err := s.Sync(ctx, arg); client.CodeOf(err) != string(errcode.SyncNotFound) {
-			return nil, nil // the name exists, or the command meets the same error
+			return nil, nil // the name exists, or the command will report the same error
 		}
 		for m, err := range s.Syncs(ctx) {
 			if err != nil {
@@ -201,7 +202,7 @@ func (s *Session) ResolveSyncs(ctx context.Context, args []string) error {
 	})
 }
 
-// resolve replaces each argument that has one candidate.
+// resolve replaces each argument that has exactly one candidate with that candidate's ID.
 func resolve(args []string, plural string, candidates func(arg string) ([]candidate, error)) error {
 	for i, arg := range args {
 		if arg == "" {
@@ -220,7 +221,7 @@ func resolve(args []string, plural string, candidates func(arg string) ([]candid
 }
 
 func ambiguous(arg, plural string, found []candidate) error {
-	var ids []string // in the message, because JSON has no advice
+	var ids []string // also listed in the message, because JSON errors omit the hint
 	lines := []string{"Nothing was changed. Specify one of:"}
 	for _, c := range found[:min(len(found), maxCandidates)] {
 		ids = append(ids, c.id)

@@ -21,17 +21,16 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// leaveTimeout is how long an embedded node may take to record its state.
+// leaveTimeout is how long an embedded node may take to save its state.
 const leaveTimeout = 30 * time.Second
 
-// PageSize is how many transfers are listed with one call.
+// PageSize is the number of transfers requested per list call.
 const PageSize = 500
 
-// rejoinTimeout is how long a call is repeated when the process that ran the
-// node has ended.
+// rejoinTimeout is how long a call is retried after the process hosting the node exits.
 const rejoinTimeout = time.Minute
 
-// Session is a client, with the embedded node if there is one.
+// Session is an API client connected to either servers or an embedded node.
 type Session struct {
 	*client.Client
 	// Servers are the servers as given by the user; empty for an embedded node.
@@ -39,19 +38,19 @@ type Session struct {
 	// node and background are nil for a session with servers.
 	node       *embeddedNode
 	background *backgroundWork
-	// stopBy is the deadline of an interrupted command, zero for others.
+	// stopBy is the exit deadline if the command was interrupted, and zero otherwise.
 	stopBy time.Time
-	// exactIDs is set on a service without a terminal; see [Session.matchTransfers].
+	// exactIDs is set when using a service without a terminal; see [Session.matchTransfers].
 	exactIDs bool
-	// notFoundAdvice explains why a file name or prefix named no transfer.
+	// notFoundAdvice explains why a file name or prefix matched no transfer.
 	notFoundAdvice string
 }
 
 // Embedded reports whether the session uses the node of the data folder instead of a server.
 func (s *Session) Embedded() bool { return s.node != nil }
 
-// leave closes the embedded node: its transfers can be resumed. It does not use the command's
-// context, which may have ended already.
+// leave detaches from the embedded node, leaving its transfers resumable. It does not use the command's context, which
+// may already be canceled.
 func (s *Session) leave() error {
 	if s.node == nil {
 		return nil
@@ -118,8 +117,8 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	if why := node.IgnoredSetting(dir); why != "" && t.Role == Works {
 		a.Warn(why)
 	}
-	// The process that runs the node may be killed during a call. This process then takes over the
-	// node, and the call is repeated.
+	// The process hosting the node may be killed during a call. This process then takes over the node and retries the
+	// call.
 	c, err := client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: m, RepeatFor: rejoinTimeout})
 	if err != nil {
 		return nil, err
@@ -151,10 +150,10 @@ func tokenSource(file string) (func(context.Context) (string, error), error) {
 	}, err
 }
 
-// copyBuffer is how many bytes of a result are written at a time.
+// copyBuffer is the buffer size in bytes for writing a transfer's content.
 const copyBuffer = 256 << 10
 
-// Cat writes the result of a transfer to w as it arrives.
+// Cat streams a transfer's content to w, starting at offset.
 func (s *Session) Cat(ctx context.Context, w io.Writer, id string, offset int64) error {
 	r := s.Read(ctx, id, offset)
 	defer r.Close()
@@ -165,7 +164,7 @@ func (s *Session) Cat(ctx context.Context, w io.Writer, id string, offset int64)
 // onlyWriter hides other methods of a writer, so that io.CopyBuffer uses the buffer.
 type onlyWriter struct{ io.Writer }
 
-// embedConfig returns the settings with which the command attaches to the node of a data folder.
+// embedConfig returns the settings for attaching to a data folder's node.
 func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 	netrc := sync.OnceValue(func() login.Netrc { return login.ReadNetrc(a) })
 	cfg := node.EmbedConfig{
@@ -177,8 +176,7 @@ func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 		Netrc:   login.NetrcPath(a),
 		Cookies: t.Cookies.ForNode(),
 		Login: func(host string) (name, password string, ok bool) {
-			// Ignore the default entry of the netrc file, which is only for hosts that the user
-			// names.
+			// Ignore the netrc default entry, which applies only to hosts that the user specified.
 			return strings.Cut(netrc().Login(host, false), ":")
 		},
 		Waiting: func(why string) { fmt.Fprintln(a.Stderr, "godwit: "+cli.Printable(why)) },
@@ -189,7 +187,7 @@ func (t *Target) embedConfig(a *cli.App, dataDir string) node.EmbedConfig {
 	return cfg
 }
 
-// InspectSource asks the server of a download about its source.
+// InspectSource queries a download's server for information about the source.
 func (s *Session) InspectSource(ctx context.Context, t *pb.Transfer, what *pb.InspectSourceRequest) (*pb.InspectSourceResponse, error) {
 	what.Transfer = &pb.Transfer{
 		Source:  t.GetSource(),

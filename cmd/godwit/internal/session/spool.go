@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Spool is like [client.Client.Spool], but outlasts another command that runs the node. Because r can be read
-// only once, its content then passes through a file without a name in the data folder.
+// Spool is like [client.Client.Spool], but survives the exit of another command that hosts the node. In that case the
+// content is buffered in an unlinked file in the data folder, because r can be read only once.
 func (s *Session) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	if !s.Embedded() || s.Hosting() {
 		return s.Client.Spool(ctx, r)
@@ -34,7 +34,7 @@ func (s *Session) Spool(ctx context.Context, r io.Reader) (url string, size int6
 	return url, size, err
 }
 
-// spoolBuffered sends the content again whenever the process that runs the node ends during the call.
+// spoolBuffered spools content, starting over if the process hosting the node exits during the call.
 func (s *Session) spoolBuffered(ctx context.Context, content io.ReaderAt, size int64) (string, error) {
 	for {
 		at, err := s.node.current(ctx)
@@ -55,8 +55,8 @@ func (s *Session) spoolBuffered(ctx context.Context, content io.ReaderAt, size i
 	}
 }
 
-// SpoolIsFull reports whether an input of which [Session.Spool] has read size bytes needs half of the space that was
-// free in the data folder, or a third if it is stored twice. Only an embedded session may call it.
+// SpoolIsFull reports whether the size bytes that [Session.Spool] has read take up half of the data folder's initially
+// free space, or a third if they are stored twice. It requires an embedded session.
 func (s *Session) SpoolIsFull(size int64) bool {
 	if !s.Hosting() {
 		size *= 2

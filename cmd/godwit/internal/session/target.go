@@ -23,7 +23,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Target has the flags that select servers, or the data folder of an embedded node.
+// Target holds the flags that select either servers or an embedded node's data folder.
 type Target struct {
 	Servers   []string
 	DataDir   string
@@ -35,33 +35,33 @@ type Target struct {
 	CertFile string
 	keyFile  string
 	logLevel string
-	// Slots is how many files of this command an embedded node copies at a time; 0 means automatic.
+	// Slots is the number of this command's files that an embedded node copies concurrently. Zero means automatic.
 	Slots int32
-	// Cookies are passed to an embedded node; nil for none.
+	// Cookies, if not nil, are passed to an embedded node.
 	Cookies *login.Cookies
-	// Role and Detach say how the command relates to background work. Quiet suppresses the notes about that work.
+	// Role and Detach control how the command handles background jobs. Quiet suppresses messages about them.
 	Role   Role
 	Detach Detach
 	Quiet  bool
 	// Configure, if not nil, changes how the command attaches to an embedded node.
 	Configure func(*node.EmbedConfig)
-	// opened is the session that Session has opened, or nil.
+	// opened caches the session opened by [Target.Session].
 	opened *Session
 }
 
-// Add adds the flags.
+// Add registers the flags for both servers and the data folder.
 func (t *Target) Add(cmd *cobra.Command) {
 	t.AddServers(cmd)
 	t.AddDataDir(cmd)
 }
 
-// AddDataDir adds the flags of commands that work without a server only.
+// AddDataDir registers only the data folder flags, for commands that never use a server.
 func (t *Target) AddDataDir(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&t.DataDir, "data-dir", "", "`folder` for transfer state when not using --server (default "+config.ShownDataDir+")")
 	cli.AddLogLevel(cmd, &t.logLevel, "error", "minimum log level when not using --server")
 }
 
-// AddServers adds the flags of commands that work with servers only.
+// AddServers registers only the server flags, for commands that require a server.
 func (t *Target) AddServers(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringSliceVar(&t.Servers, "server", nil, "use the godwit service at this `URL`; repeat for failover")
@@ -102,7 +102,7 @@ func (t *Target) Flags() []string {
 	return nil
 }
 
-// DataFolder is the absolute data folder.
+// DataFolder returns the absolute path of the data folder.
 func (t *Target) DataFolder(lookup func(string) (string, bool)) (string, error) {
 	if t.DataDir == "" {
 		return node.CommandDataDir(lookup)
@@ -110,7 +110,7 @@ func (t *Target) DataFolder(lookup func(string) (string, bool)) (string, error) 
 	return filepath.Abs(t.DataDir)
 }
 
-// fillKeys takes the files that no flag names from --keys-dir, which is the folder of a client or of a node.
+// fillKeys fills in the unset credential files from --keys-dir, which may be a client's or a node's folder.
 func (t *Target) fillKeys() error {
 	if t.keysDir == "" {
 		return nil
@@ -155,7 +155,8 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 		if request.SupportsCertificate(&pair) != nil {
 			return &tls.Certificate{}, nil
 		}
-		// With TLS 1.3, the server's refusal comes after the handshake, and often shows only as a broken pipe.
+		// With TLS 1.3, the server rejects the certificate after the handshake, which often shows up only as a broken
+		// pipe.
 		if end := pair.Leaf.NotAfter; time.Now().After(end) {
 			return nil, fmt.Errorf("%s is an expired certificate (valid until %s)", t.CertFile, end.UTC().Format(time.RFC3339))
 		}
@@ -184,7 +185,7 @@ func (t *Target) ClusterCommand(a *cli.App, cmd *cobra.Command, work func(contex
 	return cmd
 }
 
-// With opens a session for a command and leaves it afterwards.
+// With calls do with the command's session and then closes the session.
 func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) error {
 	s, err := t.Session(ctx, a)
 	if err != nil {
@@ -204,7 +205,7 @@ func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) 
 	return cmp.Or(err, s.leave())
 }
 
-// Session returns the session of a command, which is opened at the first call. With or Leave ends it.
+// Session returns the command's session, opening it on the first call. [Target.With] or [Target.Leave] closes it.
 func (t *Target) Session(ctx context.Context, a *cli.App) (s *Session, err error) {
 	if t.opened == nil {
 		t.opened, err = t.open(ctx, a)
@@ -212,17 +213,17 @@ func (t *Target) Session(ctx context.Context, a *cli.App) (s *Session, err error
 	return t.opened, err
 }
 
-// InNamespace opens another session with the servers, for the given namespace. It need not be ended.
+// InNamespace opens another server session for the given namespace. The session does not need to be closed.
 func (t *Target) InNamespace(ctx context.Context, a *cli.App, name string) (*Session, error) {
 	other := *t
 	other.namespace = name
 	return other.open(ctx, a)
 }
 
-// Leave ends the session of a command that has failed before it called With.
+// Leave closes the session if the command failed before calling With.
 func (t *Target) Leave() {
 	if t.opened != nil {
-		_ = t.opened.leave() // the command has an error to report already
+		_ = t.opened.leave() // the command is already reporting an error
 		t.opened = nil
 	}
 }

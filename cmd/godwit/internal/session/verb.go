@@ -12,8 +12,8 @@ import (
 	"godwit/cmd/godwit/internal/cli"
 )
 
-// Verb is a command that does one thing to one object, such as a group or a task, and prints its
-// new state. If Use ends in "...", it takes several objects, and continues after an error.
+// Verb describes a command that applies one action to an object, such as a group or a task, and prints its new state.
+// If Use ends in "...", the command accepts several objects and continues after an error.
 type Verb[T any] struct {
 	Use, Short, Example string
 	Do                  func(*Session, context.Context, string) (T, error)
@@ -23,7 +23,7 @@ type Verb[T any] struct {
 	Role    Role
 }
 
-// NewVerb makes the command.
+// NewVerb returns the cobra command for v.
 func NewVerb[T any](a *cli.App, v Verb[T]) *cobra.Command {
 	return (&Target{Role: v.Role}).Command(a, v.command(), v.run(a))
 }
@@ -63,7 +63,7 @@ func (v Verb[T]) run(a *cli.App) func(context.Context, *Session, []string) error
 	}
 }
 
-// Removal is a verb that removes an object; gone is the response to print.
+// Removal returns a verb that removes an object. gone is the response to print as JSON or YAML.
 func Removal(use, short, example string, gone proto.Message, do func(*Session, context.Context, string) error) Verb[string] {
 	return Verb[string]{
 		Use:     use,

@@ -141,7 +141,8 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	defer cancel()
 	deferJoin(want)
 	if want.GetRetries() > 0 {
-		// A foreground command repeats the call instead, because a queued transfer could wait for a wrong port for a day.
+		// A foreground command retries the call instead, because a queued transfer could spend a day waiting on a
+		// mistyped port.
 		want.QueueIfUnavailable = new(q.detached)
 	}
 	found, err := q.choose(ctx, want)
@@ -244,7 +245,7 @@ func (q *acquirer) reuse(ctx context.Context, t, want *pb.Transfer, same, isNew 
 		}
 	}
 	if q.derivedID && t.GetError().GetCode() == string(errcode.DestExists) && t.GetKeepIdentical() != want.GetKeepIdentical() {
-		same = false // a retry would follow the other policy
+		same = false // a retry would keep the old KeepIdentical policy
 	}
 	if !same && q.derivedID && mayResumeUpload(t) {
 		var err error

@@ -185,7 +185,7 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (a
 		q.continueExistingFile(ctx, want)
 		if err := checkDestinationFree(q.session, want); err != nil {
 			if want.GetKeepIdentical() {
-				return acquired{}, nil // a new transfer compares the files
+				return acquired{}, nil // let a new transfer compare the files
 			}
 			return acquired{}, err
 		}

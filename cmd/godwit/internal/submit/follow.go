@@ -29,8 +29,8 @@ func restartCause(t *pb.Transfer) string {
 	return "the file changed or the server does not support range requests"
 }
 
-// followOne displays a transfer's progress until it finishes, and returns its final state. A failed transfer is not an error.
-// It returns early with an error that wraps [errGaveUp] if limit, which may be nil, ends a wait.
+// followOne displays a transfer's progress until it finishes, and returns its final state. A failed transfer is not an
+// error. If limit is not nil and is exceeded, followOne returns early with an error that wraps [errGaveUp].
 func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display, longRetry bool, limit *waitLimit) (*pb.Transfer, error) {
 	t := found.transfer
 	restarts := found.restarts
@@ -45,7 +45,7 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 			d.Note(waits)
 		}
 		if n := next.GetProgress().GetRestarts(); n > restarts {
-			if next.GetError().GetCode() != string(errcode.StoreUnavailable) { // the display names that cause
+			if next.GetError().GetCode() != string(errcode.StoreUnavailable) { // the display already shows this cause
 				d.Note(progress.Name(next) + ": restarting because " + restartCause(next))
 			}
 			restarts = n

@@ -265,7 +265,7 @@ func (l *listRun) acquireAll(ctx context.Context, chunk []*outcome) {
 			return nil // one failure does not stop the others
 		})
 	}
-	_ = g.Wait() // the functions return no errors
+	_ = g.Wait() // the goroutines never return an error
 }
 
 // acquirerFor returns an acquirer with a prefilled cache of previous transfers.
@@ -327,7 +327,7 @@ func (l *listRun) begin(o *outcome, t *pb.Transfer) {
 	o.id = t.GetId()
 	o.resumed = t.GetProgress().GetBytesDone()
 	o.limit = l.acquirer.newWaitLimit(o.want.Options, t)
-	if o.done || o.status != pb.Transfer_COMPLETED { // otherwise follow displays it
+	if o.done || o.status != pb.Transfer_COMPLETED { // otherwise follow displays it later
 		l.display.Show(t)
 	}
 	l.trim(o)

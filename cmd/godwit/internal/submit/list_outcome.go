@@ -49,7 +49,7 @@ type state struct {
 	err  error
 	// why is the reason that the transfer is waiting; see [lastReason].
 	why string
-	// limit ends the wait for the transfer. It may be nil.
+	// limit, if not nil, limits how long to wait for the transfer.
 	limit *waitLimit
 }
 
@@ -77,7 +77,7 @@ func isRoutine(t *pb.Transfer) bool {
 
 func (o *outcome) unfinished() bool { return o.id != "" && !client.Terminal(o.status) }
 
-// lostAccess reports whether the transfer was submitted, but the command may no longer watch it.
+// lostAccess reports whether the transfer was submitted but the command is no longer authorized to watch it.
 func (o *outcome) lostAccess() bool { return o.unfinished() && cli.LostAccess(o.err) }
 
 func (o *outcome) failure() error {

@@ -18,9 +18,9 @@ import (
 
 const (
 	maxBacklog = 12288 // hard limit on unfinished transfers
-	// A host may use only an eighth of what is left of sharedBacklog, so that a slow host cannot starve the others.
+	// A host may use only an eighth of the remaining sharedBacklog, so that a slow host cannot starve the others.
 	sharedBacklog  = 8192
-	minHostBacklog = 16 // unfinished transfers that any host may have
+	minHostBacklog = 16 // minimum backlog allowed per host
 	// Partially filled chunks are delayed to limit the number of open watch streams.
 	paceDelay     = 100 * time.Millisecond
 	delayPerWatch = 10 * time.Millisecond // added for each open stream

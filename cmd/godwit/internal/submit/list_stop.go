@@ -33,7 +33,7 @@ func (l *listRun) stop(ctx context.Context, all, rest []*outcome) {
 	}
 }
 
-// pauseGivenUp pauses the local transfers whose [waitLimit] ended their wait.
+// pauseGivenUp pauses the local transfers that exceeded their [waitLimit].
 func (l *listRun) pauseGivenUp(all []*outcome) {
 	var ids []string
 	for _, o := range all {
@@ -71,7 +71,7 @@ func (l *listRun) refresh(ctx context.Context, all []*outcome) {
 			return nil
 		})
 	}
-	_ = g.Wait() // the functions return no errors
+	_ = g.Wait() // the goroutines never return an error
 }
 
 // saveRest saves the remaining requests as paused transfers, so that resuming all transfers completes the list.

@@ -32,7 +32,8 @@ const (
 
 // NameAsker looks up file names by querying servers.
 type NameAsker struct {
-	// IdleTimeout, if positive, ends the lookups for a host with a timeout once it has served none for this long.
+	// IdleTimeout, if positive, fails a host's remaining lookups with a timeout if the host answers none of them for
+	// this long.
 	IdleTimeout time.Duration
 
 	session   *session.Session
@@ -117,7 +118,7 @@ func (a *NameAsker) Start(ctx context.Context, all []*Request) *Naming {
 				return nil
 			})
 		}
-		_ = g.Wait() // the functions return no errors
+		_ = g.Wait() // the goroutines never return an error
 	}()
 	return n
 }

@@ -72,7 +72,7 @@ func isUnreachable(err error) bool {
 
 func isBusy(e *client.Error) bool { return e.Busy }
 
-// WorthRetrying reports whether a command retries an error that occurs before its job exists.
+// WorthRetrying reports whether a command should retry after an error that occurs before its job is created.
 func WorthRetrying(e *client.Error) bool {
 	return errcode.WorthRetrying(errcode.Code(e.Code), errcode.Reason(e.Reason))
 }
@@ -82,7 +82,8 @@ func isBucketDown(e *client.Error) bool {
 	return e.Code == string(errcode.StoreUnavailable) && WorthRetrying(e)
 }
 
-// whileUnavailable calls fn, retrying while a bucket is busy or, unless the command is detached, down.
+// whileUnavailable calls fn and retries it while a bucket is busy. Unless the command is detached, it also retries
+// while the bucket is down.
 func (q *acquirer) whileUnavailable(ctx context.Context, want *pb.Transfer, isDown func(*client.Error) bool, fn func() error) error {
 	retries := func(e *client.Error) bool {
 		return e.Busy || (isDown(e) && !q.detached && !q.outage.outlastedRetries())
@@ -93,8 +94,9 @@ func (q *acquirer) whileUnavailable(ctx context.Context, want *pb.Transfer, isDo
 	return err
 }
 
-// sharedOutage lets the files of a list share their retries at an unavailable bucket, so that a long list ends. It is safe
-// for concurrent use. A nil value shares nothing.
+// sharedOutage is a circuit breaker shared by the files in a list. Once one file exhausts its retries on an unavailable
+// bucket, the others fail fast, so that a long list still finishes. It is safe for concurrent use. A nil *sharedOutage
+// never trips.
 type sharedOutage struct{ exhausted atomic.Bool }
 
 func (o *sharedOutage) outlastedRetries() bool { return o != nil && o.exhausted.Load() }
@@ -106,7 +108,7 @@ func (o *sharedOutage) record(failed bool) {
 	}
 }
 
-// submitWithRetries invokes a call that creates or replaces want, and retries it as [acquirer.whileUnavailable] does.
+// submitWithRetries invokes call, which creates or replaces want, with the retries of [acquirer.whileUnavailable].
 func (q *acquirer) submitWithRetries(ctx context.Context, want *pb.Transfer, call func() (*pb.Transfer, error)) (t *pb.Transfer, err error) {
 	// Without a field, the error is about the node's own state store.
 	isDown := func(e *client.Error) bool { return isBucketDown(e) && e.Field != "" }
@@ -121,7 +123,7 @@ func (q *acquirer) submitWithRetries(ctx context.Context, want *pb.Transfer, cal
 	return t, err
 }
 
-// verifyWithRetries is like [verifyResult], but retries as [acquirer.whileUnavailable] does.
+// verifyWithRetries is like [verifyResult], but with the retries of [acquirer.whileUnavailable].
 func (q *acquirer) verifyWithRetries(ctx context.Context, t, want *pb.Transfer) (inPlace bool, err error) {
 	err = q.whileUnavailable(ctx, want, isBucketDown, func() (err error) {
 		inPlace, err = verifyResult(ctx, q.session, t, want)

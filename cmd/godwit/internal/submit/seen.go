@@ -21,7 +21,8 @@ func MarkSeen(ctx context.Context, a *cli.App, s *session.Session, ended ...*pb.
 	followed := s.InBackground().Transfers
 	var ids []string
 	for _, t := range ended {
-		// A completion task or --then command has yet to see this warning, and would assume without it that the file is valid.
+		// A completion task or --then command still needs to see this warning; without it, it would assume that the
+		// file is valid.
 		isAwaited := t.GetStatus() == pb.Transfer_COMPLETED && (t.GetCompletionGroup() != "" || followed[t.GetId()])
 		if t.GetAttention() != nil && client.Terminal(t.GetStatus()) && !isAwaited {
 			ids = append(ids, t.GetId())

@@ -20,7 +20,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// pipeWriter records whether it was used, and whether the reader closed the pipe.
+// pipeWriter is a writer that records whether it was written to and whether the reader closed the pipe.
 type pipeWriter struct {
 	w            io.Writer
 	used, closed bool
@@ -72,13 +72,13 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 		case out.closed:
 			return cmp.Or[error](deleteDownload(ctx, s, last), cli.ErrClosedPipe)
 		case !out.used && client.CodeOf(err) == string(errcode.Offset):
-			// An earlier command was killed after the start of the file had been discarded.
+			// An earlier command was killed after it discarded the beginning of the file, so start over.
 			if err := deleteDownload(ctx, s, last); err != nil {
 				return err
 			}
 			return r.ToStdout(ctx, s, want)
 		case out.used && mayHaveDiscarded(last):
-			_ = deleteDownload(ctx, s, last) // otherwise the next command deletes it
+			_ = deleteDownload(ctx, s, last) // on error, the next command deletes it
 			if gaveUp {
 				return cli.WithAdvice(followErr, progress.WaitAdvice(last))
 			}
@@ -107,7 +107,8 @@ func (r *Runner) ToStdout(ctx context.Context, s *session.Session, want *pb.Tran
 	return os.Remove(place.NameInStore(want.GetDestination().GetUrl()))
 }
 
-// mayHaveDiscarded reports whether a download to standard output is too large to keep the bytes that were read.
+// mayHaveDiscarded reports whether a download to standard output may exceed its window, so that data already read may
+// have been discarded.
 func mayHaveDiscarded(t *pb.Transfer) bool {
 	size := progress.Total(t)
 	return t.GetWindowSize() > 0 && (size < 0 || size > t.GetWindowSize())

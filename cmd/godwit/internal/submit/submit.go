@@ -33,7 +33,7 @@ type Runner struct {
 	Verbose bool
 	// CustomID is true if the user specified the ID. FromStdin is true if the source is standard input.
 	CustomID, FromStdin bool
-	// Streaming is true if the transfer reads its input from the command, and cannot continue without it.
+	// Streaming is true if the transfer reads its input from this command and cannot continue without it.
 	Streaming bool
 	// PipedList is true if the list of transfers was read from standard input or another pipe.
 	PipedList bool
@@ -49,7 +49,8 @@ type Runner struct {
 	InOrder bool
 	// ReportFile and FailedFile are the paths given by --report and --save-failed, if any.
 	ReportFile, FailedFile string
-	// LaterID, if set, is the ID that an earlier download of the same URL has if it was created before its file name was known.
+	// LaterID, if set, is the ID that an earlier download of the same URL would have if it was created before its file
+	// name was known.
 	LaterID string
 	// Revise, if non-nil, is called after all transfers in a list have finished, for each one that failed with
 	// status 400, 401 or 403. If it modifies the request and returns true, the transfer is retried once.

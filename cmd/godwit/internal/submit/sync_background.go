@@ -60,7 +60,7 @@ func KeepSyncGoing(
 			f.requireListed(last)
 			result = last
 		}
-		// A resumed sync starts one more run by itself to pick up recent changes, so look for a newer run.
+		// A resumed sync automatically starts one more run to pick up recent changes, so look for a newer run.
 		m, err = s.Sync(ctx, run.Name)
 		if err == nil && (client.SyncActive(last) || m.GetRun() <= last.GetRun()) {
 			return result, nil

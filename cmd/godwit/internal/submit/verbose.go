@@ -64,7 +64,7 @@ type changeLister struct {
 	lastCopy string          // last copied path that was printed
 	later    map[string]bool // earlier paths to check again, because they failed or were still changing
 	gone     int32           // number of deleted files printed so far
-	lastGone string          // the last of them in sort order
+	lastGone string          // last deleted path in sort order
 	removed  map[string]bool // removed source files already printed, which may arrive out of order
 }
 

@@ -58,7 +58,7 @@ func verifyResult(ctx context.Context, s *session.Session, t, want *pb.Transfer)
 	if declaresChecksum(want) && localFile(s, want) == "" && !keptWhatExisted(t) {
 		same := proto.CloneOf(want)
 		same.Id = t.GetId()
-		// After an error, the checks below read the file.
+		// On error, fall back to reading the file below.
 		found, _ := s.CompareResult(ctx, &pb.FindResultRequest{Transfer: same, DestinationOnly: new(true)})
 		if found.GetTransfer() != nil {
 			return true, nil

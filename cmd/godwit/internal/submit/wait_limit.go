@@ -13,24 +13,27 @@ import (
 	"godwit/transfer/request"
 )
 
-// errGaveUp is the cause of the error with which a command stops following a transfer that keeps waiting.
+// errGaveUp is wrapped in the error returned when a command stops waiting for a transfer that exceeded its [waitLimit].
 var errGaveUp = errors.New("retries exhausted")
 
-// waitLimit applies --retries to the attempts that find no network, no free space or an unavailable destination. The node
-// does not count these, because it cannot know whether anyone is there to fix the problem. A nil limit never ends a wait.
+// waitLimit applies --retries to attempts that fail because there is no network, no free space or an unavailable
+// destination. The node does not count these attempts, because it cannot know whether a user is present to fix the
+// problem. A nil *waitLimit means no limit.
 type waitLimit struct {
 	retries int32
 	// failures counts the failed attempts since the command started or the transfer last made progress.
 	failures int32
-	// outages is the transfer's count in the previous update, and position its greatest progress in bytes.
+	// outages is the transfer's outage count at the previous update. position is its highest progress so far, in bytes.
 	outages  int32
 	position int64
-	// startOnly restricts the limit to a bucket that is down from the start, and storedPart rules that out.
+	// startOnly applies the limit only if the bucket is down from the start. storedPart is set once some data was
+	// stored, which shows that it was not.
 	startOnly, storedPart bool
 }
 
-// newWaitLimit returns the limit for a transfer with the options want and the state t. Only a script that
-// lowered --retries limits every wait. People raise that flag to wait longer, and a user at a terminal can fix the problem.
+// newWaitLimit returns the limit for transfer t with the options in want, or nil if there is none. All waits are
+// limited only for a script that lowered --retries: users raise that flag to wait longer, and a user at a terminal can
+// fix the problem.
 func (q *acquirer) newWaitLimit(want, t *pb.Transfer) *waitLimit {
 	limit := &waitLimit{retries: request.DefaultRetries, outages: t.GetOutages(), position: progress.Position(t)}
 	if want.Retries != nil {
@@ -42,14 +45,15 @@ func (q *acquirer) newWaitLimit(want, t *pb.Transfer) *waitLimit {
 	case q.inScript && limit.retries < request.DefaultRetries:
 		return limit
 	case want.GetUpload().GetSpooled() && t.GetRetryFor().AsDuration() == 0:
-		// The node queues standard input even if its bucket is down, where it would reject a file.
+		// If the bucket is down, the node rejects a file upload but still queues standard input, so limit the wait
+		// here.
 		limit.startOnly = true
 		return limit
 	}
 	return nil
 }
 
-// check records an update of the transfer, and returns an error if its retries are exhausted.
+// check records a transfer update and returns an error if the retries are exhausted.
 func (w *waitLimit) check(t *pb.Transfer) error {
 	if w == nil || client.Terminal(t.GetStatus()) {
 		return nil
@@ -58,12 +62,13 @@ func (w *waitLimit) check(t *pb.Transfer) error {
 		w.position = at
 		w.failures = 0
 	}
-	if t.GetOutages() < w.outages { // the node started a new count
+	if t.GetOutages() < w.outages { // the node reset its count
 		w.outages = 0
 	}
 	w.failures += t.GetOutages() - w.outages
 	w.outages = t.GetOutages()
-	// A small file counts as done while it is only in memory. A stream has no total.
+	// Ignore a small file whose bytes all count as done, because they may still be only in memory. A stream has no
+	// total.
 	done := t.GetProgress().GetBytesDone()
 	w.storedPart = w.storedPart || (done > 0 && done != progress.Total(t))
 	if w.startOnly && (w.storedPart || t.GetError().GetCode() != string(errcode.StoreUnavailable)) {
@@ -81,7 +86,7 @@ func (w *waitLimit) check(t *pb.Transfer) error {
 	}
 }
 
-// giveUp pauses a transfer whose [waitLimit] returned err, and adds the next steps to err.
+// giveUp pauses a transfer that exceeded its [waitLimit], and adds the next steps to err.
 func (r *Runner) giveUp(s *session.Session, t *pb.Transfer, err error) error {
 	s.PauseAll(t.GetId())
 	next := "To resume, run the command again."

@@ -24,7 +24,7 @@ import (
 	"godwit/node/background/relay"
 )
 
-// New makes the command.
+// New returns the "background" command.
 func New(a *cli.App) *cobra.Command {
 	var target session.Target
 	var isWorker, isRelay, detach bool
@@ -73,7 +73,7 @@ func serveRelay(ctx context.Context, a *cli.App, dataDir string) error {
 	return err
 }
 
-// supervise starts workers for all tickets, replaces those that are killed, and waits until none has work.
+// supervise starts workers for all tickets, restarts any that are killed, and waits until no worker has jobs left.
 func supervise(ctx context.Context, a *cli.App, folder background.Folder) error {
 	program, err := os.Executable()
 	if err != nil {
@@ -87,7 +87,7 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 		}
 	}()
 	for first := true; ; first = false {
-		// After the first round, a ticket waits or is stopped for a reason that this command cannot remove.
+		// After the first round, skip waiting and stopped tickets, because this command cannot fix the cause.
 		resumed, err := folder.Resume(ctx, launcher, func(t *background.Ticket) bool {
 			return (first || t.Owner != background.Waiting) && t.Resumable(ctx, first)
 		})
@@ -95,13 +95,13 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 		if err != nil && first {
 			a.Warn("failed to resume some background jobs: " + err.Error())
 		}
-		followed, _ := folder.Followed() // a ticket that cannot be read was reported
+		followed, _ := folder.Followed() // unreadable tickets were already reported
 		for _, k := range workers {
 			if err := k.Err(); err != nil {
 				return err
 			}
 		}
-		// The workers that have exited are counted once more, because they may have been killed after Resume.
+		// Count exited workers for one more round, because they may have been killed after Resume returned.
 		if len(workers)+len(followed) == 0 {
 			return reportRest(ctx, a, folder)
 		}
@@ -112,10 +112,11 @@ func supervise(ctx context.Context, a *cli.App, folder background.Folder) error 
 	}
 }
 
-// reportRest warns of a logout, and of work that could not be resumed. It fails unless that work lacks credentials.
+// reportRest warns if logging out would stop the jobs, and about jobs that could not be resumed. It returns an error
+// unless those jobs are waiting for credentials or belong to another machine.
 func reportRest(ctx context.Context, a *cli.App, folder background.Folder) (err error) {
 	folder.WarnOfLogout(ctx, a.Warn)
-	idle, _ := folder.Idle() // a ticket that cannot be read was reported, and a restart would not repair it
+	idle, _ := folder.Idle() // unreadable tickets were already reported, and a restart would not fix them
 	var reasons []string
 	for _, t := range idle {
 		switch lacks := t.Lacks(ctx); {

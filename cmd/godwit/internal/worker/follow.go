@@ -15,13 +15,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// watchSize is how many transfers are followed through one stream.
+// watchSize is the maximum number of transfers per watch stream.
 const watchSize = 5000
 
-// follow keeps the work of a ticket going, until each part has ended or a user has paused it.
+// follow runs a ticket's jobs until each one finishes or is paused by the user.
 func (k *worker) follow(ctx context.Context, t *background.Ticket) (*result, error) {
 	r := &result{runner: k.runner, incomplete: t.Incomplete, syncs: make([]*pb.Sync, len(t.Syncs))}
-	var once sync.Once // a desktop is told that the work waits, but not of each file or attempt
+	var once sync.Once // notify about waiting only once, not per file or attempt
 	waiting := func(v submit.Result) { once.Do(func() { k.tell(ctx, t, v.String()) }) }
 	g, followCtx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
@@ -47,7 +47,7 @@ func (k *worker) follow(ctx context.Context, t *background.Ticket) (*result, err
 	return r, context.Cause(ctx)
 }
 
-// followTransfers returns the last state of each transfer of a ticket.
+// followTransfers waits for a ticket's transfers and returns their last states.
 func (k *worker) followTransfers(ctx context.Context, t *background.Ticket, waiting func(submit.Result)) ([]*pb.Transfer, error) {
 	last := make(map[string]*pb.Transfer, len(t.Transfers))
 	open := make(map[string]bool, len(t.Transfers))
@@ -58,7 +58,7 @@ func (k *worker) followTransfers(ctx context.Context, t *background.Ticket, wait
 	defer cancel(nil)
 	states := make(chan *pb.Transfer)
 	for ids := range slices.Chunk(t.Transfers, watchSize) {
-		// Only the event of a shell command needs the whole state of each file of a list.
+		// For a list, the full state of each file is needed only for the --then command's event.
 		req := &pb.WatchTransfersRequest{Ids: ids, Brief: len(t.Transfers) > 1 && t.Then == ""}
 		go func() {
 			if err := k.watch(ctx, req, states); err != nil {
@@ -92,7 +92,7 @@ func pausedByUser(t *pb.Transfer) bool {
 	return t.GetStatus() == pb.Transfer_PAUSED && slices.Contains(t.GetPauseReasons(), pb.Transfer_APPLICATION)
 }
 
-// watch sends the states of transfers until all have ended, and resumes those that no command works on.
+// watch sends transfer states on states until all transfers finish. It resumes any that no command is running.
 func (k *worker) watch(ctx context.Context, req *pb.WatchTransfersRequest, states chan<- *pb.Transfer) error {
 	send := func(t *pb.Transfer) {
 		select {
@@ -111,7 +111,7 @@ func (k *worker) watch(ctx context.Context, req *pb.WatchTransfersRequest, state
 		if client.CodeOf(failure) != string(errcode.NotFound) {
 			return failure
 		}
-		// One deleted transfer ends the whole watch. It counts as canceled, and the others are watched again.
+		// A deleted transfer aborts the whole watch. Treat it as canceled and watch the others again.
 		before := len(req.GetIds())
 		req.Ids = slices.DeleteFunc(slices.Clone(req.GetIds()), func(id string) bool {
 			_, err := k.session.Get(ctx, id)

@@ -14,18 +14,18 @@ import (
 	"godwit/transfer/request"
 )
 
-// enableGroup enables the completion group of a ticket, because the writer of the ticket may have died before it did so.
+// enableGroup enables a ticket's completion group, in case the process that wrote the ticket died before doing so.
 func (k *worker) enableGroup(ctx context.Context, t *background.Ticket) error {
-	if t.Group == nil || k.BeganThen(t) { // that command may have created a new group with the same ID
+	if t.Group == nil || k.BeganThen(t) { // the --then command may have created a new group with the same ID
 		return nil
 	}
 	_, err := k.session.EnableCompletionGroup(ctx, t.Group.ID)
 	return unlessExpired(err)
 }
 
-// retryGroup creates the retry that a ticket announces, if any, and gives the ticket the members of that retry. The
-// writer of the ticket replaces it under the same lock, unless it dies, or the node refuses the retry. A ticket that was
-// replaced or refused is obsolete.
+// retryGroup creates the group retry recorded in a ticket, if any, and sets the ticket's transfers to the retry's
+// members. Normally the process that wrote the ticket replaces it while holding the same lock, unless that process dies
+// or the node rejects the retry. The ticket is obsolete if it was replaced or the retry was rejected.
 func (k *worker) retryGroup(ctx context.Context, t *background.Ticket) (obsolete bool, _ error) {
 	if t.Group == nil || t.Group.Retries == "" || k.BeganThen(t) {
 		return false, nil
@@ -51,8 +51,9 @@ func (k *worker) retryGroup(ctx context.Context, t *background.Ticket) (obsolete
 	return len(t.Transfers) == 0, nil
 }
 
-// groupHasFired reports whether the node has seen the end of the ticket's group, if it has one, and adds the group to r.
-// Before that, the node would refuse a command that retries the group, and a repeated call may replace the ticket.
+// groupHasFired reports whether the node has processed the completion of the ticket's group, and stores the group in r.
+// It reports true if there is no group. Until the completion is processed, the node would reject a command that retries
+// the group, and a repeated call may replace the ticket.
 func (k *worker) groupHasFired(ctx context.Context, t *background.Ticket, r *result) (bool, error) {
 	if t.Group == nil || k.BeganThen(t) {
 		return true, nil
@@ -73,7 +74,7 @@ func unlessExpired(err error) error {
 	return err
 }
 
-// notice returns the text of a group's notification, or "" if it has none for this outcome.
+// notice returns a group's notification text, or "" if there is none for this outcome.
 func (r *result) notice(g *background.Group) string {
 	members := r.members()
 	n := request.Notice{
@@ -91,6 +92,6 @@ func (r *result) notice(g *background.Group) string {
 	} else {
 		n.Warning = r.attention()
 	}
-	text, _ := n.Render(template) // it was checked when the group was created
+	text, _ := n.Render(template) // validated when the group was created
 	return text
 }

@@ -22,30 +22,30 @@ import (
 )
 
 const (
-	// poll is how often a worker looks for new tickets. Their work does not wait for that.
+	// poll is how often a worker checks for new tickets. Their jobs start without waiting for the poll.
 	poll = 200 * time.Millisecond
-	// linger is how long a worker stays without tickets and guests, so that the commands of a script share it.
+	// linger is how long an idle worker keeps running, so that consecutive commands in a script can share it.
 	linger = time.Second
-	// retryDelay is the pause before a worker follows a ticket again after an error.
+	// retryDelay is how long a worker waits before retrying a ticket after an error.
 	retryDelay = 5 * time.Second
-	// maxFollowed bounds the tickets that a worker follows at a time, each of which takes a connection.
+	// maxFollowed limits the number of tickets that a worker handles concurrently, because each needs a connection.
 	maxFollowed = 1000
 )
 
-// worker follows the tickets of one process.
+// worker runs the jobs in the tickets owned by this process.
 type worker struct {
 	*background.Worker
 	app     *cli.App
 	session *session.Session
 	runner  *submit.Runner
 
-	// following has a function for each ticket that stops following it. done receives the tickets that are no
-	// longer followed.
+	// following holds the cancel function for each active ticket. done receives a ticket's name when its goroutine
+	// exits.
 	following map[background.Name]context.CancelFunc
 	done      chan background.Name
 }
 
-// keep makes this process a worker, and returns when it has no more work.
+// keep runs this process as a background worker until it has no more jobs.
 func keep(ctx context.Context, a *cli.App, target *session.Target, folder background.Folder) error {
 	own, err := folder.BecomeWorker(a.Stdin)
 	if err != nil {
@@ -71,7 +71,8 @@ func keep(ctx context.Context, a *cli.App, target *session.Target, folder backgr
 		k.session = s
 		err := k.run(ctx)
 		if ctx.Err() != nil {
-			// The tickets are parked before the node stops. Otherwise a command that watches their work would wait for this worker.
+			// Park the tickets before the node stops. Otherwise a command that is watching their jobs would wait for
+			// this worker.
 			return stop()
 		}
 		return err
@@ -82,7 +83,7 @@ func keep(ctx context.Context, a *cli.App, target *session.Target, folder backgr
 	return err
 }
 
-// run follows tickets until it has had none for a while.
+// run processes tickets until the worker has been idle for a while.
 func (k *worker) run(ctx context.Context) error {
 	var followers sync.WaitGroup
 	defer followers.Wait()
@@ -100,7 +101,8 @@ func (k *worker) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// A worker that runs the node stays for its guests, because their downloads might have to start over.
+		// Keep running while other commands use this worker's node, because their downloads might otherwise have to
+		// start over.
 		if guests > 0 || len(k.following) > 0 {
 			lastBusy = time.Now()
 		} else if time.Since(lastBusy) >= linger && !k.delivers(ctx) {
@@ -118,7 +120,8 @@ func (k *worker) run(ctx context.Context) error {
 	}
 }
 
-// resumeQueues resumes the members of queues that an earlier worker has left. Their tickets are followed in any order.
+// resumeQueues resumes the members of ordered queues left by an earlier worker. This must happen first, because tickets
+// are processed in no particular order.
 func (k *worker) resumeQueues(ctx context.Context) {
 	names, _ := k.Tickets() // followNew reports the error
 	if slices.ContainsFunc(names, k.Inherited) {
@@ -128,8 +131,8 @@ func (k *worker) resumeQueues(ctx context.Context) {
 	}
 }
 
-// delivers reports whether a task has not finished its first attempt. The task of a completion group belongs to
-// no ticket, and would otherwise be cut off by the end of the node.
+// delivers reports whether any task has yet to finish its first attempt. A completion group's task belongs to no
+// ticket, and would otherwise be interrupted when the node stops.
 func (k *worker) delivers(ctx context.Context) bool {
 	for task, err := range k.session.Tasks(ctx, pb.Task_PENDING, pb.Task_RUNNING) {
 		if err == nil && task.GetError() == nil {
@@ -139,7 +142,7 @@ func (k *worker) delivers(ctx context.Context) bool {
 	return false
 }
 
-// followNew starts to follow the new tickets, and stops following those that a repeated command has replaced.
+// followNew starts processing new tickets, and cancels those that a repeated command replaced.
 func (k *worker) followNew(ctx context.Context, followers *sync.WaitGroup) error {
 	names, err := k.Tickets()
 	if err != nil {
@@ -166,7 +169,7 @@ func (k *worker) followNew(ctx context.Context, followers *sync.WaitGroup) error
 	return nil
 }
 
-// collect forgets the tickets that are no longer followed.
+// collect cleans up after tickets whose goroutines exited.
 func (k *worker) collect(ctx context.Context) {
 	if len(k.done) == 0 {
 		return
@@ -176,10 +179,10 @@ func (k *worker) collect(ctx context.Context) {
 		k.following[name]()
 		delete(k.following, name)
 	}
-	k.session.Settle(ctx) // a parked ticket may have named the same work
+	k.session.Settle(ctx) // a parked ticket may list the same jobs
 }
 
-// attend follows one ticket until it is removed or parked. After an error the ticket stays, and is followed again.
+// attend processes one ticket until it is removed or parked. After an error, the ticket is kept and retried later.
 func (k *worker) attend(ctx context.Context, name background.Name) {
 	t, err := k.Read(name)
 	switch {
@@ -197,7 +200,7 @@ func (k *worker) attend(ctx context.Context, name background.Name) {
 	}
 }
 
-// finish keeps the work of a ticket going, and then does what its command has asked for at the end.
+// finish runs a ticket's jobs to completion, and then runs its --then command and sends notifications.
 func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
 	if k.Resumed() {
 		if lost := t.LostCredentials(ctx); lost != "" && ctx.Err() == nil && !k.session.HasEnded(ctx, t) {
@@ -222,7 +225,7 @@ func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
 	case r.paused():
 		return k.Park(t, background.Paused, "")
 	}
-	// An agent may have ended with its login, or the login of a profile may have expired.
+	// The SSH agent may have exited with its login session, or a profile's credentials may have expired.
 	if transfers, syncs := r.failedWith(t, session.IsDenial); len(transfers)+len(syncs) > 0 {
 		if lost := t.LostCredentials(ctx); lost != "" && ctx.Err() == nil {
 			t.Denied = true
@@ -230,7 +233,7 @@ func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
 		}
 	}
 	if fired, err := k.groupHasFired(ctx, t, r); !fired || err != nil {
-		return err // the ticket stays, and is followed again
+		return err // keep the ticket so that it is processed again
 	}
 	if r.group.GetTask() == nil && r.group.GetError().GetCode() == string(errcode.TaskCanceled) {
 		return k.Remove(t.Name) // the group was canceled
@@ -251,7 +254,7 @@ func (k *worker) finish(ctx context.Context, t *background.Ticket) error {
 	return k.Remove(t.Name)
 }
 
-// runThen runs the shell command of a ticket, if it has one, and describes how that command has failed.
+// runThen runs a ticket's --then command, if any. If the command fails, failure describes how.
 func (k *worker) runThen(ctx context.Context, t *background.Ticket, r *result) (failure string, err error) {
 	if t.Then == "" {
 		return "", nil

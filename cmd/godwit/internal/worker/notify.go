@@ -13,10 +13,11 @@ import (
 	"godwit/node/background"
 )
 
-// notifyTimeout bounds the program that shows a notification.
+// notifyTimeout limits how long the desktop notification program may run.
 const notifyTimeout = 10 * time.Second
 
-// withNotices also logs the notifications of the channel "log", which are below the level of a worker's log.
+// withNotices is a log handler that always passes through notifications for the "log" channel, even though they are
+// below the worker's log level.
 type withNotices struct{ slog.Handler }
 
 func (withNotices) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelInfo }
@@ -28,7 +29,7 @@ func (h withNotices) Handle(ctx context.Context, r slog.Record) error {
 	return h.Handler.Handle(ctx, r)
 }
 
-// tell logs a text. It also shows it, if the ticket asks for that.
+// tell logs text, and also shows it as a desktop notification if the ticket requests that.
 func (k *worker) tell(ctx context.Context, t *background.Ticket, text string) {
 	k.log("%s", text)
 	if t.Notify {
@@ -36,7 +37,8 @@ func (k *worker) tell(ctx context.Context, t *background.Ticket, text string) {
 	}
 }
 
-// show shows a desktop notification, if the text is not empty and the system has a program for that.
+// show displays text as a desktop notification. It does nothing if text is empty or no notification program is
+// installed.
 func (k *worker) show(ctx context.Context, text string) {
 	if text == "" {
 		return
@@ -49,8 +51,8 @@ func (k *worker) show(ctx context.Context, text string) {
 	}
 }
 
-// notification returns the command that shows a text. A server chooses file names and messages, so the text is
-// an argument after "--", and is never read as a script, an option or markup.
+// notification returns the command that displays text. File names and messages come from servers and are untrusted, so
+// the text is passed as an argument after "--" and is never interpreted as a script, an option or markup.
 func notification(system, text string) []string {
 	if system == "darwin" {
 		return []string{"osascript", "-e", "on run argv", "-e", `display notification (item 1 of argv) with title "godwit"`, "-e", "end run", "--", text}

@@ -10,8 +10,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// followAndRepeat is like [worker.follow]. If the ticket has waited for credentials, it repeats the work that was
-// denied. It also repeats work that has found no route, because even with --retries background work waits for one.
+// followAndRepeat is like [worker.follow], but reruns some failed jobs. If the ticket was waiting for credentials, it
+// reruns the jobs that were denied access. It also reruns jobs that failed because the machine was offline, since
+// background jobs wait for the network even with --retries.
 func (k *worker) followAndRepeat(ctx context.Context, t *background.Ticket) (*result, error) {
 	for denied := t.Denied; ; denied = false {
 		r, err := k.follow(ctx, t)
@@ -24,7 +25,7 @@ func (k *worker) followAndRepeat(ctx context.Context, t *background.Ticket) (*re
 		if len(transfers)+len(syncs) == 0 {
 			return r, nil
 		}
-		if !denied && retry.Sleep(ctx, retryDelay) != nil { // with --retries 0, work fails at once
+		if !denied && retry.Sleep(ctx, retryDelay) != nil { // with --retries 0, jobs fail immediately, so avoid a busy loop
 			return nil, context.Cause(ctx)
 		}
 		if !k.repeat(ctx, transfers, syncs) {
@@ -33,7 +34,7 @@ func (k *worker) followAndRepeat(ctx context.Context, t *background.Ticket) (*re
 	}
 }
 
-// failedWith returns the work of a ticket that has failed with an error of some kind, and can be repeated.
+// failedWith returns the ticket's jobs that failed with an error that satisfies isKind and that can be rerun.
 func (r *result) failedWith(t *background.Ticket, isKind func(*pb.Error) bool) (transfers, syncs []string) {
 	for _, last := range r.transfers {
 		if session.TransferFailed(last, isKind) {
@@ -48,7 +49,7 @@ func (r *result) failedWith(t *background.Ticket, isKind func(*pb.Error) bool) (
 	return transfers, syncs
 }
 
-// repeat starts work again, and reports whether it has started any. A user may have removed or paused it meanwhile.
+// repeat restarts jobs and reports whether it started any. The user may have removed or paused them in the meantime.
 func (k *worker) repeat(ctx context.Context, transfers, syncs []string) (started bool) {
 	for _, id := range transfers {
 		_, err := k.session.Repeat(ctx, id)

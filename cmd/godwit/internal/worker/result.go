@@ -14,38 +14,39 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// The statuses that transfers and syncs have in common.
+// Statuses common to transfers and syncs.
 const (
 	completed = "COMPLETED"
 	failed    = "FAILED"
 	canceled  = "CANCELED"
 )
 
-// result has the last states of the work of one ticket.
+// result holds the last states of one ticket's jobs.
 type result struct {
 	runner    *submit.Runner
 	transfers []*pb.Transfer
 	syncs     []*pb.Sync
-	// incomplete reports that the command could not record all of its work.
+	// incomplete is set if the command failed to submit some of its jobs.
 	incomplete bool
-	// group is the completion group of the ticket, or nil.
+	// group is the ticket's completion group, or nil.
 	group *pb.CompletionGroup
 }
 
-// paused reports whether some of the work waits for the user who has paused it.
+// paused reports whether the user paused any of the jobs.
 func (r *result) paused() bool {
 	return slices.ContainsFunc(r.transfers, pausedByUser) ||
 		slices.ContainsFunc(r.syncs, func(m *pb.Sync) bool { return m.GetStatus() == pb.Sync_PAUSED && m.GetPaused() })
 }
 
-// mayHaveWritten reports whether a transfer has a destination, or is too brief to tell.
+// mayHaveWritten reports whether any transfer has the given destination, or has a brief state that omits its
+// destination.
 func (r *result) mayHaveWritten(destination string) bool {
 	return slices.ContainsFunc(r.transfers, func(t *pb.Transfer) bool {
 		return t.GetDestination() == nil || t.GetDestination().GetUrl() == destination
 	})
 }
 
-// jobResults judges each transfer and run as a waiting command would.
+// jobResults returns the result of each transfer and sync run, as a foreground command would report it.
 func (r *result) jobResults() (all []submit.Result) {
 	for _, t := range r.transfers {
 		all = append(all, submit.TransferResult(t))
@@ -56,7 +57,8 @@ func (r *result) jobResults() (all []submit.Result) {
 	return all
 }
 
-// status is COMPLETED if all parts of the work are. Otherwise it is the status that the other parts share, or else FAILED.
+// status returns COMPLETED if all jobs completed. Otherwise it returns the status shared by all unsuccessful jobs, or
+// FAILED if they differ.
 func (r *result) status() string {
 	if r.incomplete {
 		return failed
@@ -74,7 +76,7 @@ func (r *result) status() string {
 	return status
 }
 
-// attention returns the code of the first part of the work that needs attention, or "".
+// attention returns the error code of the first job that needs attention, or "".
 func (r *result) attention() string {
 	for _, v := range r.jobResults() {
 		if v.Attention != nil {
@@ -97,7 +99,7 @@ func (r *result) String() string {
 	return text
 }
 
-// summary counts the parts that have completed, and describes the first failure and the first doubt.
+// summary counts the completed jobs, and describes the first failure and the first warning.
 func summary(all []submit.Result) string {
 	var bad, withWarning []submit.Result
 	for _, v := range all {
@@ -117,7 +119,8 @@ func summary(all []submit.Result) string {
 	return text
 }
 
-// members counts the parts of the work by their outcome. A group also remembers members that have been deleted.
+// members counts the jobs by outcome. It uses the group's counts if there is a group, because they include deleted
+// members.
 func (r *result) members() *pb.CompletionMembers {
 	if r.group != nil {
 		return r.group.GetMembers()
@@ -137,7 +140,7 @@ func (r *result) members() *pb.CompletionMembers {
 	return members
 }
 
-// event returns what a task of a completion group would get, if the work were its members.
+// event returns the event that a completion group's task would receive if the jobs were the group's members.
 func (r *result) event(id string, now time.Time) ([]byte, error) {
 	data, err := json.Marshal(map[string]any{
 		"id":        id,
