@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// concurrentCalls is how many calls the caller of the API has in flight.
+	// concurrentCalls is the maximum number of API calls in flight.
 	concurrentCalls = 16
-	// summaryInterval is how often the caller asks whether its transfers have ended.
+	// summaryInterval is the interval at which callAPI polls for completion.
 	summaryInterval = 25 * time.Millisecond
 )
 
-// callAPI acts as a program that hands a list of downloads to an idle service, and waits for them.
-// Each call creates perCall transfers.
+// callAPI submits a list of downloads to an idle service and waits for them to complete. Each API call creates perCall
+// transfers.
 func callAPI(ctx context.Context, server string, perCall int, list io.Reader) error {
 	transfers, err := readDownloads(list)
 	if err != nil {
@@ -43,7 +43,7 @@ func callAPI(ctx context.Context, server string, perCall int, list io.Reader) er
 	return awaitCompleted(ctx, c, len(transfers))
 }
 
-// readDownloads reads the list that makeLists has written for godwit.
+// readDownloads parses the godwit input list written by makeLists.
 func readDownloads(list io.Reader) ([]*pb.Transfer, error) {
 	text, err := io.ReadAll(list)
 	if err != nil {
@@ -69,7 +69,7 @@ func createTransfers(ctx context.Context, c *client.Client, transfers []*pb.Tran
 	return createMany(ctx, c, &pb.CreateTransfersRequest{Transfers: transfers})
 }
 
-// createMany calls CreateTransfers, and fails if a transfer is refused.
+// createMany calls CreateTransfers and returns an error if any transfer is rejected.
 func createMany(ctx context.Context, c *client.Client, req *pb.CreateTransfersRequest) error {
 	results, err := c.CreateMany(ctx, req)
 	for _, result := range results {

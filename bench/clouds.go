@@ -11,7 +11,7 @@ import (
 // cloudFolder is the bucket and the prefix that rows use in an emulator.
 const cloudFolder = "bench/files/"
 
-// cloudRows copy to and from the emulators of object stores.
+// cloudRows returns the benchmarks that copy to and from object store emulators.
 func cloudRows() []row {
 	return slices.Concat(
 		emulator(azurite).rows("azure", "Azurite"),
@@ -19,7 +19,8 @@ func cloudRows() []row {
 	)
 }
 
-// emulator starts a server whose files are not in a local folder. Its site needs url, rclone, env, flags and accessLog.
+// emulator starts a server that does not store its files in a local folder. The returned site must set url, rclone,
+// env, flags and accessLog.
 type emulator func(ctx context.Context, s *stage) (*site, error)
 
 func azurite(ctx context.Context, s *stage) (*site, error) {
@@ -43,7 +44,7 @@ func azurite(ctx context.Context, s *stage) (*site, error) {
 	return store, s.serve(ctx, "azurite", addr, command{argv: argv})
 }
 
-// fakeGCS keeps objects in memory, because the server's other backend needs extended attributes.
+// fakeGCS starts fake-gcs-server with the memory backend, because its other backend needs extended attributes.
 func fakeGCS(ctx context.Context, s *stage) (*site, error) {
 	const program = "fake-gcs-server"
 	if err := s.programs.require(program); err != nil {
@@ -107,7 +108,7 @@ func (e emulator) open(ctx context.Context, s *stage) (*site, error) {
 	return store, s.rclone(ctx, store, "mkdir", store.rclone)
 }
 
-// source is a bucket to which rclone has uploaded the folder.
+// source starts the emulator and uploads folder to its bucket with rclone.
 func (e emulator) source(ctx context.Context, s *stage, folder string) (*site, error) {
 	store, err := e.open(ctx, s)
 	if err != nil {
@@ -116,7 +117,8 @@ func (e emulator) source(ctx context.Context, s *stage, folder string) (*site, e
 	return store, s.rclone(ctx, store, "copy", folder, store.rclone)
 }
 
-// destination is an empty bucket. To check a result, rclone moves it to the folder.
+// destination starts the emulator with an empty bucket. Results are verified by moving the objects to folder with
+// rclone.
 func (e emulator) destination(ctx context.Context, s *stage, folder string) (*site, error) {
 	store, err := e.open(ctx, s)
 	if err != nil {
@@ -132,7 +134,7 @@ func (e emulator) destination(ctx context.Context, s *stage, folder string) (*si
 	return store, nil
 }
 
-// rclone runs a command of rclone that is not measured.
+// rclone runs an rclone command outside of the measurement.
 func (s *stage) rclone(ctx context.Context, store *site, args ...string) error {
 	work := workload{from: &site{}, to: store, state: s.dir}
 	_, err := measure(ctx, command{argv: work.commandLine(s.programs, "rclone", args...), env: environment(work)})

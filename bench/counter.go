@@ -14,18 +14,16 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// The generations of the content that the origin serves in the kill scenario, before and after the
-// content changes.
+// Content generations that the origin serves in the kill scenario, before and after the file changes.
 const (
 	before = 1
 	after  = 2
 )
 
-// burst is how many bytes the counting origin sends at once.
+// burst is the burst size of the origin's rate limiter, in bytes.
 const burst = 256 << 10
 
-// farBurst is used instead of burst if the origin simulates a distant server, which limits each
-// connection separately.
+// farBurst replaces burst when the origin simulates a distant server and rate-limits each connection separately.
 const farBurst = 32 << 10
 
 // counter is an origin that generates its content, counts the bytes it serves and can change the
@@ -82,7 +80,7 @@ func (c *counter) reset(goal int64) <-chan struct{} {
 	return c.reached
 }
 
-// change replaces the content by one of the same length.
+// change replaces the content with a new version of the same length.
 func (c *counter) change() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,7 +94,7 @@ func (c *counter) content() webtest.Content {
 	return c.current
 }
 
-// total is the number of bytes served since reset.
+// total returns the number of bytes served since the last reset.
 func (c *counter) total() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -115,7 +113,7 @@ func (c *counter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	if r.URL.Path == "/" { // rclone looks for files in a page
+	if r.URL.Path == "/" { // rclone lists files by parsing the index page
 		w.Header().Set("Content-Type", "text/html")
 		_, _ = io.WriteString(w, `<a href="f">f</a>`)
 		return
@@ -127,7 +125,7 @@ func (c *counter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		io.NewSectionReader(now, 0, now.Size))
 }
 
-// counted writes a body in small pieces, at the origin's rate, and counts it.
+// counted is a ResponseWriter that applies the origin's rate limit and counts the bytes written.
 type counted struct {
 	http.ResponseWriter
 	origin *counter

@@ -13,13 +13,13 @@ import (
 	"godwit/storage/state/postgres/postgrestest"
 )
 
-// The numbers of transfers of the row postgres, in the scale 1.
+// Transfer counts for the postgres benchmark at scale 1.
 const (
 	databaseList   = 5000
 	databaseSingle = 200
 )
 
-// databaseRows measure a service whose state is in PostgreSQL.
+// databaseRows returns the benchmarks for a service that stores its state in PostgreSQL.
 func databaseRows() []row {
 	return []row{{
 		name:    "postgres",
@@ -32,7 +32,7 @@ func databaseRows() []row {
 	}}
 }
 
-// startDatabase starts PostgreSQL with its default durability and cache, and further settings.
+// startDatabase starts PostgreSQL with its default durability and cache size, plus the given settings.
 func startDatabase(settings ...string) (*postgrestest.Server, error) {
 	db, err := postgrestest.Open()
 	if errors.Is(err, postgrestest.ErrNotInstalled) {
@@ -116,13 +116,13 @@ func (n *busyNode) timeSingleTransfers(ctx context.Context, count int) (time.Dur
 	return median(times, func(a, b time.Duration) time.Duration { return (a + b) / 2 }), n.work.checkTinyFiles(n.root(), count)
 }
 
-// databaseUsage is what a server has done since its start. BEGIN and COMMIT count as statements.
+// databaseUsage holds a database server's cumulative counters. BEGIN and COMMIT count as statements.
 type databaseUsage struct {
 	statements, commits float64
 	cpu                 time.Duration
 }
 
-// selectUsage returns the counts, and the IDs of all processes of the server.
+// selectUsage queries the statement and commit counts and the PIDs of all server processes.
 const selectUsage = `SELECT sum(calls), sum(calls) FILTER (WHERE query = 'COMMIT'),
 	split_part(pg_read_file('postmaster.pid'), E'\n', 1) || ' ' || (SELECT string_agg(pid::text, ' ') FROM pg_stat_activity)
 	FROM pg_stat_statements`
@@ -133,7 +133,7 @@ func readDatabaseUsage(url string) (u databaseUsage, err error) {
 		return u, err
 	}
 	for pid := range strings.FieldsSeq(string(rows[0][2])) {
-		stat, _ := os.ReadFile("/proc/" + pid + "/stat") // an exited process counts for its parent
+		stat, _ := os.ReadFile("/proc/" + pid + "/stat") // an exited process is accounted to its parent
 		u.cpu += cpuIn(string(stat))
 	}
 	if u.statements, err = strconv.ParseFloat(string(rows[0][0]), 64); err != nil {

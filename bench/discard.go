@@ -15,10 +15,10 @@ import (
 	"time"
 )
 
-// serveDiscardFlag makes this program the S3 server that discards.
+// serveDiscardFlag is the flag that runs this program as the discarding S3 server.
 const serveDiscardFlag = "serve-discard-s3"
 
-// discardAddrVariable names the address that the discarding server listens on.
+// discardAddrVariable is the environment variable that holds the discarding server's listen address.
 const discardAddrVariable = "BENCH_DISCARD_ADDR"
 
 // discard is an S3 server that keeps the sizes and metadata of objects and drops their bytes. It
@@ -51,7 +51,7 @@ func newDiscard() *discard {
 	return &discard{objects: make(map[string]stored), uploads: make(map[string]*pending)}
 }
 
-// serveDiscard runs the server until the context ends.
+// serveDiscard runs the server until ctx is done.
 func serveDiscard(ctx context.Context) error {
 	l, err := net.Listen("tcp", os.Getenv(discardAddrVariable))
 	if err != nil {
@@ -70,7 +70,7 @@ func serveDiscard(ctx context.Context) error {
 func (d *discard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	size, err := io.Copy(io.Discard, r.Body)
 	if err != nil {
-		return // the client went away; nothing happened
+		return // the client disconnected; store nothing
 	}
 	if declared, err := strconv.ParseInt(r.Header.Get("X-Amz-Decoded-Content-Length"), 10, 64); err == nil {
 		size = declared // the body came in signed chunks
@@ -107,7 +107,7 @@ func (d *discard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func isBucket(path string) bool { return strings.Count(strings.Trim(path, "/"), "/") == 0 }
 
-// metadata are the headers that are kept with an object.
+// metadata returns the headers that are stored with an object.
 func metadata(h http.Header) http.Header {
 	kept := make(http.Header)
 	for name, values := range h {
@@ -118,7 +118,7 @@ func metadata(h http.Header) http.Header {
 	return kept
 }
 
-// next returns a name that was not used before.
+// next returns a unique name with the prefix kind.
 func (d *discard) next(kind string) string {
 	d.serial++
 	return kind + strconv.Itoa(d.serial)
@@ -157,7 +157,7 @@ func (d *discard) complete(w http.ResponseWriter, r *http.Request, id string) {
 	})
 }
 
-// publish makes an object visible, unless its condition forbids it.
+// publish stores an object unless the request's If-None-Match precondition fails.
 func (d *discard) publish(w http.ResponseWriter, r *http.Request, o stored, done func()) {
 	if _, exists := d.objects[r.URL.Path]; exists && r.Header.Get("If-None-Match") == "*" {
 		refuse(w, http.StatusPreconditionFailed, "PreconditionFailed")
@@ -186,12 +186,12 @@ func (d *discard) head(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Length", strconv.FormatInt(o.size, 10))
 }
 
-// reply writes a value as an XML document of that name.
+// reply writes value as an XML document whose root element has the given name.
 func reply(w http.ResponseWriter, value any, name string) {
 	w.Header().Set("Content-Type", "application/xml")
 	start := xml.StartElement{Name: xml.Name{Local: name}}
 	if err := xml.NewEncoder(w).EncodeElement(value, start); err != nil {
-		panic(http.ErrAbortHandler) // the client went away
+		panic(http.ErrAbortHandler) // the client disconnected
 	}
 }
 

@@ -6,16 +6,16 @@ import (
 	"io"
 )
 
-// longRows is the factor for the timeout of a row with figures, which runs many commands.
+// longRows is the timeout multiplier for rows that report figures, because they run many commands.
 const longRows = 12
 
-// figure is one result of a row. Its target applies only at full scale.
+// figure is a named measurement from a benchmark. Its target applies only at full scale.
 type figure struct {
 	name  string
 	value float64
-	// least and most are the target. most is 0 if there is none.
+	// least and most bound the target range. most is 0 if there is no target.
 	least, most float64
-	// binding marks a statement of the manual that does not depend on the machine. Missing it fails the benchmark.
+	// binding marks a documented target that does not depend on the machine. Missing it fails the benchmark.
 	binding bool
 }
 
@@ -59,7 +59,7 @@ func medianFigures(samples []sample) (medians []figure) {
 	return medians
 }
 
-// reportFigures writes a table with a column for each entrant that has a result, and the errors below it.
+// reportFigures writes a table with one column per tool that produced results, followed by any errors.
 func (r row) reportFigures(w io.Writer, scale float64, entrants []*entrant) {
 	if len(entrants) == 0 {
 		return

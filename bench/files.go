@@ -22,11 +22,11 @@ const (
 	gb  = 1_000_000_000
 )
 
-// fileName is the name of the file in a row that has only one.
+// fileName is the file name used by single-file benchmarks.
 const fileName = "file.bin"
 
-// fileSet creates the files of a row in a folder. The scale multiplies the size of a single file,
-// and otherwise the number of files.
+// fileSet creates a benchmark's source files in folder. scale multiplies the file size for a single file, and the file
+// count otherwise.
 type fileSet func(ctx context.Context, folder string, scale float64) error
 
 func scaledSize(size int64, scale float64) int64 { return max(int64(float64(size)*scale)/kib*kib, kib) }
@@ -37,14 +37,14 @@ func generated(seed int, size int64) io.Reader {
 	return webtest.Content{Seed: uint64(seed), Generation: 1, Size: size}.Reader(0)
 }
 
-// oneFile is a single file.
+// oneFile returns a fileSet with a single file of the given size.
 func oneFile(size int64) fileSet {
 	return func(_ context.Context, folder string, scale float64) error {
 		return makeFile(filepath.Join(folder, fileName), generated(1, scaledSize(size, scale)))
 	}
 }
 
-// sparseFile is a single file of zeros that takes no space.
+// sparseFile returns a fileSet with a single sparse file of zeros.
 func sparseFile(size int64) fileSet {
 	return func(_ context.Context, folder string, scale float64) error {
 		path := filepath.Join(folder, fileName)
@@ -52,7 +52,7 @@ func sparseFile(size int64) fileSet {
 	}
 }
 
-// manyFiles is count files in one folder.
+// manyFiles returns a fileSet with count files in one folder.
 func manyFiles(count int, size int64) fileSet {
 	return func(_ context.Context, folder string, scale float64) error {
 		for i := range scaledCount(count, scale) {
@@ -64,7 +64,7 @@ func manyFiles(count int, size int64) fileSet {
 	}
 }
 
-// manyFolders is count nested folders with a file of 1 KiB in each. Folder number 123 is "1/2/3".
+// manyFolders returns a fileSet with count nested folders, each holding a 1 KiB file. Folder number 123 is "1/2/3".
 func manyFolders(count int) fileSet {
 	return func(_ context.Context, folder string, scale float64) error {
 		for i := range scaledCount(count, scale) {
@@ -77,7 +77,7 @@ func manyFolders(count int) fileSet {
 	}
 }
 
-// repository is count files of 1 KiB, with 10 files in each folder and 50 of those folders in each parent.
+// repository returns a fileSet with count 1 KiB files, 10 per folder and 50 folders per parent.
 func repository(count int) fileSet {
 	return func(_ context.Context, folder string, scale float64) error {
 		for i := range scaledCount(count, scale) {
@@ -90,7 +90,7 @@ func repository(count int) fileSet {
 	}
 }
 
-// goSource is a copy of a folder of the Go installation, such as "src".
+// goSource returns a fileSet that copies a GOROOT subfolder, such as "src".
 func goSource(name string) fileSet {
 	return func(ctx context.Context, folder string, scale float64) error {
 		root, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
@@ -120,7 +120,7 @@ func copyTree(from, to string, scale float64) error {
 	return nil
 }
 
-// makeFile writes a backdated file and the folders above it.
+// makeFile writes a backdated file, creating parent folders as needed.
 func makeFile(path string, content io.Reader) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
@@ -140,7 +140,7 @@ func backdate(path string) error {
 	return os.Chtimes(path, hourAgo, hourAgo)
 }
 
-// makeEmpty creates a folder, or removes its content.
+// makeEmpty creates folder, or empties it if it exists.
 func makeEmpty(folder string) error {
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return err

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// sshdConfig allows more logins at once than the default, with which a tool that opens a connection
-// for each of 64 workers would be refused.
+// sshdConfig raises the limit on concurrent logins. The default would reject a tool that opens one connection for each
+// of 64 workers.
 const sshdConfig = `ListenAddress %s
 HostKey %s
 AuthorizedKeysFile %s.pub
@@ -67,7 +67,7 @@ func rcloneDistant(ctx context.Context, s *stage, folder string) (*site, error) 
 	return sshServer{addr: addr, key: key, hostKey: hostKey}.distantSite(ctx, s, folder)
 }
 
-// makeSSHKeys returns the files of two new private keys, for a user and for a server.
+// makeSSHKeys generates a user key and a host key and returns the paths of the private keys.
 func makeSSHKeys(ctx context.Context, s *stage) (key, hostKey string, _ error) {
 	key = s.path("ssh-key")
 	hostKey = s.path("ssh-host-key")
@@ -121,7 +121,7 @@ func (server sshServer) distantSite(ctx context.Context, s *stage, folder string
 	}, nil
 }
 
-// introduce writes a file of known hosts with one public key, and returns the key's fingerprint.
+// introduce writes a known_hosts file containing one public key and returns the key's fingerprint.
 func introduce(ctx context.Context, publicKey, knownHosts, host string) (string, error) {
 	key, err := os.ReadFile(publicKey)
 	if err != nil {
@@ -162,7 +162,7 @@ func ftp(ctx context.Context, s *stage, folder string) (*site, error) {
 	return &site{folder: folder, url: "ftp://" + addr + "/"}, nil
 }
 
-// pureUser is the user "bob" with the password "sesame", who has a folder as root and writes as nobody.
+// pureUser is the Pure-FTPd account "bob" with password "sesame". It is chrooted to a folder and writes as nobody.
 const pureUser = "bob:$5$9vDT4KWQ6XAFDYrj$t2uuY/NAjnU/NWFkw5E00OLKsHQTLanokHJD7aSe9W.:65534:65534::%s/./::::::::::::\n"
 
 // pureFTPd serves a folder with Pure-FTPd, which starts only as root. Other users must be able to reach the work folder.
@@ -195,7 +195,7 @@ func pureFTPd(ctx context.Context, s *stage, folder string) (*site, error) {
 	return &site{folder: folder, url: "ftp://" + addr + "/", flags: flags}, nil
 }
 
-// apacheConfig has the paths of Debian. It keeps connections open, and has a thread for each.
+// apacheConfig uses Debian's module paths. It keeps connections alive and allows one thread per connection.
 const apacheConfig = `LoadModule mpm_event_module /usr/lib/apache2/modules/mod_mpm_event.so
 LoadModule authz_core_module /usr/lib/apache2/modules/mod_authz_core.so
 LoadModule dav_module /usr/lib/apache2/modules/mod_dav.so

@@ -8,7 +8,7 @@ import (
 	"strconv"
 )
 
-// gauge is something that is counted at a server while a tool runs.
+// gauge is a server-side counter that is measured while a tool runs.
 type gauge struct {
 	title string
 	// read returns the count since the server started.
@@ -17,7 +17,7 @@ type gauge struct {
 	cell func(count int64, source tree) string
 }
 
-// unusedBytes is how much a distant source has sent beyond the content.
+// unusedBytes measures how much a distant source sent in excess of the files' size.
 var unusedBytes = gauge{
 	title: "sent but unused, %",
 	read:  func(work workload) (int64, error) { return work.from.relay.sent.Load(), nil },
@@ -26,7 +26,7 @@ var unusedBytes = gauge{
 	},
 }
 
-// connections counts the connections that are opened to the distant site.
+// connections counts the connections opened to the distant server.
 var connections = gauge{
 	title: "connections",
 	read:  func(work workload) (int64, error) { return cmp.Or(work.from.relay, work.to.relay).accepted.Load(), nil },

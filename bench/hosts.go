@@ -12,25 +12,25 @@ import (
 )
 
 const (
-	// filesPerHost is the mean number of files on a host of manyHosts.
+	// filesPerHost is the mean number of files per host in manyHosts.
 	filesPerHost = 20
 	// Of every hostCycle hosts, one never responds and one resets each connection.
 	hostCycle = 33
-	// goneEvery is the number of files after which the list has a URL with the status 404.
+	// goneEvery makes every nth URL in the list return 404.
 	goneEvery = 20
 )
 
 // listEntry is a line of an input file.
 type listEntry struct{ url, name string }
 
-// webHost is a web server with a loopback address of its own.
+// webHost is a web server with its own loopback address.
 type webHost struct {
 	url  string
 	dead bool
 }
 
-// manyHosts spreads the files of a folder over distant hosts, of which a few have most files. Its list also has
-// URLs of missing files and of dead hosts.
+// manyHosts spreads a folder's files over high-latency hosts, a few of which hold most of the files. The URL list also
+// includes missing files and dead hosts.
 func manyHosts(_ context.Context, s *stage, folder string) (*site, error) {
 	source, err := readTree(folder)
 	if err != nil {
@@ -65,7 +65,7 @@ func hostOfLine(line, hosts int) int {
 // scatter maps consecutive numbers evenly to the interval [0, 1).
 func scatter(n int) float64 { return math.Mod(float64(n)*math.Phi, 1) }
 
-// startHost starts a host that ends with the stage.
+// startHost starts a web server that is closed when the stage is closed.
 func startHost(s *stage, number int, folder string) (webHost, error) {
 	l, err := net.Listen("tcp", fmt.Sprintf("127.88.%d.%d:0", number/250, number%250+1))
 	if err != nil {
@@ -109,8 +109,8 @@ func serveDistant(server *http.Server, folder string, rtt time.Duration) {
 	})
 }
 
-// arrivals is a local folder for a list with dead URLs. A tool is stopped when all other files have arrived, so it
-// may leave temporary files.
+// arrivals returns a local destination for a list that includes dead URLs. The tool is killed once all available files
+// are downloaded, so it may leave temporary files behind.
 func arrivals(_ context.Context, _ *stage, folder string) (*site, error) {
 	s := localSite(folder)
 	s.verify = func(_ context.Context, source tree) error { return source.checkContent(folder) }

@@ -38,9 +38,9 @@ func killTools() []tool {
 
 // revival is the outcome of a download that was killed and restarted.
 type revival struct {
-	// firstBytes and secondBytes are what the origin served to each process.
+	// firstBytes and secondBytes count the bytes that the origin served to each process.
 	firstBytes, secondBytes int64
-	// outcome describes the exit and the result of the second process.
+	// outcome describes the second process's exit status and output file.
 	outcome string
 }
 
@@ -91,8 +91,7 @@ func reviveAll(ctx context.Context, o options, s *stage, origin *counter, t tool
 	return all
 }
 
-// revive starts a tool, kills it when the origin has served half, and starts
-// it again.
+// revive starts a tool, kills it once the origin has served half of the file, and runs it again.
 func revive(ctx context.Context, o options, s *stage, origin *counter, t tool, change bool) (revival, error) {
 	work := workload{
 		from:  webSite("", "http://"+origin.addr+"/"),
@@ -125,7 +124,7 @@ func revive(ctx context.Context, o options, s *stage, origin *counter, t tool, c
 	return r, err
 }
 
-// killAt starts a command and kills it, with its children, when half is closed.
+// killAt starts a command and kills it and its children when the channel half is closed.
 func killAt(ctx context.Context, c command, half <-chan struct{}) error {
 	var output tail
 	cmd := c.prepare(ctx, &output)
@@ -144,7 +143,7 @@ func killAt(ctx context.Context, c command, half <-chan struct{}) error {
 	return err
 }
 
-// judge describes the exit and the result of the second process.
+// judge describes the second process's exit status and output file.
 func judge(exit error, path string, want uint64, size int64) (string, error) {
 	end := "exit 0"
 	if exit != nil {
@@ -162,7 +161,7 @@ func judge(exit error, path string, want uint64, size int64) (string, error) {
 	return end + ", file " + result, err
 }
 
-// compare describes the content of a result. Only the content of generation want is correct.
+// compare describes how a downloaded file compares with the expected generation, want.
 func compare(f io.Reader, want uint64, size int64) (string, error) {
 	right := 0
 	other := 0
@@ -203,7 +202,7 @@ func medianOf(rs []revival, quantity func(revival) int64) int64 {
 	return median(values, func(a, b int64) int64 { return a + (b-a)/2 })
 }
 
-// outcomes counts how often each outcome came up.
+// outcomes summarizes how often each outcome occurred.
 func outcomes(rs []revival) string {
 	times := map[string]int{}
 	var order []string

@@ -17,7 +17,7 @@ func describeMachine() string {
 	return fmt.Sprintf("%d processors, %s/%s, %s, %s", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH, runtime.Version(), time.Now().Format(time.DateOnly))
 }
 
-// versionNumber is the first thing in a text that looks like a version.
+// versionNumber matches a version string such as v1.2.3.
 var versionNumber = regexp.MustCompile(`v?\d+\.\d+(\.\d+)?[-.\w]*`)
 
 // versions returns the versions of the programs.
@@ -32,7 +32,7 @@ func (p programs) versions(ctx context.Context) string {
 
 // versionOf returns the version that a program reports, or "".
 func versionOf(ctx context.Context, name, path string) string {
-	if name == "fake-gcs-server" { // it has no flag for its version
+	if name == "fake-gcs-server" { // it has no version flag
 		if info, err := buildinfo.ReadFile(path); err == nil {
 			return info.Main.Version
 		}
@@ -45,9 +45,9 @@ func versionOf(ctx context.Context, name, path string) string {
 	if name == "s5cmd" {
 		args = []string{"version"}
 	}
-	if name == "pure-ftpd" { // it knows no --version, and is a server without arguments
+	if name == "pure-ftpd" { // it has no --version and starts serving if run without arguments
 		args = []string{"--help"}
 	}
-	output, _ := exec.CommandContext(ctx, path, args...).CombinedOutput() // some exit with an error
+	output, _ := exec.CommandContext(ctx, path, args...).CombinedOutput() // some programs exit nonzero here
 	return versionNumber.FindString(string(output))
 }

@@ -24,7 +24,7 @@ func main() {
 	}
 }
 
-// run is the whole program: the report goes to stdout, progress to stderr.
+// run executes the program. It writes the report to stdout and progress to stderr.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	o, err := parseOptions(args, stderr)
 	if err != nil {

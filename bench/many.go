@@ -16,23 +16,23 @@ import (
 )
 
 const (
-	// manyNodes is how many nodes the many scenario has.
+	// manyNodes is the cluster size in the "many" scenario.
 	manyNodes = 3
-	// manyList is how many transfers one command creates.
+	// manyList is the number of transfers created per command.
 	manyList = 10_000
 )
 
-// cluster is several nodes that share a state store.
+// cluster is a set of nodes that share a state store.
 type cluster struct {
 	*stage
 	store     string
 	nodes     [manyNodes]*server
 	addresses [manyNodes][3]string
-	// prefixes are put before the command lines of the nodes.
+	// prefixes holds the arguments to prepend to each node's command line.
 	prefixes [manyNodes][]string
 }
 
-// newCluster returns a cluster that does not run yet.
+// newCluster returns a cluster without starting it.
 func newCluster(s *stage, store string) (c *cluster, err error) {
 	c = &cluster{stage: s, store: store}
 	for i := range c.addresses {
@@ -88,7 +88,7 @@ func (c *cluster) start(ctx context.Context) error {
 		node, err := startServer(ctx, name, a[0], c.path("logs"), command{argv: slices.Concat(c.prefixes[i], []string{
 			c.programs["godwit"], "serve", "--name", name, "--data-dir", c.path(name), "--file-root", c.files,
 			"--state-store", c.store, "--secrets-key-file", c.path("key"), "--egress-allow", "127.0.0.1",
-			"--log-level", "warn", // in a tmpfs, the lines for each transfer would count toward a node's memory limit
+			"--log-level", "warn", // on tmpfs, per-transfer log lines would count toward the node's memory limit
 			"--api-addr", a[0], "--remote-addr", a[1], "--gossip-addr", a[2], "--join", c.addresses[0][2] + "," + c.addresses[1][2],
 		})})
 		if err != nil {

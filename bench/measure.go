@@ -22,9 +22,9 @@ type sample struct {
 	cpu time.Duration
 	// rss is the peak resident memory of the largest of these processes, in bytes.
 	rss int64
-	// counted is the count of the row's gauge.
+	// counted is the value of the row's gauge for this run.
 	counted int64
-	// figures replace all other fields in a row that has them.
+	// figures, if the row reports any, is used instead of all other fields.
 	figures []figure
 }
 
@@ -35,7 +35,7 @@ type command struct {
 	dir  string
 }
 
-// errTail is how many bytes of a failed command's output are shown.
+// errTail is the number of trailing output bytes shown when a command fails.
 const errTail = 500
 
 // measure runs a command to completion. If the command fails or times out, the error includes the
@@ -54,18 +54,18 @@ func measure(ctx context.Context, c command) (sample, error) {
 	}
 	s.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	if usage, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok {
-		s.rss = usage.Maxrss << 10 // Linux counts in KiB
+		s.rss = usage.Maxrss << 10 // Linux reports KiB
 	}
 	return s, err
 }
 
-// measureUntil is like measure, but kills the command when await returns nil. The exit status of the command
-// matters only if await fails. With a context that has ended, await must check once.
+// measureUntil is like measure, but kills the command when await returns nil. The command's exit status matters only if
+// await fails. await must check its condition once even if its context is already done.
 func measureUntil(ctx context.Context, c command, await func(context.Context) error) (sample, error) {
 	ctx, stop := context.WithCancel(ctx)
 	var waiting sync.WaitGroup
 	waiting.Go(func() {
-		_ = await(ctx) // it is called again below
+		_ = await(ctx) // await is called again below
 		stop()
 	})
 	took, err := measure(ctx, c)

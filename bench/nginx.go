@@ -30,15 +30,14 @@ http {
 }
 `
 
-// startNginx serves a folder and returns the address. The settings follow the address in the
-// directive "listen".
+// startNginx serves a folder and returns the address. settings is appended to the address in the "listen" directive.
 func startNginx(ctx context.Context, s *stage, folder, settings string) (string, error) {
 	return s.serveConfigured(ctx, "nginx", []string{"-p", s.dir, "-c"}, func(addr string) string {
 		return fmt.Sprintf(nginxConfig, s.dir, folder, addr, settings)
 	})
 }
 
-// webSite returns the site of a web server's root.
+// webSite returns a site for a web server's root URL.
 func webSite(folder, url string) *site {
 	return &site{folder: folder, url: url, rclone: ":http:", flags: map[string][]string{"rclone": {"--http-url", url}}}
 }

@@ -18,34 +18,34 @@ type options struct {
 	// rows and tools select the rows and tools to run; an empty list selects all. A tool is
 	// selected by a substring of its name.
 	rows, tools []string
-	// rounds is how often each command is measured.
+	// rounds is the number of times each command is measured.
 	rounds int
-	// warmup runs each command once more before it is measured.
+	// warmup adds an unmeasured run before each measurement.
 	warmup bool
 	// scale multiplies the sizes of the speed scenario.
 	scale float64
 	// dir is where the work folder is created; keep preserves the folder after the run.
 	dir  string
 	keep bool
-	// rtt is the round trip of the distant origin.
+	// rtt is the simulated round-trip time to distant servers.
 	rtt time.Duration
-	// timeout bounds one command.
+	// timeout limits the duration of each command.
 	timeout time.Duration
 	// killSize (MiB) and killRate (MiB per second) configure the origin of the kill scenario.
 	killSize, killRate int64
 	// godwit is a binary to measure instead of building one.
 	godwit string
-	// against is a revision or a binary that takes the place of the other tools.
+	// against is a git revision or binary to compare with instead of the other tools.
 	against string
 	// flush writes all dirty pages of the machine to disk.
 	flush func()
 	// transfers is the number of transfers in the scenarios "many" and "week".
 	transfers int
-	// database is the URL of the state store of the scenario "week", or "" for a temporary one.
+	// database is the state store URL for the "week" scenario, or "" for a temporary database.
 	database string
-	// serveDiscard is set in the process that is the discarding S3 server.
+	// serveDiscard runs this process as the discarding S3 server.
 	serveDiscard bool
-	// callAPI is set in the process that calls a service: the number of transfers in each call.
+	// callAPI, if positive, runs this process as an API client that creates this many transfers per call.
 	callAPI int
 }
 
@@ -114,7 +114,7 @@ func (o *options) validate() error {
 	return nil
 }
 
-// fields splits a comma-separated list without its blanks.
+// fields splits a comma-separated list, trimming spaces and dropping empty items.
 func fields(list string) []string {
 	var out []string
 	for item := range strings.SplitSeq(list, ",") {
@@ -125,7 +125,7 @@ func fields(list string) []string {
 	return out
 }
 
-// wants reports whether a name is selected. With exact, whole names are compared.
+// wants reports whether name is selected. Unless exact is set, a substring match is enough.
 func wants(selected []string, name string, exact bool) bool {
 	return len(selected) == 0 || slices.ContainsFunc(selected, func(s string) bool {
 		return s == name || (!exact && strings.Contains(name, s))

@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	// pageTransfers and pageSyncs are the work of the node whose page is loaded, in the scale 1.
+	// pageTransfers and pageSyncs are the numbers of transfers and syncs on the node under test, at scale 1.
 	pageTransfers = 100_000
 	pageSyncs     = 200
-	// pageLines is how many rows the first screen shows of that work: half are transfers, and half syncs.
+	// pageLines is the number of table rows on the first screen: half transfers, half syncs.
 	pageLines = 20
-	// transfersPerCall is how many transfers one call creates.
+	// transfersPerCall is the number of transfers created per API call.
 	transfersPerCall = 1000
 )
 
-// pageRows load the web page in a browser.
+// pageRows returns the benchmark that loads the web UI in a browser.
 func pageRows() []row {
 	return []row{{
 		name:   "page",
@@ -42,7 +42,7 @@ func pageRows() []row {
 	}}
 }
 
-// measurePage starts a node, fills it with work that does not start, and loads its page once.
+// measurePage starts a node, fills it with idle transfers and syncs, and loads its web UI once.
 func measurePage(ctx context.Context, p programs, work workload, scale float64) (sample, error) {
 	addr, err := freeAddr()
 	if err != nil {
@@ -78,7 +78,7 @@ func measurePage(ctx context.Context, p programs, work workload, scale float64) 
 	return took, nil
 }
 
-// createIdleWork creates downloads that are not started, and syncs that are due only on a leap day.
+// createIdleWork creates unstarted downloads, and syncs that are scheduled only for February 29.
 func createIdleWork(ctx context.Context, server string, work workload, scale float64) error {
 	c, err := client.New(client.Config{Servers: []string{server}})
 	if err != nil {
@@ -110,8 +110,8 @@ func createIdleWork(ctx context.Context, server string, work workload, scale flo
 	return nil
 }
 
-// loadPage opens the page and waits for its rows. The CPU time of the sample is that of the page's
-// main thread, and the memory is the size of its JavaScript heap.
+// loadPage opens the page and waits for its table rows. The sample reports the main thread's CPU time and the
+// JavaScript heap size.
 func loadPage(url string) chromedp.Action[sample] {
 	hasRows := fmt.Sprintf(`new Promise((found) => {
 		const look = () => { document.querySelectorAll('tbody tr').length >= %d ? found(true) : setTimeout(look, 20); };

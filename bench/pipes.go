@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 )
 
-// pipeRows pass a file through a pipe, with a state folder that is much smaller than the file.
+// pipeRows returns the benchmarks that stream a file through a pipe, with a state folder much smaller than the file.
 func pipeRows() []row {
 	const read, write = `file=$1; shift; "$@" | cmp - "$file"`, `file=$1; shift; cat "$file" | "$@"`
 	return []row{
@@ -47,12 +47,12 @@ func piped(name, program, script string, args func(workload) []string) tool {
 	}}
 }
 
-// compared is the destination of tools that compare their own output with the source.
+// compared returns a destination that verifies nothing, for tools that compare their own output with the source.
 func compared(context.Context, *stage, string) (*site, error) {
 	return &site{verify: func(context.Context, tree) error { return nil }}, nil
 }
 
-// withSmallState also mounts a tmpfs of 256 MiB on the state folder, which requires root.
+// withSmallState wraps open to also mount a 256 MiB tmpfs on the state folder, which requires root.
 func withSmallState(open opener) opener {
 	return func(ctx context.Context, s *stage, folder string) (*site, error) {
 		state := filepath.Join(s.files, "state")

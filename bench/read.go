@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// The origin of the read scenario is far away and serves each connection slowly.
+// The origin in the read scenario has high latency and a low per-connection rate.
 const (
 	readDelay = 50 * time.Millisecond
 	readRate  = 8 * mib
 	readSize  = 512 * mib
-	// seeks is how often each place is read at random.
+	// seeks is the number of random reads per measurement.
 	seeks = 100
-	// seekLength is how much is read each time.
+	// seekLength is the size of each read, in bytes.
 	seekLength = mib
 )
 
@@ -154,7 +154,7 @@ func (r *reading) download(ctx context.Context, id string, times *seekTimes) (to
 	}
 }
 
-// seekMissing reads at random in downloads that have just begun.
+// seekMissing makes random reads from downloads that just started.
 func (r *reading) seekMissing(ctx context.Context, times *seekTimes) error {
 	for i := 0; len(times.first) < seeks; i++ {
 		id := fmt.Sprint("missing-", i)
@@ -171,7 +171,7 @@ func (r *reading) seekMissing(ctx context.Context, times *seekTimes) error {
 	return nil
 }
 
-// seekRclone reads at random through rclone's cache, while another reader reads from the start.
+// seekRclone makes random reads through rclone's cache while another client reads the file sequentially.
 func seekRclone(ctx context.Context, s *stage, r *reading, times *seekTimes) error {
 	addr, err := freeAddr()
 	if err != nil {
@@ -193,7 +193,7 @@ func seekRclone(ctx context.Context, s *stage, r *reading, times *seekTimes) err
 	others.Go(func() {
 		if req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil); err == nil {
 			if resp, err := http.DefaultClient.Do(req); err == nil {
-				_, _ = io.Copy(io.Discard, resp.Body) // until the seeks are over
+				_, _ = io.Copy(io.Discard, resp.Body) // runs until ctx is canceled
 				_ = resp.Body.Close()
 			}
 		}

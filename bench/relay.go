@@ -31,13 +31,13 @@ type relay struct {
 	conns    sync.WaitGroup
 	ctx      context.Context
 	cancel   context.CancelFunc
-	// sent counts the bytes that were sent, whether or not they were read.
+	// sent counts the bytes sent, whether or not the receiver read them.
 	sent atomic.Int64
-	// accepted counts the connections.
+	// accepted counts the accepted connections.
 	accepted atomic.Int64
 }
 
-// startRelay listens on loopback.
+// startRelay starts a relay to target on a loopback address.
 func startRelay(ctx context.Context, target string, rtt time.Duration) (*relay, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -51,7 +51,7 @@ func startRelay(ctx context.Context, target string, rtt time.Duration) (*relay, 
 
 func (r *relay) addr() string { return r.listener.Addr().String() }
 
-// stop ends all connections and waits for them.
+// stop closes all connections and waits for their goroutines to exit.
 func (r *relay) stop() {
 	r.cancel()
 	r.listener.Close()
@@ -136,24 +136,24 @@ func (r *relay) oneWay(dst, src net.Conn) {
 			_, err = dst.Write(p.data)
 		}
 		if err != nil {
-			src.Close() // ends the reader, which waits for more
+			src.Close() // unblocks the reader goroutine
 			break
 		}
 		delivered.Add(int64(len(p.data)))
 		select {
 		case arrived <- struct{}{}:
-		default: // one is waiting
+		default: // a signal is already pending
 		}
 	}
 	close(arrived)
 	if half, ok := dst.(*net.TCPConn); ok {
 		half.CloseWrite() //nolint:errcheck // the peer may be gone
 	}
-	for range packets { // the reader has ended when there are no more
+	for range packets { // drain until the reader exits
 	}
 }
 
-// sleep waits, or returns the context's error.
+// sleep waits for d, or returns the context's error if ctx is done first.
 func sleep(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()

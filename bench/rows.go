@@ -5,26 +5,26 @@ import (
 	"slices"
 )
 
-// row is one comparison: a workload that several tools run.
+// row is one benchmark: a workload that several tools run.
 type row struct {
 	name, title string
 	files       fileSet
 	from, to    opener
-	// tools begins with godwit.
+	// tools lists the tools to compare, godwit first.
 	tools []tool
-	// gauge is an additional column, or nil.
+	// gauge is an optional counter, reported in an additional column.
 	gauge *gauge
-	// unchanged rows measure a second run that finds the result and the state of the first.
+	// unchanged measures a second run, which starts with the first run's destination and state.
 	unchanged bool
-	// onRequest rows run only when -row names them.
+	// onRequest skips the row unless the -row flag names it.
 	onRequest bool
-	// direct, if not nil, measures a row that copies no files. Its tool has no command.
+	// direct, if not nil, replaces the tool's command in a benchmark that copies no files.
 	direct func(ctx context.Context, p programs, work workload, scale float64) (sample, error)
-	// figures, if not nil, measures a row that reports figures of its own. Its tool has no command.
+	// figures, if not nil, replaces the tool's command in a benchmark that reports custom metrics.
 	figures func(ctx context.Context, p programs, work workload, scale float64) ([]figure, error)
 }
 
-// rows returns the rows of the speed scenario, in the order of the report.
+// rows returns the speed scenario's benchmarks in report order.
 func rows() []row {
 	return slices.Concat(fileRows(), pipeRows(), batchRows(), treeRows(), listRows(), cloudRows(), pageRows(), sizingRows(), databaseRows())
 }
@@ -44,7 +44,7 @@ func selectedRows(names []string) []row {
 	})
 }
 
-// fileRows copy one file.
+// fileRows returns the benchmarks that copy a single file.
 func fileRows() []row {
 	return []row{
 		{
@@ -148,7 +148,7 @@ func fileRows() []row {
 	}
 }
 
-// batchRows download a list of URLs.
+// batchRows returns the benchmarks that download a list of URLs.
 func batchRows() []row {
 	return []row{
 		{
@@ -178,7 +178,8 @@ func batchRows() []row {
 	}
 }
 
-// treeRows sync a folder. Peers are followed by the sync command where godwit has files flushed.
+// treeRows returns the benchmarks that sync a folder. Where godwit flushes files to disk, the other tools are followed
+// by sync(1).
 func treeRows() []row {
 	return []row{
 		{
@@ -325,7 +326,7 @@ func treeRows() []row {
 	}
 }
 
-// listRows list a folder.
+// listRows returns the benchmarks that list a folder.
 func listRows() []row {
 	return []row{
 		{

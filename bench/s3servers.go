@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The credentials of the S3 servers, and the bucket and prefix that rows use.
+// Credentials, bucket and key prefix for the S3 test servers.
 const (
 	accessKey = "bench"
 	secretKey = "bench-secret"
@@ -39,7 +39,7 @@ func s3Site(folder, addr string) *site {
 	}
 }
 
-// s3Discard runs this program once more, as the S3 server that discards.
+// s3Discard re-executes this program as the discarding S3 server.
 func s3Discard(ctx context.Context, s *stage, _ string) (*site, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -66,7 +66,7 @@ func startVersity(ctx context.Context, s *stage, root string, flags ...string) (
 	return startVersityAt(ctx, s, root, addr, nil, flags...)
 }
 
-// startVersityAt is startVersity on a given address. The command line begins with wrapper.
+// startVersityAt is like startVersity but listens on addr and prepends wrapper to the command line.
 func startVersityAt(ctx context.Context, s *stage, root, addr string, wrapper []string, flags ...string) (*site, error) {
 	if err := s.programs.require("versitygw"); err != nil {
 		return nil, err
@@ -82,12 +82,12 @@ func startVersityAt(ctx context.Context, s *stage, root, addr string, wrapper []
 	})
 }
 
-// versity is an empty bucket of versitygw.
+// versity starts versitygw with an empty bucket.
 func versity(ctx context.Context, s *stage, folder string) (*site, error) {
 	return startVersity(ctx, s, folder)
 }
 
-// versityLogged is an empty bucket of versitygw with an access log.
+// versityLogged starts versitygw with an empty bucket and an access log.
 func versityLogged(ctx context.Context, s *stage, folder string) (*site, error) {
 	log := s.path("access.log")
 	bucket, err := startVersity(ctx, s, folder, "--access-log", log)
@@ -98,7 +98,7 @@ func versityLogged(ctx context.Context, s *stage, folder string) (*site, error) 
 	return bucket, nil
 }
 
-// versityCopy is a bucket of versitygw to which the folder is uploaded, which gives its files ETags.
+// versityCopy starts versitygw and uploads folder to it, so that the objects have ETags.
 func versityCopy(ctx context.Context, s *stage, folder string) (*site, error) {
 	bucket, err := startVersity(ctx, s, filepath.Join(s.files, "versity"))
 	if err != nil {
@@ -132,8 +132,8 @@ func distantBucket(open opener) opener {
 	}
 }
 
-// checkDiscarded compares the sizes of the objects below a URL of the discarding server with those
-// of the source, and removes the objects.
+// checkDiscarded checks that the objects under url on the discarding server have the same sizes as the source files,
+// and deletes them.
 func checkDiscarded(ctx context.Context, url string, source tree) error {
 	for _, file := range source.files {
 		header, err := ask(ctx, http.MethodHead, url+file.path)

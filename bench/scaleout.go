@@ -10,7 +10,7 @@ import (
 	"godwit/chaos/scaleout"
 )
 
-// measureScaleOut writes one table with a row for each kind of work on a cluster whose links are the limit.
+// measureScaleOut runs each workload on a cluster limited by network bandwidth and writes the results as a table.
 func measureScaleOut(ctx context.Context, o options, s *stage, w io.Writer) error {
 	t := table{head: []string{"work", "nodes", "ideal, s", "time, s", "efficiency", "bytes fetched / size"}}
 	for _, c := range slices.Concat(scaleout.EqualNodes(8), scaleout.Uneven()) {

@@ -22,10 +22,10 @@ const (
 	tick = 10 * time.Millisecond
 )
 
-// server is a process that others talk to.
+// server is a running server process.
 type server struct {
 	cmd *exec.Cmd
-	// ended is closed when the process is gone.
+	// ended is closed when the process exits.
 	ended chan struct{}
 	log   *os.File
 }
@@ -62,7 +62,7 @@ func startProcess(ctx context.Context, name, logs string, c command) (*server, e
 	return s, nil
 }
 
-// awaitListening returns when addr accepts a connection.
+// awaitListening waits until addr accepts a connection.
 func (s *server) awaitListening(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -83,7 +83,7 @@ func (s *server) awaitListening(ctx context.Context, addr string) error {
 	}
 }
 
-// stop ends the process.
+// stop sends SIGTERM and kills the process if it does not exit within stopTimeout.
 func (s *server) stop() {
 	s.cmd.Process.Signal(syscall.SIGTERM) //nolint:errcheck // it may have ended
 	select {
@@ -111,7 +111,7 @@ func cpuIn(stat string) (used time.Duration) {
 	return used
 }
 
-// memory returns a size in /proc/PID/status in bytes, such as VmRSS or its peak VmHWM, or 0 if the process has exited.
+// memory returns a field of /proc/PID/status, such as VmRSS or VmHWM, in bytes. It returns 0 if the process has exited.
 func (s *server) memory(field string) int64 {
 	_, rest, found := strings.Cut(s.proc("status"), field+":")
 	if !found {
@@ -121,7 +121,7 @@ func (s *server) memory(field string) int64 {
 	return size * kib
 }
 
-// await polls until done returns true. It fails if the process ends first.
+// await polls until done returns true. It fails if the process exits first.
 func (s *server) await(ctx context.Context, done func() (bool, error)) error {
 	for {
 		gone := s.hasEnded()
@@ -130,7 +130,7 @@ func (s *server) await(ctx context.Context, done func() (bool, error)) error {
 		}
 		if gone {
 			var output tail
-			log, _ := os.ReadFile(s.log.Name()) // the log only adds to the message
+			log, _ := os.ReadFile(s.log.Name()) // best effort, for the error message
 			_, _ = output.Write(log)
 			return fmt.Errorf("the process has ended: %v: %s", s.cmd.ProcessState, output.String())
 		}

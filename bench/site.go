@@ -6,35 +6,35 @@ import (
 	"path/filepath"
 )
 
-// site is the source or the destination of a row: a folder, usually behind a server.
+// site is a benchmark's source or destination: a folder, usually behind a server.
 type site struct {
-	// folder is where the files are on this machine, or "" if the server discards them.
+	// folder is the local path of the files, or "" if the server discards them.
 	folder string
 	// url is the site's URL, or its path if it has no server. It ends in a slash.
 	url string
-	// rclone and rsync are what these programs take in place of url.
+	// rclone and rsync are the equivalents of url in those programs' syntax.
 	rclone, rsync string
-	// flags has, for each program, the options that it needs to reach the site.
+	// flags maps each program to the options that it needs to reach the site.
 	flags map[string][]string
-	// env has the environment variables that programs need to reach the site.
+	// env holds the environment variables that programs need to reach the site.
 	env []string
-	// relay leads to the server if it is distant.
+	// relay adds latency in front of a distant server, and is otherwise nil.
 	relay *relay
-	// plainURL is the HTTP URL of an S3 site. accessLog is the file in which its server writes a
-	// line for each request, if it does.
+	// plainURL is the HTTP URL of an S3 site. accessLog is the path of the server's access log, if any, which has one
+	// line per request.
 	plainURL, accessLog string
-	// verify checks a result that is not a copy in folder. It is nil for most sites.
+	// verify, if not nil, replaces the default check that folder is a copy of the source.
 	verify func(ctx context.Context, source tree) error
-	// await, if not nil, returns nil when the result is complete, which ends a measurement.
+	// await, if not nil, blocks until the result is complete. The measurement stops when it returns nil.
 	await func(ctx context.Context, source tree) error
-	// list has the lines of the input files, if the files are not below url.
+	// list holds the entries for the tools' input files if the files are not under url.
 	list []listEntry
 }
 
-// opener makes a site of a folder. The servers that it starts end with the stage.
+// opener creates a site for a folder. Any servers that it starts are stopped when the stage is closed.
 type opener func(ctx context.Context, s *stage, folder string) (*site, error)
 
-// local is a folder without a server.
+// local returns a site for a local folder.
 func local(_ context.Context, _ *stage, folder string) (*site, error) {
 	return localSite(folder), nil
 }
@@ -44,7 +44,7 @@ func localSite(folder string) *site {
 	return &site{folder: folder, url: path, rclone: path, rsync: path}
 }
 
-// listing is a file that receives a listing of the source.
+// listing returns a destination for tools that write a listing of the source to a file.
 func listing(_ context.Context, _ *stage, folder string) (*site, error) {
 	s := localSite(folder)
 	s.verify = func(_ context.Context, source tree) error {
@@ -65,7 +65,7 @@ func (s *site) clear() error {
 	return makeEmpty(s.folder)
 }
 
-// check returns an error unless the site has the right result.
+// check returns an error unless the site holds the expected result.
 func (s *site) check(ctx context.Context, source tree) error {
 	if s.verify != nil {
 		return s.verify(ctx, source)

@@ -9,7 +9,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// The origin of the sizing rows has two files. It serves largeName for each URL below largeFolder, and fileName for all others.
+// The origin for the sizing benchmarks has two files. It serves largeName for every URL under largeFolder, and fileName
+// for all other URLs.
 const (
 	largeName   = "large.bin"
 	largeFolder = "large/"
@@ -17,7 +18,7 @@ const (
 	largeSize   = 64 * mib
 )
 
-// sizingRows measure what many transfers cost, and check the formulas of docs/sizing.md.
+// sizingRows returns the benchmarks that measure the cost of many transfers and check the formulas in docs/sizing.md.
 func sizingRows() []row {
 	godwit := []tool{{name: "godwit", needs: []string{"godwit"}}}
 	return []row{
@@ -75,23 +76,23 @@ func webAnyName(ctx context.Context, s *stage, folder string) (*site, error) {
 	return webSite(folder, "http://"+addr+"/"), err
 }
 
-// tinyFile returns the URL of the tiny file with a number, and the relative path of its copy.
+// tinyFile returns the URL and the relative destination path of tiny file i.
 func (work workload) tinyFile(i int) (url, path string) {
 	return fmt.Sprintf("%simages/2026/%08d.jpg", work.from.url, i), fmt.Sprintf("%04d/%08d.jpg", i/1000, i)
 }
 
-// tinyTransfer returns the download of the tiny file with a number into a folder.
+// tinyTransfer returns a transfer that downloads tiny file i into folder.
 func (work workload) tinyTransfer(i int, folder string) *pb.Transfer {
 	url, path := work.tinyFile(i)
 	return &pb.Transfer{Source: &pb.Endpoint{Url: url}, Destination: &pb.Endpoint{Url: "file://" + filepath.Join(folder, path)}}
 }
 
-// checkTinyFiles returns an error unless a folder has the copies of the first tiny files.
+// checkTinyFiles returns an error unless folder contains correct copies of the first count tiny files.
 func (work workload) checkTinyFiles(folder string, count int) error {
 	return work.checkTinyRange(folder, 0, count)
 }
 
-// checkTinyRange is like checkTinyFiles, for the numbers from first and below end.
+// checkTinyRange is like checkTinyFiles but checks the files numbered in [first, end).
 func (work workload) checkTinyRange(folder string, first, end int) error {
 	buffer := make([]byte, 4*tinySize)
 	for i := first; i < end; i++ {

@@ -13,15 +13,16 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// The row container has these limits and transfers. The scale applies to the number of tiny files, and to the size of large ones.
+// Memory limit and transfer counts for the "container" benchmark. The scale applies to the number of tiny files and the
+// size of the large ones.
 const (
 	containerLimit = 512 * mib
 	containerTiny  = 300_000
 	containerLarge = 32
 )
 
-// measureContainer runs a node in a cgroup. The large copies come last, when the history is largest. If the row
-// history has run, the node continues with its transfers.
+// measureContainer runs a node in a memory-limited cgroup. The large copies run last, when the transfer history is
+// largest. If the "history" benchmark ran earlier, the node reuses its state.
 func measureContainer(ctx context.Context, p programs, work workload, scale float64) (_ []figure, err error) {
 	cgroup, err := makeCgroup(containerLimit)
 	if err != nil {
@@ -82,12 +83,12 @@ func (n *busyNode) copyLarge(ctx context.Context) error {
 	return nil
 }
 
-// inCgroup returns the prefix of a command line that runs the command in a cgroup.
+// inCgroup returns a command-line prefix that runs a command in the given cgroup.
 func inCgroup(folder string) []string {
 	return shell(`echo $$ >"$1/cgroup.procs" && shift && exec "$@"`, folder)
 }
 
-// makeCgroup creates a cgroup without swap below that of this process, and returns its folder.
+// makeCgroup creates a child of this process's cgroup with a memory limit and no swap, and returns its path.
 func makeCgroup(limit int64) (string, error) {
 	own, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
@@ -123,6 +124,6 @@ func makeCgroup(limit int64) (string, error) {
 	if err := set(limitFile, limit); err != nil {
 		return "", errors.Join(err, os.Remove(folder))
 	}
-	_ = set(swapFile, 0) // a kernel without swap lacks the file
+	_ = set(swapFile, 0) // absent on kernels without swap
 	return folder, nil
 }

@@ -8,13 +8,14 @@ import (
 	"godwit/node/config"
 )
 
-// The numbers of transfers of the row history, in the scale 1.
+// Transfer counts for the "history" benchmark at scale 1.
 const (
 	historyEnded   = 100_000
 	historyWaiting = 50_000
 )
 
-// measureHistory measures what waiting and ended transfers cost. It leaves its node's folder to the row container.
+// measureHistory measures the cost of queued and finished transfers. It leaves the node's folder in place for the
+// "container" benchmark to reuse.
 func measureHistory(ctx context.Context, p programs, work workload, scale float64) ([]figure, error) {
 	perWaiting, err := measureWaiting(ctx, newBusyNode(p, work), scaledCount(historyWaiting, scale))
 	if err != nil {
@@ -59,7 +60,7 @@ func measureHistory(ctx context.Context, p programs, work workload, scale float6
 	}, work.checkTinyFiles(n.root(), count+1)
 }
 
-// measureWaiting returns the memory in bytes that a waiting transfer takes after a restart.
+// measureWaiting returns the memory used per queued transfer after a restart, in bytes.
 func measureWaiting(ctx context.Context, n *busyNode, count int) (float64, error) {
 	defer n.close()
 	if err := n.startEmpty(ctx); err != nil {
@@ -82,7 +83,7 @@ func (n *busyNode) startEmpty(ctx context.Context) error {
 	return n.start(ctx)
 }
 
-// restartWith restarts the node, which must then have count transfers.
+// restartWith restarts the node and checks that it has count transfers.
 func (n *busyNode) restartWith(ctx context.Context, count int) error {
 	if err := n.start(ctx); err != nil {
 		return err
@@ -93,7 +94,7 @@ func (n *busyNode) restartWith(ctx context.Context, count int) error {
 	return nil
 }
 
-// command measures a command in the data folder of a node that has stopped.
+// command measures a godwit command that uses the stopped node's data folder.
 func (n *busyNode) command(ctx context.Context, args ...string) (sample, error) {
 	argv := append([]string{n.program}, args...)
 	return measure(ctx, command{argv: append(argv, "--data-dir", n.data()), env: n.work.defaultCollector()})

@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// longListLines is the length of the long list, in the scale 1.
+// longListLines is the number of URLs in the long list at scale 1.
 const longListLines = 1_000_000
 
-// longList writes the list, and returns the command that downloads it.
+// longList writes a list of URLs and returns the command that downloads them.
 func longList(p programs, work workload, lines int) (command, error) {
 	list, err := writeTinyList(work, lines)
 	argv := []string{p["godwit"], "get", "-q", "--no-progress", "--data-dir", work.state, "-i", list, work.to.url}
 	return command{argv: argv, env: work.defaultCollector()}, err
 }
 
-// writeTinyList writes a list of the first tiny files, and returns its path.
+// writeTinyList writes an input list with the given number of tiny files and returns its path.
 func writeTinyList(work workload, lines int) (string, error) {
 	f, err := os.Create(filepath.Join(filepath.Dir(work.state), "long.list"))
 	if err != nil {
@@ -34,7 +34,8 @@ func writeTinyList(work workload, lines int) (string, error) {
 	return f.Name(), errors.Join(w.Flush(), f.Close())
 }
 
-// measureListStart runs the list until its first file appears. A second run is interrupted after a third of that time.
+// measureListStart downloads the long list until the first file appears. It then interrupts a second run after a third
+// of that time.
 func measureListStart(ctx context.Context, p programs, work workload, scale float64) ([]figure, error) {
 	lines := scaledCount(longListLines, scale)
 	c, err := longList(p, work, lines)
@@ -77,15 +78,15 @@ func measureListStart(ctx context.Context, p programs, work workload, scale floa
 	}, ctx.Err()
 }
 
-// interrupt sends SIGINT, and returns how long the process took to end.
+// interrupt sends SIGINT and returns how long the process took to exit.
 func (s *server) interrupt() time.Duration {
 	began := time.Now()
-	_ = s.cmd.Process.Signal(os.Interrupt) // a short list may have ended
+	_ = s.cmd.Process.Signal(os.Interrupt) // with a short list, it may have exited
 	<-s.ended
 	return time.Since(began)
 }
 
-// measureListEnd runs the list to its end, and checks every file.
+// measureListEnd downloads the whole long list and verifies every file.
 func measureListEnd(ctx context.Context, p programs, work workload, scale float64) ([]figure, error) {
 	lines := scaledCount(longListLines, scale)
 	c, err := longList(p, work, lines)

@@ -14,29 +14,29 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxBacklog is how many transfers may wait before a busyNode gets more.
+// maxBacklog is the number of unfinished transfers at which a busyNode stops creating more.
 const maxBacklog = 2 * transfersPerCall
 
-// busyNode is a service that is fed with tiny downloads, and that can be restarted.
+// busyNode is a restartable godwit service that runs many tiny downloads.
 type busyNode struct {
 	*server
 	program string
 	work    workload
-	// folder has the data folder and the file root.
+	// folder contains the data folder and the file root.
 	folder string
-	// prefix is put before the command line.
+	// prefix is prepended to the command line.
 	prefix []string
-	// flags are added to the command line.
+	// flags are appended to the command line.
 	flags []string
 	url   string
 	api   *client.Client
-	// completed and total are the numbers of transfers when the node was last asked.
+	// completed and total are the transfer counts from the last poll.
 	completed, total int
-	// peakDisk is the largest size of the data folder that was seen, in bytes.
+	// peakDisk is the largest observed size of the data folder, in bytes.
 	peakDisk int64
 }
 
-// newBusyNode returns a node that does not run yet. Each program has one folder for all rows.
+// newBusyNode returns a node without starting it. All benchmarks of the same godwit binary share one folder.
 func newBusyNode(p programs, work workload) *busyNode {
 	name := fmt.Sprintf("node-%.8x", sha256.Sum256([]byte(p["godwit"])))
 	return &busyNode{program: p["godwit"], work: work, folder: filepath.Join(work.shared, name)}
@@ -45,7 +45,7 @@ func newBusyNode(p programs, work workload) *busyNode {
 func (n *busyNode) data() string { return filepath.Join(n.folder, "data") }
 func (n *busyNode) root() string { return filepath.Join(n.folder, "files") }
 
-// clear removes the state and the files of the node.
+// clear removes the node's state and files.
 func (n *busyNode) clear() error {
 	if err := makeEmpty(n.folder); err != nil {
 		return err
@@ -53,10 +53,10 @@ func (n *busyNode) clear() error {
 	return makeEmpty(n.root())
 }
 
-// start starts the node, or kills and restarts it, and waits until it knows all its transfers.
+// start starts the node, killing it first if it is running, and waits until it has loaded all its transfers.
 func (n *busyNode) start(ctx context.Context) error {
 	if n.server != nil {
-		_ = killGroup(n.cmd) // it may have ended
+		_ = killGroup(n.cmd) // it may have exited
 		n.stop()
 	}
 	addr, err := freeAddr()
@@ -77,7 +77,7 @@ func (n *busyNode) start(ctx context.Context) error {
 	return n.awaitCounts(ctx, func() bool { return true })
 }
 
-// defaultCollector returns the environment of a tool, without the caller's settings for Go's garbage collector.
+// defaultCollector returns a tool's environment with GOGC and GOMEMLIMIT cleared.
 func (work workload) defaultCollector() []string {
 	return append(environment(work), "GOGC=", "GOMEMLIMIT=")
 }
@@ -88,7 +88,7 @@ func (n *busyNode) close() {
 	}
 }
 
-// awaitCounts updates the numbers of transfers until done returns true.
+// awaitCounts polls the transfer counts until done returns true.
 func (n *busyNode) awaitCounts(ctx context.Context, done func() bool) error {
 	return n.await(ctx, func() (bool, error) {
 		summary, err := n.api.Summary(ctx)
@@ -134,7 +134,7 @@ func (n *busyNode) queue(ctx context.Context, count int) error {
 	return nil
 }
 
-// create makes one call, for downloads with numbers from first and below end.
+// create makes one API call that creates up to transfersPerCall downloads numbered in [first, end).
 func (n *busyNode) create(ctx context.Context, first, end int, start *timestamppb.Timestamp) error {
 	req := &pb.CreateTransfersRequest{Brief: true}
 	for i := first; i < min(first+transfersPerCall, end); i++ {

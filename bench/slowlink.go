@@ -14,10 +14,10 @@ const (
 	slowQueue = "100ms"
 )
 
-// slowBucket is an empty bucket of versitygw behind a slow link.
+// slowBucket starts versitygw with an empty bucket behind a slow network link.
 //
-// A relay cannot stand in for the link: it acknowledges and never drops packets, so a program would not see the
-// congestion. The server and a router therefore get network namespaces, which requires root.
+// A relay cannot simulate the link: it acknowledges all packets and never drops any, so the client would not see
+// congestion. The server and a router therefore run in network namespaces, which requires root.
 func slowBucket(ctx context.Context, s *stage, folder string) (*site, error) {
 	if err := s.programs.require("ip", "tc", "sysctl"); err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func slowBucket(ctx context.Context, s *stage, folder string) (*site, error) {
 		"ip -n "+router+" addr add "+subnet+".2/30 dev near",
 		"ip -n "+router+" addr add "+subnet+".5/30 dev far",
 		"ip -n "+server+" addr add "+subnet+".6/30 dev uplink",
-		"ip link set "+name+" up gso_max_segs 1", // packets of real size
+		"ip link set "+name+" up gso_max_segs 1", // keep packets MTU-sized
 		"ip -n "+router+" link set near up",
 		"ip -n "+router+" link set far up",
 		"ip -n "+server+" link set uplink up gso_max_segs 1",
@@ -68,7 +68,7 @@ func slowBucket(ctx context.Context, s *stage, folder string) (*site, error) {
 	return bucket, nil
 }
 
-// configureNetwork runs command lines of ip and tc.
+// configureNetwork runs the given ip and tc command lines.
 func (s *stage) configureNetwork(ctx context.Context, lines ...string) error {
 	for _, line := range lines {
 		argv := strings.Fields(line)

@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// compareSpeed runs the selected rows and writes a table for each as soon as it is known.
+// compareSpeed runs the selected benchmarks and writes each one's table as soon as it finishes.
 func compareSpeed(ctx context.Context, o options, s *stage, selected []row, w io.Writer) error {
 	var failures error
 	for _, r := range selected {
@@ -40,19 +40,19 @@ func compareSpeed(ctx context.Context, o options, s *stage, selected []row, w io
 	return failures
 }
 
-// entrant is a tool in a row, with its measurements.
+// entrant is a tool taking part in a benchmark, with its measurements.
 type entrant struct {
 	tool
 	programs programs
 	// mustPass makes a failure of this tool a failure of the benchmark.
 	mustPass bool
 	samples  []sample
-	// err is why the tool did not start, has failed or has left a wrong result. It ends the tool's
-	// runs.
+	// err is set if the tool could not start, failed or produced a wrong result. Its remaining rounds are then skipped.
 	err error
 }
 
-// checkTarget returns the failures of the entrants that must pass. A missing server is no failure.
+// checkTarget returns the errors of all entrants with mustPass set. Missing programs and skipped benchmarks are not
+// errors.
 func (r row) checkTarget(scale float64, entrants []*entrant) error {
 	var failures error
 	for _, e := range entrants {
@@ -64,8 +64,8 @@ func (r row) checkTarget(scale float64, entrants []*entrant) error {
 	return failures
 }
 
-// run measures every entrant in every round, and returns the files that they have copied. The order
-// rotates by one each round, so that no tool always has the same predecessor.
+// run measures every entrant in every round and returns the source tree. The order rotates by one each round, so that
+// no tool always has the same predecessor.
 func (r row) run(ctx context.Context, o options, parent *stage, entrants []*entrant) (tree, error) {
 	if len(entrants) == 0 {
 		return tree{}, nil
@@ -103,7 +103,7 @@ func (r row) run(ctx context.Context, o options, parent *stage, entrants []*entr
 	return work.source, nil
 }
 
-// prepare creates the files of the row and starts its servers.
+// prepare creates the benchmark's source files and starts its servers.
 func (r row) prepare(ctx context.Context, s *stage, scale float64) (work workload, err error) {
 	source := filepath.Join(s.files, "source")
 	result := filepath.Join(s.files, "result")
@@ -176,7 +176,7 @@ func (r row) measure(ctx context.Context, o options, c command, work workload) (
 	return took, nil
 }
 
-// measure runs a command until it ends, or until its destination calls the result complete.
+// measure runs a command until it exits or the destination reports that the result is complete.
 func (work workload) measure(ctx context.Context, c command) (sample, error) {
 	if work.to.await == nil {
 		return measure(ctx, c)

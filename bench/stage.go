@@ -13,13 +13,13 @@ import (
 	"time"
 )
 
-// stage is a work folder with the servers that use it.
+// stage is a temporary working directory and the servers that use it.
 type stage struct {
-	// dir holds logs and configurations, and its subfolder files holds what is copied.
+	// dir holds logs and configuration files. files is the subfolder for the data being copied.
 	dir, files string
 	programs   programs
 	cert       certificate
-	// rtt is the round trip to distant servers.
+	// rtt is the simulated round-trip time to distant servers.
 	rtt     time.Duration
 	log     io.Writer
 	closers []func()
@@ -38,7 +38,7 @@ func newStage(ctx context.Context, o options, log io.Writer) (*stage, error) {
 		return s, fmt.Errorf("make the work folder: %w", err)
 	}
 	s.files = s.path("files")
-	// Apache serves as another user.
+	// Apache runs as another user and must be able to traverse the folder.
 	if err := errors.Join(os.Chmod(dir, 0o711), makeEmpty(s.files), makeEmpty(s.path("logs"))); err != nil {
 		return s, fmt.Errorf("make the work folder: %w", err)
 	}
@@ -87,7 +87,7 @@ func buildGodwit(ctx context.Context, source, binary string) error {
 	return nil
 }
 
-// serve starts a server that ends with the stage.
+// serve starts a server that is stopped when the stage is closed.
 func (s *stage) serve(ctx context.Context, name, addr string, c command) error {
 	started, err := startServer(ctx, name, addr, s.dir, c)
 	if err != nil {
@@ -114,7 +114,7 @@ func (s *stage) serveConfigured(ctx context.Context, program string, args []stri
 	return addr, s.serve(ctx, program, addr, command{argv: slices.Concat([]string{s.programs[program]}, args, []string{path})})
 }
 
-// distant starts a relay to addr that ends with the stage.
+// distant starts a relay to addr that is stopped when the stage is closed.
 func (s *stage) distant(ctx context.Context, addr string) (*relay, error) {
 	r, err := startRelay(ctx, addr, s.rtt)
 	if err != nil {

@@ -52,7 +52,7 @@ func megabytesPerSecond(bytes int64, wall time.Duration) float64 {
 	return float64(bytes) / 1e6 / wall.Seconds()
 }
 
-// cpuPerGigabyte is CPU seconds for each 10^9 bytes; 0 for no bytes.
+// cpuPerGigabyte returns the CPU seconds per 10^9 bytes, or 0 if bytes is 0.
 func cpuPerGigabyte(cpu time.Duration, bytes int64) float64 {
 	if bytes <= 0 {
 		return 0
@@ -60,7 +60,7 @@ func cpuPerGigabyte(cpu time.Duration, bytes int64) float64 {
 	return cpu.Seconds() / (float64(bytes) / 1e9)
 }
 
-// table is rows of cells below a head, written as Markdown.
+// table is a Markdown table with a header row.
 type table struct {
 	head []string
 	rows [][]string

@@ -9,14 +9,14 @@ import (
 	"slices"
 )
 
-// workload is what a tool has to do, with the paths that a run may use.
+// workload describes the files that a tool must copy and the paths that it may use.
 type workload struct {
 	// source lists the files to copy.
 	source   tree
 	from, to *site
-	// state is an empty folder for the tool's other files, and is its home directory.
+	// state is an empty folder for the tool's own state, and serves as its home directory.
 	state string
-	// shared is a folder in which a row can leave files for a later row.
+	// shared is a folder in which a benchmark can leave files for a later one.
 	shared string
 	// cert is the PEM file of the origin's CA.
 	cert string
@@ -26,7 +26,7 @@ type workload struct {
 	lists map[string]string
 }
 
-// url and dest are the source and the local destination in a workload that has one file.
+// url and dest return the source URL and the local destination path of a single-file workload.
 func (work workload) url() string  { return work.from.url + fileName }
 func (work workload) dest() string { return filepath.Join(work.to.folder, fileName) }
 
@@ -38,7 +38,7 @@ func (work workload) reset() error {
 	return nil
 }
 
-// commandLine returns a program, its arguments, and the options that it needs for the two sites.
+// commandLine returns the command line for program, with args and the flags needed to reach the source and destination.
 func (work workload) commandLine(p programs, program string, args ...string) []string {
 	return slices.Concat([]string{p[program]}, args, work.from.flags[program], work.to.flags[program])
 }
@@ -54,7 +54,7 @@ type tool struct {
 
 func (t tool) isGodwit() bool { return slices.Contains(t.needs, "godwit") }
 
-// programs are paths by name.
+// programs maps program names to paths.
 type programs map[string]string
 
 // find looks for programs on PATH and in the directory of go install. Missing programs are omitted.
@@ -72,7 +72,7 @@ func find(names ...string) programs {
 	return found
 }
 
-// Neither of these errors is a failure of godwit.
+// These errors do not count as benchmark failures.
 var (
 	errNotInstalled = errors.New("not installed")
 	errSkipped      = errors.New("skipped")

@@ -39,7 +39,7 @@ func batchTools(parallel int) []tool {
 	}
 }
 
-// manyHostTools returns godwit with its defaults, and curl with the options for many hosts of which some are dead.
+// manyHostTools returns godwit with its default settings, and curl tuned for many hosts, some of them dead.
 func manyHostTools() []tool {
 	tools := batchTools(256)
 	curl := tools[1]
@@ -57,15 +57,15 @@ func parallelTools() []tool {
 	return append([]tool{served}, batchTools(64)[1:]...)
 }
 
-// apiTool returns a program that creates the downloads on a service, perCall in each call.
+// apiTool returns a tool that creates the downloads through a service's API, perCall per call.
 func apiTool(method string, perCall int) tool {
 	return tool{"godwit serve, " + method, []string{"godwit"}, func(p programs, work workload) []string {
 		return withService(p, work, 32, work.self, "-call-api", strconv.Itoa(perCall))
 	}}
 }
 
-// withService returns a command line that starts a node, runs a caller and stops the node. The
-// caller gets the address in GODWIT_SERVER, and the list of downloads on standard input.
+// withService returns a command line that starts a node, runs the client command caller and stops the node. The client
+// gets the node's address in GODWIT_SERVER and the download list on standard input.
 func withService(p programs, work workload, slots int, caller ...string) []string {
 	script := `godwit=$1 state=$2 out=$3 list=$4 slots=$5
 		shift 5
@@ -80,8 +80,7 @@ func withService(p programs, work workload, slots int, caller ...string) []strin
 	return shell(script, append(args, caller...)...)
 }
 
-// listFormats has the functions that format a line of an input file from a URL, a name and the
-// output folder.
+// listFormats maps each program to a function that formats one entry of its input file.
 var listFormats = map[string]func(url, name, out string) string{
 	"godwit": func(url, name, out string) string { return url + "\t" + filepath.Join(out, name) },
 	"curl": func(url, name, out string) string {

@@ -11,7 +11,7 @@ var (
 	}}
 )
 
-// fileTools fetch one file to disk.
+// fileTools returns the tools that download one file to disk.
 func fileTools() []tool {
 	return []tool{
 		godwitGet,
@@ -45,8 +45,7 @@ func rcloneCopy(p programs, work workload) []string {
 	}
 }
 
-// syncedTools returns tools that flush the file to disk after the download. godwit does so
-// automatically before its command ends.
+// syncedTools returns tools that flush the file to disk after the download, as godwit always does before it exits.
 func syncedTools() []tool {
 	flushed := func(name, program, script string) tool {
 		return tool{name + " && sync", []string{program}, func(p programs, work workload) []string {

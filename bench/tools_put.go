@@ -1,6 +1,6 @@
 package main
 
-// putTools send one file to an HTTP server in one request.
+// putTools returns the tools that upload one file in a single HTTP request.
 func putTools() []tool {
 	return []tool{
 		{"godwit put", []string{"godwit"}, func(p programs, work workload) []string {

@@ -5,7 +5,7 @@ var s5cmdCopy = tool{"s5cmd cp", []string{"s5cmd"}, func(p programs, work worklo
 	return []string{p["s5cmd"], "--log", "error", "cp", work.from.url + "*", work.to.url}
 }}
 
-// s3Tools fetch one file into an S3 bucket.
+// s3Tools returns the tools that download one file into an S3 bucket.
 func s3Tools() []tool {
 	return []tool{
 		godwitGet,

@@ -1,6 +1,6 @@
 package main
 
-// sftpTools fetch one file from an SFTP server.
+// sftpTools returns the tools that download one file from an SFTP server.
 func sftpTools() []tool {
 	return []tool{
 		godwitGet,

@@ -28,7 +28,7 @@ func rcloneSyncWith(transfers int) tool {
 	}}
 }
 
-// listTools list all files below a folder.
+// listTools returns the tools that list a folder recursively.
 func listTools() []tool {
 	toFile := func(work workload, argv []string) []string {
 		return shell(`out=$1; shift; exec "$@" >"$out"`, slices.Insert(argv, 0, work.dest())...)

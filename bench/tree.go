@@ -14,12 +14,12 @@ import (
 	"godwit/node/health/fileroot"
 )
 
-// tree lists what is below a folder.
+// tree is a recursive listing of a folder.
 type tree struct {
 	root string
-	// files are the regular files, in the order of a walk.
+	// files lists the regular files in walk order.
 	files []treeFile
-	// folders does not count the root.
+	// folders is the number of folders, excluding the root.
 	folders int
 	bytes   int64
 }
@@ -72,7 +72,7 @@ func (t tree) String() string {
 // hasSmallFiles reports whether the number of files matters more than their size.
 func (t tree) hasSmallFiles() bool { return t.bytes <= int64(len(t.files))*mib }
 
-// checkContent returns an error unless folder has the files of t with the same content.
+// checkContent returns an error unless folder contains an identical copy of every file in t.
 func (t tree) checkContent(folder string) error {
 	buffer := make([]byte, 256*kib)
 	for _, file := range t.files {
@@ -83,7 +83,7 @@ func (t tree) checkContent(folder string) error {
 	return nil
 }
 
-// checkCopy is like checkContent, and allows no other files.
+// checkCopy is like checkContent but also rejects extra files.
 func (t tree) checkCopy(folder string) error {
 	if err := t.checkContent(folder); err != nil {
 		return err
@@ -100,7 +100,7 @@ func (t tree) checkCopy(folder string) error {
 	return errors.New("not all copies are regular files")
 }
 
-// checkListing returns an error unless the text has one line for each file, which ends in its path.
+// checkListing returns an error unless text has exactly one line per file, ending in the file's path.
 func (t tree) checkListing(text string) error {
 	listed := make(map[string]bool)
 	for line := range strings.Lines(text) {
@@ -117,7 +117,7 @@ func (t tree) checkListing(text string) error {
 	return nil
 }
 
-// sameContent compares two files, each in one half of the buffer.
+// sameContent returns an error unless two files are identical. It uses half of buffer for each file.
 func sameContent(source, result string, buffer []byte) error {
 	a, err := os.Open(source)
 	if err != nil {
@@ -144,7 +144,7 @@ func sameContent(source, result string, buffer []byte) error {
 	}
 }
 
-// readSome fills the buffer, except at the end of r, and returns what it has read.
+// readSome reads until buffer is full or r reaches EOF, and returns the bytes read.
 func readSome(r io.Reader, buffer []byte) ([]byte, error) {
 	n, err := io.ReadFull(r, buffer)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {

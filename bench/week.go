@@ -19,32 +19,32 @@ import (
 )
 
 const (
-	// weekTransfers is a week of ten million transfers a month.
+	// weekTransfers is one week's volume at ten million transfers per month.
 	weekTransfers = 2_300_000
-	// weekMemory is the limit of each node.
+	// weekMemory is the memory limit per node.
 	weekMemory = gib
-	// weekBacklog is how many transfers may be unfinished before the cluster gets more.
+	// weekBacklog is the number of unfinished transfers at which the benchmark stops creating more.
 	weekBacklog = 3 * transfersPerCall
-	// weekFiles is how many of the latest files stay on the disk while transfers run.
+	// weekFiles is the number of recent files kept on disk while transfers run.
 	weekFiles = 20 * transfersPerCall
 	// weekNoteInterval is the time between progress messages.
 	weekNoteInterval = 30 * time.Second
 )
 
-// week is a cluster with limited memory that builds up a long history.
+// week is a memory-limited cluster that accumulates a long transfer history.
 type week struct {
 	*cluster
 	work      workload
 	transfers int
 	apis      [manyNodes]*client.Client
-	// created is how many transfers the cluster has accepted. It stays below transfers if fill fails.
+	// created is the number of transfers that the cluster accepted. It stays below transfers if fill fails.
 	created int
 	// killed is the node that was killed on purpose, or nil.
 	killed *server
 }
 
-// measureWeek runs many tiny downloads on three nodes, and then times what depends on the size of the history. A step
-// that fails or misses its target does not prevent the later ones.
+// measureWeek runs many tiny downloads on three nodes and then times the operations that depend on the history size.
+// Later steps still run if a step fails or misses its target.
 func measureWeek(ctx context.Context, o options, s *stage, out io.Writer) error {
 	w, limit, err := newWeek(ctx, o, s)
 	if err != nil {
@@ -96,7 +96,8 @@ func measureWeek(ctx context.Context, o options, s *stage, out io.Writer) error 
 	return errors.Join(failures, err)
 }
 
-// newWeek starts the servers, which end with the stage, and describes how the memory of the nodes is limited.
+// newWeek starts the database and origin, which stop when the stage is closed. limit describes how the nodes' memory is
+// limited.
 func newWeek(ctx context.Context, o options, s *stage) (w *week, limit string, err error) {
 	if o.database == "" {
 		db, err := startDatabase()
@@ -133,7 +134,7 @@ func newWeek(ctx context.Context, o options, s *stage) (w *week, limit string, e
 	return w, limit, nil
 }
 
-// fill runs downloads until the cluster has completed enough of them. It checks each file and then removes it.
+// fill runs downloads until the cluster has completed w.transfers of them. It verifies and removes each file.
 func (w *week) fill(ctx context.Context) error {
 	var next int
 	err := w.awaitSummary(ctx, func(total, _ int) bool {
@@ -183,7 +184,7 @@ func (w *week) awaitIdle(ctx context.Context) error {
 	return w.awaitSummary(ctx, func(total, completed int) bool { return completed == total && total >= w.created })
 }
 
-// removeFiles checks and removes the copies with numbers from first and below end.
+// removeFiles verifies and removes the downloaded files numbered in [first, end).
 func (w *week) removeFiles(ctx context.Context, first, end int) error {
 	err := w.work.checkTinyRange(w.files, first, end)
 	if err != nil { // a transfer that is retried can finish long after its neighbors
@@ -201,7 +202,7 @@ func (w *week) status(ctx context.Context) error {
 	return err
 }
 
-// takeOver kills a node, and waits until the others know all its transfers.
+// takeOver kills a node and waits until the other nodes have loaded all its transfers.
 func (w *week) takeOver(ctx context.Context) error {
 	w.killed = w.nodes[manyNodes-1]
 	if err := w.kill(manyNodes - 1); err != nil {
@@ -210,7 +211,7 @@ func (w *week) takeOver(ctx context.Context) error {
 	return w.awaitSummary(ctx, func(total, _ int) bool { return total >= w.created })
 }
 
-// restart stops and starts all nodes, and waits until each has its share of the shards and knows their transfers.
+// restart stops and starts all nodes, and waits until the shards are balanced and all transfers are loaded.
 func (w *week) restart(ctx context.Context) error {
 	w.stopTogether()
 	if err := w.start(context.WithoutCancel(ctx)); err != nil { // the nodes outlive the step
@@ -237,7 +238,8 @@ func (w *week) stopTogether() {
 	stops.Wait()
 }
 
-// awaitSummary waits until the cluster knows all its transfers and done returns true. It fails if a node exits.
+// awaitSummary waits until the cluster has loaded all transfers and done returns true. It fails if a node exits
+// unexpectedly.
 func (w *week) awaitSummary(ctx context.Context, done func(total, completed int) bool) error {
 	for {
 		for i, node := range w.nodes {

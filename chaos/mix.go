@@ -21,24 +21,24 @@ import (
 
 const (
 	mib = 1 << 20
-	// After each quietEvery, quietPauses pauses pass without a fault, so that the run can observe
-	// long operations finishing and nodes being idle.
+	// Every quietEvery, fault injection stops for quietPauses times the mean pause, so that the run can observe long
+	// operations finishing and nodes being idle.
 	quietEvery  = 45 * time.Second
 	quietPauses = 4
-	// settleTimeout limits how long all work may take to end after the last fault.
+	// settleTimeout is how long all jobs may take to finish after the last fault.
 	settleTimeout = 3 * time.Minute
-	// waitingFaults is how many faults may wait for others to make room. turnTimeout is how long
-	// none of them may be possible before they are given up.
+	// waitingFaults is the length of the queue of faults waiting to be injected. If none of them becomes possible
+	// within turnTimeout, they are discarded.
 	waitingFaults = 8
 	turnTimeout   = time.Minute
-	// sampleEvery is the interval between samples of the nodes.
+	// sampleEvery is the interval between samples of the nodes' memory usage.
 	sampleEvery = 5 * time.Second
 )
 
-// storeLatency is how long a request to S3 takes in the same region.
+// storeLatency is the typical latency of an S3 request within one region.
 var storeLatency = proxy.Delay{Min: 30 * time.Millisecond, Max: 100 * time.Millisecond}
 
-// MixOptions configures a mix. Zero values select the defaults.
+// MixOptions configures a chaos run. Zero values select the defaults.
 type MixOptions struct {
 	Binary string
 	// OldBinary is an earlier release that the nodes start with, "" for none.
@@ -58,33 +58,34 @@ type MixOptions struct {
 	Seed uint64
 	// Duration is how long faults are injected; Pause is the mean time between two faults.
 	Duration, Pause time.Duration
-	// Brevity is how much more often faults are short than long. With 1 all durations are equally likely.
+	// Brevity skews fault durations toward short ones. A value of 1 gives a uniform distribution.
 	Brevity float64
-	// Overlap is how many lasting faults may be in place at a time.
+	// Overlap is the maximum number of faults that may be active at the same time.
 	Overlap int
-	// Faults ends the run before Duration after this many faults; 0 means no limit.
+	// Faults stops the run after this many faults, even before Duration elapses; 0 means no limit.
 	Faults int
 	// Transfers is the number of unfinished transfers to maintain. Size is the largest content
 	// size, in bytes. Rate is an origin's rate per connection, in bytes per second.
 	Transfers  int
 	Size, Rate int64
-	// OriginConnections and OriginRate, per second, are limits for the origin in the settings of simulated nodes.
-	// Both or neither are 0.
+	// OriginConnections and OriginRate (requests per second) are the host limits that simulated nodes apply to the
+	// origin. Either both are set or both are 0.
 	OriginConnections, OriginRate int
-	// PartSize is the part size of transfers, in bytes. Those to S3 have at least 5 MiB.
+	// PartSize is the part size of transfers, in bytes. Transfers to S3 use at least 5 MiB.
 	PartSize int64
-	// Objects is the percentage of downloads that go to S3, if there is one, rather than to files.
+	// Objects is the percentage of downloads that go to S3 rather than to files, if the run uses S3.
 	Objects int
 	// Driver runs the nodes. If it is nil, network namespaces are used where available, and
 	// loopback otherwise.
 	Driver nodes.Driver `json:"-"`
 	// Scenario restricts the faults and the load; the zero value selects everything.
 	Scenario Scenario
-	// Without has kinds of faults that are left out.
+	// Without lists the fault kinds to exclude.
 	Without []string
-	// Permanent is the kind of a last fault that never heals, [AnyPermanent], or "" for none.
+	// Permanent is the kind of a final fault that is never repaired, [AnyPermanent], or "" for none.
 	Permanent string
-	// Everywhere is the kind of a fault that all nodes have for ten minutes after the other faults, or "".
+	// Everywhere is the kind of a fault to inject into all nodes for ten minutes after the other faults, or "" for
+	// none.
 	Everywhere string
 	// Secured gives each node a certificate and an HTTP proxy. It is implied if another option names a fault
 	// that needs them.
@@ -117,21 +118,21 @@ func (o MixOptions) withDefaults() MixOptions {
 	return o
 }
 
-// hasTeams reports whether the load has namespaces and syncs.
+// hasTeams reports whether the workload includes namespaces and syncs.
 func (o MixOptions) hasTeams() bool { return o.Scenario.Load == "" }
 
-// mix is a run in which random nemeses inject faults into a cluster under all kinds of load.
+// mix is a chaos run, which injects random faults into a cluster under a mixed workload.
 type mix struct {
 	opts MixOptions
 	rec  *history.Recorder
 	c    *nodes.Cluster
-	// http reaches the servers of the harness, including the S3 server at the URL s3, without faults.
+	// http is a client for the harness's servers that bypasses fault injection. s3 is the URL of the S3 server.
 	http       *http.Client
 	s3         string
-	links      nodes.Links       // nil where nodes cannot be held apart
-	machines   nodes.Machines    // nil where their parts cannot be broken
-	simulation *nodes.Simulation // nil where nodes are processes
-	proxy      *proxy.Proxy      // nil where there is no S3
+	links      nodes.Links       // nil if nodes cannot be partitioned
+	machines   nodes.Machines    // nil if machine faults are unsupported
+	simulation *nodes.Simulation // nil if nodes are real processes
+	proxy      *proxy.Proxy      // nil if the run does not use S3
 	database   *mixDatabase      // nil unless the state is in PostgreSQL
 	replica    *mixReplica       // nil unless the scenario has rollbacks
 	origin     *servers.Origin
@@ -141,10 +142,10 @@ type mix struct {
 	load       *mixLoad
 	closers    []func()
 	began      time.Time
-	// sides has origin, far and hooks by host:port. forwards has the HTTP proxy of each node, by number.
+	// sides maps host:port to the handlers of origin, far and hooks. forwards maps node numbers to their HTTP proxies.
 	sides    map[string]http.Handler
 	forwards map[int]*servers.ForwardProxy
-	// direct has the addresses of S3, which nodes reach without those proxies.
+	// direct lists the S3 addresses, which nodes reach without an HTTP proxy.
 	direct []string
 
 	// guest is an extra node that joins the cluster and leaves it again. calls is the number of the
@@ -155,19 +156,19 @@ type mix struct {
 	// rollingOut is the binary that nodes are being upgraded to. Only the goroutine that chooses
 	// faults uses it.
 	rollingOut string
-	// fragile counts the work of maintenance days.
+	// fragile numbers the non-resumable jobs of the maintenance scenario.
 	fragile atomic.Int64
-	// crippled is set before the permanent fault begins. That fault strikes target, unless it is nil.
+	// crippled is set before the permanent fault starts. target, if not nil, is the node that the fault affects.
 	crippled bool
 	target   *nodes.Node
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	rules []*proxy.Rule
 	// ruleEnded is when a rule was last removed.
 	ruleEnded time.Duration
-	// held has the nodes that a nemesis has reserved.
+	// held is the set of nodes reserved for a fault.
 	held map[*nodes.Node]bool
-	// active is how many lasting faults are under way.
+	// active is the number of faults in progress that count toward the Overlap limit.
 	active int
 	// faults counts the faults by kind. kills counts the processes that were killed.
 	faults map[string]int
@@ -176,12 +177,12 @@ type mix struct {
 	failed error
 }
 
-// RunMix runs a mix to its end. It returns an error if the run had to be aborted; broken promises
-// are in the report.
+// RunMix runs a chaos test to completion. It returns an error if the run was aborted; violated guarantees are listed in
+// the report.
 func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 	opts = opts.withDefaults()
 	m := &mix{opts: opts, held: map[*nodes.Node]bool{}, faults: map[string]int{}, rollingOut: opts.Binary}
-	m.calls = int((opts.Seed - 1) * 7 % mostCalls) // short runs reach all calls together
+	m.calls = int((opts.Seed - 1) * 7 % mostCalls) // vary the start so that short runs jointly cover all calls
 	defer m.close()
 	if err := m.prepare(ctx); err != nil {
 		return MixReport{}, err
@@ -214,7 +215,7 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 		waiting, cancel := context.WithTimeout(ctx, settleTimeout)
 		defer cancel()
 		m.load.await(waiting)
-		// Work that has not ended is judged before the repair, which would let it end.
+		// If jobs are still unfinished, check them before the repair, which would let them finish.
 		if m.crippled && waiting.Err() == nil {
 			heal()
 			m.awaitReturn(ctx)
@@ -235,7 +236,7 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 	return report, errors.Join(err, m.fault())
 }
 
-// fault returns the error that stopped a nemesis or the load.
+// fault returns the error that aborted the run, if any.
 func (m *mix) fault() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -260,19 +261,19 @@ func (m *mix) total() (n int) {
 	return n
 }
 
-// injectFaults injects faults until the time is over, and then undoes them.
+// injectFaults injects faults until the run's duration or fault limit is reached, and then undoes them.
 func (m *mix) injectFaults(ctx context.Context) error {
 	dice := mathrand.New(mathrand.NewPCG(m.opts.Seed, 10))
 	table := m.able()
 	if len(table) == 0 {
 		return fmt.Errorf("no fault of %q can be made here", m.opts.Scenario.Name)
 	}
-	// Lasting faults are undone when the time is over.
+	// Faults that are still active are undone when the duration elapses.
 	lasting, end := context.WithTimeout(ctx, m.opts.Duration)
 	defer end()
 	var going sync.WaitGroup
 	calm := quietEvery
-	// The first fault is a kill, so that even the shortest mix has one.
+	// The first fault is a kill, so that even the shortest run includes one.
 	waiting := slices.DeleteFunc(slices.Clone(table), func(n Nemesis) bool { return n.Kind != history.FaultKill })
 	left := cmp.Or(m.opts.Faults, math.MaxInt)
 	for left > 0 && time.Since(m.began) < m.opts.Duration && m.fault() == nil {
@@ -309,12 +310,12 @@ func (m *mix) injectFaults(ctx context.Context) error {
 	return m.fault()
 }
 
-// decide waits until one of the nemeses can strike, and returns its plan and the other nemeses. To
-// choose others instead would favor the mildest faults, which are always possible.
+// decide waits until one of the queued nemeses can inject its fault, and returns the plan and the remaining queue.
+// Picking a different nemesis instead of waiting would favor the mildest faults, which are always possible.
 func (m *mix) decide(ctx context.Context, dice *mathrand.Rand, waiting []Nemesis) (*plannedFault, []Nemesis) {
 	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
 	defer cancel()
-	// The number of attempts must not change the later decisions.
+	// Use a separate seed so that the number of attempts does not affect later random choices.
 	own := dice.Uint64()
 	for attempt := uint64(0); ; attempt++ {
 		for i, n := range waiting {
@@ -342,7 +343,7 @@ func choose(dice *mathrand.Rand, table []Nemesis) Nemesis {
 			return n
 		}
 	}
-	return table[0] // never: at is below the sum
+	return table[0] // unreachable: at < sum
 }
 
 // perform injects a fault, keeps it in place for its planned time or until the context lasting
@@ -366,7 +367,7 @@ func (m *mix) perform(ctx, lasting context.Context, s *plannedFault) {
 	m.opts.Logf("%s %v %s", s.kind, e.Fault.Nodes, s.detail)
 	heal, err := s.begin(ctx)
 	if err == nil && s.hold > 0 {
-		_ = nodes.Idle(lasting, s.hold) // healed in any case
+		_ = nodes.Idle(lasting, s.hold) // the fault is undone either way
 	}
 	// The fault is undone even if the run is ending.
 	healing, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*nodes.StartTimeout)
@@ -374,7 +375,7 @@ func (m *mix) perform(ctx, lasting context.Context, s *plannedFault) {
 	if heal != nil {
 		err = errors.Join(err, heal(healing))
 	}
-	for _, n := range s.nodes { // something else may have ended it meanwhile
+	for _, n := range s.nodes { // another fault may have stopped the node
 		if !s.mayEnd && n.Process().Ended() {
 			err = errors.Join(err, m.revive(healing, n, false))
 		}
@@ -406,25 +407,25 @@ func (m *mix) isHeld(n *nodes.Node) bool {
 	return m.held[n]
 }
 
-// sample notes how much memory nodes take.
+// sample periodically records the nodes' memory usage.
 func (m *mix) sample(ctx context.Context) {
 	for nodes.Idle(ctx, sampleEvery) == nil {
 		for _, n := range m.c.Live() {
-			if resident, err := n.Memory(); err == nil { // else it died
+			if resident, err := n.Memory(); err == nil { // fails if the node died
 				m.rec.Add(history.Event{Node: n.Name, Sample: &history.Sample{Resident: resident}})
 			}
 		}
 	}
 }
 
-// union is both lists, each entry once.
+// union returns the sorted union of a and b.
 func union(a, b []string) []string {
 	all := slices.Concat(a, b)
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-// settle starts the nodes that have ended, and waits up to a time limit until all are members.
+// settle restarts stopped nodes and waits up to settleTimeout for all nodes to rejoin the cluster.
 func (m *mix) settle(ctx context.Context) error {
 	for _, n := range m.c.Nodes() {
 		if n == m.guest || n.Live() {

@@ -11,7 +11,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// callTimeout limits an attempt of a call, and the time in which further attempts begin.
+// callTimeout limits both a single attempt of a call and the period in which new attempts may start.
 const callTimeout = 30 * time.Second
 
 // say makes an API call, trying each node in turn until one responds or rejects the call. It
@@ -39,8 +39,8 @@ func say[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(con
 	return answer, err
 }
 
-// inTurn calls attempt for one live node after another, until it reports a response. It returns an error if
-// callTimeout passes first, or ctx ends.
+// inTurn calls attempt for each live node in turn until attempt reports a response. It returns an error if callTimeout
+// elapses or ctx is done first.
 func inTurn(ctx context.Context, live func() []*nodes.Node, attempt func(context.Context, *nodes.Node) bool) error {
 	retrying, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -49,7 +49,8 @@ func inTurn(ctx context.Context, live func() []*nodes.Node, attempt func(context
 			if retrying.Err() != nil {
 				break
 			}
-			// With only the rest of the time, a late attempt would fail, and the checks would blame its node.
+			// Give each attempt the full timeout. A late attempt would otherwise time out, and the checks would blame
+			// its node.
 			whole, cancel := context.WithTimeout(ctx, callTimeout)
 			answered := attempt(whole, n)
 			cancel()
@@ -63,7 +64,7 @@ func inTurn(ctx context.Context, live func() []*nodes.Node, attempt func(context
 	}
 }
 
-// insist is like say, but repeats the call until it succeeds, is refused, or ctx ends.
+// insist is like say, but retries until the call succeeds or is rejected, or ctx is done.
 func insist[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(context.Context, *nodes.Node) (T, error)) (T, error) {
 	for {
 		answer, err := say(ctx, l, call, ask)
@@ -73,7 +74,7 @@ func insist[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(
 	}
 }
 
-// outcomeOfCall returns the outcome of a call that ended with err.
+// outcomeOfCall returns the outcome and error code of a call that returned err.
 func outcomeOfCall(call string, err error) (history.Outcome, string) {
 	if err == nil {
 		return history.OK, ""

@@ -14,8 +14,8 @@ import (
 
 const storePostgres = "postgres"
 
-// recordWrites adds a trigger to the table of records as soon as a node creates it. Unlike a proxy, the trigger knows
-// exactly which writes were committed before a crash.
+// recordWrites is SQL that adds a logging trigger to the records table as soon as a node creates it. Unlike a proxy,
+// the trigger captures exactly the writes that were committed before a crash.
 const recordWrites = `
 CREATE TABLE public.writes (node text, began timestamptz, ended timestamptz, key text, replaced text, version text, body text);
 CREATE FUNCTION public.record_write() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -36,11 +36,11 @@ CREATE EVENT TRIGGER watch_records ON ddl_command_end WHEN TAG IN ('CREATE TABLE
 type mixDatabase struct {
 	server *postgrestest.Server
 	proxy  *postgrestest.Proxy
-	// reserved is set while a nemesis has reserved the database.
+	// reserved is set while a database fault is in progress.
 	reserved atomic.Bool
 }
 
-// openDatabase starts a database that by default loses its last commits in a crash.
+// openDatabase starts a database with synchronous_commit off by default, so that a crash can lose recent commits.
 func (m *mix) openDatabase() error {
 	server, err := postgrestest.Open()
 	if err != nil {
@@ -57,12 +57,12 @@ func (m *mix) openDatabase() error {
 	return err
 }
 
-// url returns the state store of a node.
+// url returns the state store URL for a node.
 func (d *mixDatabase) url(number int, spool string) string {
 	return fmt.Sprintf("%s&application_name=n%d&spool=%s", postgrestest.URL(d.proxy.Addr), number, spool)
 }
 
-// recordDatabaseWrites adds the committed writes to the history, in the terms of S3.
+// recordDatabaseWrites adds the committed writes to the history as equivalent S3 requests.
 func (m *mix) recordDatabaseWrites() error {
 	rows, err := postgrestest.Query(postgrestest.URL(m.database.server.Addr), "SELECT to_json(writes) FROM public.writes")
 	if err != nil {

@@ -10,11 +10,11 @@ import (
 // mixEnd is the source or the destination of a sync.
 type mixEnd struct {
 	store mixResults
-	// prefix begins the names in store.
+	// prefix is prepended to all names in store.
 	prefix string
 }
 
-// end returns a folder of a team. It is in S3 if objects is set and the mix has S3.
+// end returns a folder in a team's namespace. It is in S3 if objects is set and the run uses S3.
 func (m *mix) end(team *mixTeam, folder string, objects bool) mixEnd {
 	if objects && m.proxy != nil {
 		return mixEnd{bucketResults{m.s3, m.http}, team.folder() + folder}
@@ -30,7 +30,7 @@ func (e mixEnd) local(path string) string {
 	return ""
 }
 
-// endpoint names an end, which is this folder of its team, for the API.
+// endpoint returns the API endpoint for e. folder is its path relative to the team's remote.
 func (e mixEnd) endpoint(folder string) *pb.Endpoint {
 	if path := e.local(""); path != "" {
 		return &pb.Endpoint{Url: "file://" + path + "/"}

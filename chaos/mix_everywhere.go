@@ -11,10 +11,10 @@ import (
 	"godwit/chaos/nodes"
 )
 
-// everywhereFor is how long all nodes have the same fault.
+// everywhereFor is the duration of a fault that affects all nodes.
 const everywhereFor = 10 * time.Minute
 
-// breakAll gives all nodes the fault that MixOptions.Everywhere names, and repairs them after a while.
+// breakAll injects the MixOptions.Everywhere fault into all nodes and repairs them after everywhereFor.
 func (m *mix) breakAll(ctx context.Context) error {
 	kind := m.opts.Everywhere
 	at := slices.IndexFunc(brokenNemeses, func(n Nemesis) bool { return n.Kind == kind && n.Needs&^m.have() == 0 })

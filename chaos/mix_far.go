@@ -14,10 +14,10 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// gcsStep divides the part size of every resumable upload.
+// gcsStep is the granularity of resumable uploads: the part size must be a multiple of it.
 const gcsStep = 256 << 10
 
-// mixFar is a server that accepts uploads, in one request or in a session.
+// mixFar is a test server that accepts single-request and resumable uploads.
 type mixFar struct {
 	*webtest.Sink
 	http    *http.Client
@@ -26,8 +26,7 @@ type mixFar struct {
 	sums    map[uint64]string
 }
 
-// startMixFar serves on a listener, and writes the files that are uploaded. The
-// caller closes it.
+// startMixFar starts the upload server on l and creates the source files to upload. The caller must close it.
 func startMixFar(l net.Listener, client *http.Client, folder string, seed uint64, rate, size int64) (*mixFar, error) {
 	listen := func(string) (net.Listener, error) { return l, nil }
 	sink, err := webtest.StartSink(webtest.SinkOptions{Listen: listen, Rate: rate})
@@ -64,7 +63,7 @@ func (f *mixFar) write(c webtest.Content) error {
 	return nil
 }
 
-// describe turns a transfer into an upload. Every second upload is resumable.
+// describe turns a transfer into an upload, which is resumable if j.file is set.
 func (f *mixFar) describe(j *mixJob, t *pb.Transfer) {
 	t.Direction = pb.Transfer_UPLOAD
 	t.Source = &pb.Endpoint{Url: "file://" + f.path(j.content)}
@@ -76,8 +75,7 @@ func (f *mixFar) describe(j *mixJob, t *pb.Transfer) {
 	}
 }
 
-// look returns how many bytes have arrived under the name of a transfer, and any defect of the
-// content.
+// look returns the size of a transfer's uploaded object, a description of any mismatch, and whether it exists.
 func (f *mixFar) look(j *mixJob) (size int64, wrong string, there bool) {
 	o, there := f.Object("/" + j.id)
 	if there && (o.SHA256 != f.sums[j.content.Seed] || o.Size != j.content.Size) {

@@ -24,34 +24,35 @@ import (
 
 const (
 	inboxName = "inbox"
-	// inboxFolder and arrivalFolder have the source and the destination of the inbox.
+	// inboxFolder and arrivalFolder are the inbox's source and destination.
 	inboxFolder   = "partner/"
 	arrivalFolder = "arrived/"
 	inboxStable   = time.Second
-	// backupMark separates the name of a backup from its time.
+	// backupMark separates a backup's original name from its timestamp.
 	backupMark = "@"
-	// markerPrefix begins the name of the file with which a move tells its ends apart. A kill can leave one.
+	// markerPrefix is the name prefix of the probe file that a move uses to check that its source and destination
+	// differ. A killed node can leave one behind.
 	markerPrefix = ".godwit-probe-"
-	// floodFiles is how many files go through OpenSSH.
+	// floodFiles is the number of files moved through OpenSSH.
 	floodFiles = 2000
 )
 
-// mixInbox is a sync that moves what a partner keeps writing.
+// mixInbox is a sync that moves files while a simulated sender keeps writing them.
 type mixInbox struct {
 	syncClient
 	partner *mixPartner
 	to      mixEnd
-	// The partner begins a number of files, burst, once in each period. It stops after limit files, or
-	// with the load if limit is 0.
+	// The sender starts burst new files every period. It stops after limit files, or when the workload stops if limit
+	// is 0.
 	burst, limit int
 	period       time.Duration
-	// last is the last run. ended is set when that run has ended and all events were delivered.
+	// last is the most recent run. ended is set once the final run finished and all events were delivered.
 	last  *pb.Sync
 	ended atomic.Bool
 }
 
-// openInbox gives the last team an inbox. If that is the only load of whole processes, its source is on
-// an OpenSSH server.
+// openInbox creates an inbox for the last team. If the inbox is the only workload and the nodes are real processes, its
+// source is an OpenSSH server.
 func (l *mixLoad) openInbox(ctx context.Context) error {
 	m := l.m
 	team := l.teams[len(l.teams)-1]
@@ -92,7 +93,7 @@ func (l *mixLoad) openInbox(ctx context.Context) error {
 	})
 }
 
-// serve starts an OpenSSH server, and returns the partner's folder on that server.
+// serve starts an OpenSSH server and returns the endpoint of the sender's folder on it.
 func (in *mixInbox) serve(ctx context.Context) (*pb.Endpoint, error) {
 	m := in.l.m
 	keys, err := os.MkdirTemp(m.opts.Folder, "sshd-")
@@ -114,8 +115,8 @@ func (in *mixInbox) serve(ctx context.Context) (*pb.Endpoint, error) {
 	return &pb.Endpoint{Url: "partner:"}, err
 }
 
-// run requests runs, besides the scheduled ones, while the partner writes. One more run follows the
-// last write and the last fault that heals.
+// run requests extra inbox runs while the sender writes, in addition to the scheduled ones. It requests a final run
+// after the last write and the last temporary fault.
 func (in *mixInbox) run(ctx context.Context) {
 	defer in.ended.Store(true)
 	written := make(chan struct{}, 1)
@@ -133,7 +134,7 @@ func (in *mixInbox) run(ctx context.Context) {
 	}
 }
 
-// write has the partner write all files, and signals each burst.
+// write makes the sender write all files, and signals written after starting each burst.
 func (in *mixInbox) write(ctx context.Context, written chan<- struct{}) {
 	m := in.l.m
 	var writers sync.WaitGroup
@@ -166,7 +167,7 @@ func (in *mixInbox) write(ctx context.Context, written chan<- struct{}) {
 	}
 }
 
-// round requests a run and waits for its end.
+// round requests a run and waits for it to finish.
 func (in *mixInbox) round(ctx context.Context) {
 	shown, err := in.request(ctx)
 	if err == nil {
@@ -179,7 +180,7 @@ func (in *mixInbox) round(ctx context.Context) {
 	in.l.m.opts.Logf("run %d of the inbox is %s: %v %.300s", shown.GetRun(), shown.GetStatus(), shown.GetCounts(), reasonOf(shown))
 }
 
-// delivered hurries the tasks of the team, and reports whether all of them have ended.
+// delivered triggers redelivery of the team's pending tasks and reports whether all of them finished.
 func (in *mixInbox) delivered(ctx context.Context) bool {
 	asking, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -200,7 +201,7 @@ func (in *mixInbox) delivered(ctx context.Context) bool {
 	return err == nil && len(open) == 0
 }
 
-// look records the last run with both ends.
+// look records the last run along with the files at the source and destination.
 func (in *mixInbox) look() {
 	m := in.l.m
 	left, leftErr := in.partner.partnerFiles()
@@ -218,7 +219,7 @@ func (in *mixInbox) look() {
 	}})
 }
 
-// partnerFiles reads all files of an end of the inbox.
+// partnerFiles reads all files at the inbox's source or destination.
 func (e mixEnd) partnerFiles() ([]history.File, error) {
 	stamps, err := e.store.list(e.prefix)
 	if err != nil {

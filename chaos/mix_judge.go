@@ -11,7 +11,7 @@ import (
 	"godwit/chaos/history"
 )
 
-// MixReport is the result of a mix.
+// MixReport is the result of a chaos run.
 type MixReport struct {
 	Options MixOptions
 	Took    time.Duration
@@ -29,7 +29,7 @@ type MixReport struct {
 	Coverage check.Coverage
 }
 
-// judge checks the recorded history against the promises.
+// judge checks the recorded history against the guarantees.
 func (m *mix) judge() (MixReport, error) {
 	r := MixReport{
 		Options:   m.opts,
@@ -68,7 +68,7 @@ func (m *mix) judge() (MixReport, error) {
 	return r, nil
 }
 
-// Violations are all promises that were broken.
+// Violations returns a description of each violation found.
 func (r *MixReport) Violations() (all []string) {
 	for _, v := range r.Outcomes {
 		for _, one := range v.Violations {
@@ -78,7 +78,7 @@ func (r *MixReport) Violations() (all []string) {
 	return all
 }
 
-// shownViolations is how many violations of each promise the text report shows.
+// shownViolations is the number of violations that the text report shows per guarantee.
 const shownViolations = 5
 
 // String returns the human-readable report.

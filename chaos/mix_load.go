@@ -19,16 +19,17 @@ import (
 )
 
 const (
-	// mixPart is the default part size, and the least that S3 accepts. mixConnections is how many
-	// connections a transfer may have.
+	// mixPart is the default part size and the minimum that S3 accepts. mixConnections is the connection limit per
+	// transfer.
 	mixPart        = 5 * mib
 	mixConnections = 2
 	// mixWaste is how many parts one transfer may fetch again per fault: those in flight, and buffered
 	// bytes.
 	mixWaste = mixConnections + 0.8
-	// mixDrain is the longest rest of a response that a node reads, for one second at most, to keep its connection.
+	// mixDrain is the maximum number of leftover response bytes that a node reads, for at most one second, to reuse the
+	// connection.
 	mixDrain = 32 << 10
-	// mixMemory is the most that a node may have resident, in bytes.
+	// mixMemory is a node's maximum resident memory, in bytes.
 	mixMemory = 512 * mib
 	// submitters is how many transfers are submitted concurrently; pageSize is how many are listed
 	// per request.
@@ -36,7 +37,7 @@ const (
 	pageSize   = 1000
 )
 
-// purpose is what a transfer of a mix is for.
+// purpose is a kind of workload in a chaos run.
 type purpose string
 
 const (
@@ -50,42 +51,42 @@ const (
 	mixCompletion purpose = "completion"
 	// mixRetried is a completion group that fails and is retried.
 	mixRetried purpose = "retried"
-	// mixMoves is the inbox, without any transfers besides.
+	// mixMoves runs only the inbox, with no other transfers.
 	mixMoves purpose = "moves"
 )
 
 // oneByOne is a transfer group whose members run one at a time. Other groups have no such limit.
 const oneByOne = "queue-0"
 
-// mixJob is a transfer of a mix. Only the fields below mu change.
+// mixJob is a transfer created by the load generator. Only the fields below mu are mutable.
 type mixJob struct {
-	// id is qualified by the namespace of the team.
+	// id is qualified by the team's namespace.
 	id      string
 	team    *mixTeam
 	purpose purpose
 	content webtest.Content
 	whole   bool
-	// expect is the error code with which a condemned transfer fails.
+	// expect is the expected error code for a transfer that must fail.
 	expect string
 	// file is set if the result is a file rather than an object.
 	file              bool
 	group, completion string
 	// idle is set if the transfer waits to be started.
 	idle bool
-	// retried is the completion group of the transfer, if the load retries that group.
+	// retried is the transfer's completion group if the load generator retries that group.
 	retried *retriedGroup
-	// expires is set if the load leaves the record to expire instead of deleting it.
+	// expires is set if the record is left to expire instead of being deleted.
 	expires bool
 
-	mu sync.Mutex // guards what follows
+	mu sync.Mutex // guards the fields below
 	// known is set once a node has accepted the transfer.
 	known bool
-	// last is the last observed status. final is set once the transfer has ended and was checked.
-	// gone is set if no node accepted the transfer.
+	// last is the last observed status. final is set once the transfer finished and was verified. gone is set if no
+	// node accepted the transfer.
 	last        pb.Transfer_Status
 	shown       history.Transfer
 	final, gone bool
-	// there is set once the result has been seen.
+	// there is set once the output was seen at the destination.
 	there bool
 }
 
@@ -101,22 +102,23 @@ func (j *mixJob) isFinal() bool {
 	return j.final
 }
 
-// mixLoad keeps a cluster busy.
+// mixLoad is the load generator for a chaos run.
 type mixLoad struct {
 	m    *mix
 	dice *mathrand.Rand
 	ops  *mathrand.Rand
-	// teams begins with the default namespace. Neither list changes once the load runs.
+	// teams lists the namespaces, starting with the default one. Neither teams nor syncs changes once the workload
+	// starts.
 	teams []*mixTeam
 	syncs []*mixSync
-	// inbox is nil if the load has none.
+	// inbox is nil if the workload has no inbox.
 	inbox *mixInbox
 	// serial counts the transfers. Only the goroutine that creates them uses it.
 	serial int
-	// retrying has a goroutine for each retriedGroup. They keep running after stop.
+	// retrying tracks one goroutine per retriedGroup. They keep running after stop.
 	retrying sync.WaitGroup
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	jobs     map[string]*mixJob
 	sets     map[string]*mixSet
 	stopped  bool
@@ -176,7 +178,7 @@ func (l *mixLoad) all() []*mixJob {
 	return list
 }
 
-// open are the ids of transfers that have not ended, as far as is known.
+// open returns the IDs of the transfers that are not known to be finished.
 func (l *mixLoad) open() []string {
 	var ids []string
 	for _, j := range l.all() {
@@ -216,7 +218,7 @@ func (l *mixLoad) run(ctx context.Context) {
 	}
 }
 
-// another makes one more transfer, or a set of them.
+// another creates one more transfer or completion group.
 func (l *mixLoad) another(ctx context.Context) {
 	what := l.m.opts.Scenario.Load
 	at := l.dice.IntN(100)
@@ -266,7 +268,7 @@ func (l *mixLoad) job(team *mixTeam, p purpose) *mixJob {
 	case mixDownload:
 		j.whole = l.dice.IntN(10) == 0
 		if j.whole {
-			size = min(size, 2*mib) // each interruption costs everything
+			size = min(size, 2*mib) // every interruption restarts the download
 		}
 		j.content = webtest.Content{Seed: l.m.opts.Seed<<20 + uint64(l.serial), Generation: 1, Size: size}
 		l.m.origin.Add(id, j.content, j.whole)
@@ -274,7 +276,7 @@ func (l *mixLoad) job(team *mixTeam, p purpose) *mixJob {
 	return j
 }
 
-// download starts resumable downloads to files after the load has stopped, and waits for their end.
+// download starts resumable downloads to files and waits for them to finish. It is used after the main workload stops.
 func (l *mixLoad) download(ctx context.Context, count int, size int64) (jobs []*mixJob) {
 	for range count {
 		j := l.job(l.teams[0], mixDownload)
@@ -333,7 +335,7 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 		return j.team.on(n).Create(ctx, t, !j.idle)
 	})
 	if _, code := outcomeOfCall("create", err); strings.HasSuffix(code, ".invalid") {
-		l.m.fail(fmt.Errorf("create %s: %w", j.id, err)) // such work would never be judged
+		l.m.fail(fmt.Errorf("create %s: %w", j.id, err)) // an invalid transfer would never be checked
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -343,7 +345,7 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 
 // request returns the API message that creates a transfer.
 func (l *mixLoad) request(j *mixJob) *pb.Transfer {
-	retries := int32(1000) // faults are not to be a reason to give up
+	retries := int32(1000) // never give up because of injected faults
 	t := &pb.Transfer{
 		Id:              j.plain(),
 		PartSize:        l.m.opts.PartSize,
@@ -369,15 +371,15 @@ func (l *mixLoad) request(j *mixJob) *pb.Transfer {
 	return t
 }
 
-// file returns the path of the result of a download to a file.
+// file returns the destination path of a download to a file.
 func (l *mixLoad) file(j *mixJob) string {
 	return filepath.Join(nodes.Files(l.m.opts.Folder), j.result())
 }
 
-// plain returns the id that the team uses.
+// plain returns the ID without its namespace.
 func (j *mixJob) plain() string { return namespace.Plain(j.id) }
 
-// result returns the name of the result of a download.
+// result returns the name of a download's destination file or object.
 func (j *mixJob) result() string { return j.team.folder() + j.id }
 
 // completion makes a completion group of a few transfers and enables it.
@@ -448,7 +450,7 @@ func (l *mixLoad) meddle(ctx context.Context) {
 	j := l.jobs[oneOf(l.ops, ids...)]
 	l.mu.Unlock()
 	if j == nil {
-		return // it was forgotten meanwhile
+		return // no longer tracked
 	}
 	at := l.ops.IntN(100)
 	wait := time.Duration(l.ops.IntN(4000)) * time.Millisecond
@@ -464,14 +466,14 @@ func (l *mixLoad) meddle(ctx context.Context) {
 	})
 }
 
-// cancel tries to cancel a transfer. The history has the outcome.
+// cancel tries to cancel a transfer and records the outcome in the history.
 func (l *mixLoad) cancel(ctx context.Context, j *mixJob) {
 	_, _ = l.command(ctx, "cancel", j, func(c *client.Client, ctx context.Context, id string) (*pb.Transfer, error) {
 		return c.Cancel(ctx, id, "the mix does")
 	})
 }
 
-// command makes a call about a transfer in the name of its team. The history has the outcome.
+// command makes an API call for a transfer using its team's token, and records the outcome in the history.
 func (l *mixLoad) command(
 	ctx context.Context, op string, j *mixJob, do func(*client.Client, context.Context, string) (*pb.Transfer, error),
 ) (*pb.Transfer, error) {

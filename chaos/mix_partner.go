@@ -21,19 +21,19 @@ import (
 )
 
 const (
-	// pieceSize is how many bytes the partner writes at a time. So most files have the same size.
+	// pieceSize is the number of bytes that the sender writes at a time. As a result, most files have the same size.
 	pieceSize = 1000
-	// partialSuffix ends the names that the inbox excludes.
+	// partialSuffix marks the file names that the inbox excludes.
 	partialSuffix = ".filepart"
 )
 
-// mixPartner writes files into the source of an inbox. It never destroys what it has written.
+// mixPartner simulates a sender that writes files to an inbox's source. It never destroys data that it wrote.
 type mixPartner struct {
 	mixEnd
 	rec *history.Recorder
-	// names is how many names it uses again and again.
+	// names is the number of file names that the sender reuses.
 	names int
-	// mu allows one step at a time.
+	// mu serializes the sender's file operations.
 	mu sync.Mutex
 }
 
@@ -42,7 +42,7 @@ func partnerContent(f history.File) webtest.Content {
 	return webtest.Content{Generation: uint64(f.Number), Size: f.Size}
 }
 
-// identify reads a file of the partner.
+// identify reads a file written by the sender and returns its content number, size and checksum.
 func (e mixEnd) identify(path string) (history.File, error) {
 	r, size, err := e.store.open(e.prefix + path)
 	if err != nil {
@@ -57,11 +57,11 @@ func (e mixEnd) identify(path string) (history.File, error) {
 	return history.File{Path: path, Number: number, Size: size, CRC: content.CRC64Checksum(crc.Sum64()).Digits}, nil
 }
 
-// deliver writes the file with a number in one of several ways. It returns fs.ErrNotExist if the inbox
-// has taken the file before the last step.
+// deliver writes the file with the given number in one of several ways. It returns fs.ErrNotExist if the inbox moved
+// the file before the last step.
 func (p *mixPartner) deliver(ctx context.Context, dice *mathrand.Rand, number int) error {
 	name := fmt.Sprintf("d%d/file %d", dice.IntN(2), number)
-	// After this rest, a run may be about to copy or remove the file.
+	// After this pause, a run may be about to copy or remove the file.
 	rest := inboxStable + time.Duration(dice.Int64N(int64(2*inboxStable)))
 	switch dice.IntN(8) {
 	case 0:
@@ -77,7 +77,7 @@ func (p *mixPartner) deliver(ctx context.Context, dice *mathrand.Rand, number in
 		if err := p.write(ctx, name, number, 1, 0); err != nil {
 			return err
 		}
-		_ = nodes.Idle(ctx, rest) // only the time differs
+		_ = nodes.Idle(ctx, rest) // cancellation only shortens the pause
 		return p.step(func() (history.Write, error) { return p.rename(name, name+" renamed") })
 	}
 	err := p.write(ctx, fmt.Sprint("report-", dice.IntN(p.names)), number, 1, 0)
@@ -98,7 +98,7 @@ func (p *mixPartner) write(ctx context.Context, path string, number, pieces int,
 	return err
 }
 
-// step records a step that has succeeded.
+// step runs a file operation and records it if it succeeds.
 func (p *mixPartner) step(do func() (history.Write, error)) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -115,7 +115,7 @@ func (p *mixPartner) put(f history.File) error {
 	return p.store.put(p.prefix+f.Path, partnerContent(f), time.Now())
 }
 
-// create returns fs.ErrExist if the name is taken.
+// create creates a file. It returns fs.ErrExist if the name is taken.
 func (p *mixPartner) create(f history.File) error {
 	path := p.local(f.Path)
 	if path == "" {
@@ -124,7 +124,7 @@ func (p *mixPartner) create(f history.File) error {
 		}
 		return p.put(f)
 	}
-	// Unlike a rename, a link cannot replace a file that a move has just given its name back.
+	// Use a hard link because, unlike a rename, it cannot overwrite a file that a move just restored to this name.
 	f.Path += ".new" + partialSuffix
 	if err := p.put(f); err != nil {
 		return err
@@ -147,7 +147,7 @@ func (p *mixPartner) extend(f history.File) (history.Write, error) {
 	if err := errors.Join(err, file.Close()); err != nil {
 		return w, err
 	}
-	// The file system does not know virtual time.
+	// Set the modification time explicitly, because the file system does not use virtual time.
 	w.Late = os.Chtimes(path, time.Now(), time.Now()) != nil
 	return w, nil
 }

@@ -15,7 +15,7 @@ import (
 // AnyPermanent is the value of [MixOptions.Permanent] that lets the seed choose the fault.
 const AnyPermanent = "any"
 
-// permanentFor is how long new work keeps arriving after a permanent fault has begun.
+// permanentFor is how long new jobs keep arriving after a permanent fault starts.
 const permanentFor = check.Recovery + 20*time.Second
 
 // permanent returns the nemeses that MixOptions.Permanent selects.
@@ -30,8 +30,8 @@ func (m *mix) permanent() ([]Nemesis, error) {
 	return table, nil
 }
 
-// cripple injects a fault into one node of a healthy cluster, and lets the load go on for a while.
-// The fault lasts until end is called, so the other nodes must do all the work.
+// cripple injects a fault into one node of a healthy cluster and lets the workload continue for permanentFor. The fault
+// lasts until end is called, so the other nodes must run all jobs.
 func (m *mix) cripple(ctx context.Context, table []Nemesis) (end func()) {
 	m.awaitShards(ctx)
 	m.crippled = true
@@ -54,7 +54,7 @@ func (m *mix) cripple(ctx context.Context, table []Nemesis) (end func()) {
 		defer close(undone)
 		m.perform(ctx, lasting, s)
 	}()
-	_ = nodes.Idle(ctx, permanentFor) // the caller notices an interruption
+	_ = nodes.Idle(ctx, permanentFor) // the caller checks for cancellation
 	return func() {
 		cancel()
 		<-undone
@@ -67,18 +67,18 @@ func (m *mix) inboxNode(ctx context.Context) *nodes.Node {
 	if in == nil {
 		return nil
 	}
-	shown, _ := in.get(ctx, in.team.name) // without a response, any node will do
+	shown, _ := in.get(ctx, in.team.name) // on error, any node will do
 	return m.c.Node(shown.GetNode())
 }
 
-// awaitShards waits until all nodes have recovered from earlier faults. A fault of a node without shards
+// awaitShards waits until all nodes have recovered from earlier faults. Injecting a fault into a node without shards
 // would prove nothing.
 func (m *mix) awaitShards(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for _, n := range m.c.Nodes() {
 		for n.Live() {
-			members, _ := n.Members(ctx) // an error leaves no member
+			members, _ := n.Members(ctx) // empty on error
 			own := members[n.Name]
 			if own.Shards > 0 && own.Impairment == "" {
 				break
@@ -92,10 +92,10 @@ func (m *mix) awaitShards(ctx context.Context) {
 	}
 }
 
-// awaitReturn starts small downloads to the share until the repaired node has completed one.
+// awaitReturn starts small downloads to the shared folder until the repaired node completes one.
 func (m *mix) awaitReturn(ctx context.Context) {
 	deadline := time.Now().Add(settleTimeout)
-	// The last downloads get the time to end.
+	// Allow time for the last downloads to finish.
 	ctx, cancel := context.WithTimeout(ctx, 2*settleTimeout)
 	defer cancel()
 	ranOnTarget := func(j *mixJob) bool {

@@ -17,25 +17,26 @@ import (
 )
 
 const (
-	// statePrefix begins the names of all records in the S3 server.
+	// statePrefix is the key prefix of all state records on the S3 server.
 	statePrefix = "state/cluster/"
-	// rollbackReport begins the message with which a node reports a rollback.
+	// rollbackReport is the start of the message that a node logs when it detects a rollback.
 	rollbackReport = "state store was rolled back"
 )
 
-// mixReplica is a replica of the state store. The load acts on the end of some work only when the replica has it.
-// A nil replica stands for a store that never goes back in time.
+// mixReplica simulates a lagging replica of the state store. The load generator treats a job as finished only once the
+// replica has its final state. A nil mixReplica represents a store that is never rolled back.
 type mixReplica struct {
 	store *s3test.Fake
 
-	mu sync.Mutex // guards what follows
+	mu sync.Mutex // guards the fields below
 	// frozen is the content of the replica while it lags, and otherwise nil.
 	frozen *s3test.Snapshot
-	// users counts the reasons why the replica must not begin to lag.
+	// users is a reference count that prevents the replica from starting to lag.
 	users int
 }
 
-// freeze makes the replica lag, unless it is in use. The caller must call promote and release.
+// freeze makes the replica start lagging, or returns false if it is in use. On success, the caller must call promote
+// and release.
 func (r *mixReplica) freeze() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -56,7 +57,7 @@ func (r *mixReplica) promote() {
 }
 
 func (r *mixReplica) release(ctx context.Context) {
-	_ = nodes.Idle(ctx, history.ReplicaRest) // only the time differs
+	_ = nodes.Idle(ctx, history.ReplicaRest) // cancellation only shortens the pause
 	r.unpin()
 }
 
@@ -83,10 +84,10 @@ func (r *mixReplica) unpin() {
 	r.users--
 }
 
-// primary returns a record of the store, or nil.
+// primary returns a record from the primary store, or nil.
 func (r *mixReplica) primary(key string) []byte { return r.store.Snapshot(statePrefix + key).Body("") }
 
-// replicated returns a record of the replica, or nil.
+// replicated returns a record from the replica, or nil.
 func (r *mixReplica) replicated(key string) []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -96,13 +97,13 @@ func (r *mixReplica) replicated(key string) []byte {
 	return r.primary(key)
 }
 
-// hasEnd reports whether no rollback can undo the end of a transfer.
+// hasEnd reports whether a transfer's final status is replicated, so that no rollback can undo it.
 func (r *mixReplica) hasEnd(id string, status pb.Transfer_Status) bool {
 	key := record.TransferKey(id)
 	return r == nil || proxy.Describe(key, r.replicated(key)).Phase == status.String()
 }
 
-// hasEndOfGroup reports whether no rollback can undo the end of a completion group, and its task is not being repeated.
+// hasEndOfGroup reports whether a completion group's final state is replicated and its task is not being rerun.
 func (r *mixReplica) hasEndOfGroup(g *pb.CompletionGroup) bool {
 	if r == nil {
 		return true
@@ -112,13 +113,13 @@ func (r *mixReplica) hasEndOfGroup(g *pb.CompletionGroup) bool {
 	if err != nil || proto.Unmarshal(envelope.GetBody(), stored) != nil {
 		return false
 	}
-	// The response may predate a rollback, after which the group ended differently.
+	// The response may predate a rollback, after which the group finished differently.
 	sameEnd := stored.GetFinished() != nil && proto.Equal(stored.GetFinished(), g.GetFinishTime())
 	task := g.GetTask().GetStatus()
 	return sameEnd && task != pb.Task_PENDING && task != pb.Task_RUNNING
 }
 
-// lastRun returns the last run in the record of a sync, or nil, and whether it has ended and its tasks exist.
+// lastRun returns the latest run in a sync's record, or nil, and whether that run finished and its tasks were created.
 func lastRun(body []byte) (run *recordpb.SyncRun, reported bool) {
 	stored := &recordpb.Sync{}
 	envelope, err := record.OpenEnvelope(body)
@@ -129,12 +130,12 @@ func lastRun(body []byte) (run *recordpb.SyncRun, reported bool) {
 	return run, run.GetFinished() != nil && !stored.GetWork().GetAnnounce()
 }
 
-// explains reports whether an error in the log of a node is the report of a rollback.
+// explains reports whether a node's log line is an expected rollback error.
 func (r *mixReplica) explains(line string) bool {
 	return r != nil && strings.Contains(line, rollbackReport)
 }
 
-// resubmit creates the transfers again whose creation a rollback has undone, as their users would.
+// resubmit recreates the transfers whose creation was undone by a rollback, as a user would.
 func (l *mixLoad) resubmit(ctx context.Context) {
 	for l.m.replica != nil && nodes.Idle(ctx, watchEvery) == nil {
 		for _, j := range l.all() {
@@ -142,7 +143,7 @@ func (l *mixLoad) resubmit(ctx context.Context) {
 			open := j.known && !j.final
 			j.mu.Unlock()
 			if open && l.m.replica.primary(record.TransferKey(j.id)) == nil {
-				_ = l.remove(j) // there is seldom a result
+				_ = l.remove(j) // usually there is nothing to remove
 				l.submit(ctx, j)
 			}
 		}

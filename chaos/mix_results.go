@@ -19,14 +19,14 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// mixResults reaches files or objects directly, bypassing all proxies.
+// mixResults accesses files or objects directly, bypassing all proxies.
 type mixResults interface {
 	// open opens an object. It returns fs.ErrNotExist if there is none.
 	open(name string) (r io.ReadCloser, size int64, err error)
 	remove(name string) error
-	// put writes an object, which is visible only when it is whole. Only files keep the time.
+	// put writes an object atomically. The modification time applies only to files.
 	put(name string, content webtest.Content, modified time.Time) error
-	// list returns a stamp for the rest of each name with a prefix. A stamp changes with its object.
+	// list maps the names under prefix, with prefix removed, to stamps that change whenever the object changes.
 	list(prefix string) (map[string]string, error)
 }
 
@@ -54,7 +54,7 @@ func (f bucketResults) ask(method, name string, query url.Values, body webtest.C
 	if resp.StatusCode/100 == 2 {
 		return resp, nil
 	}
-	_ = resp.Body.Close() // it says nothing more
+	_ = resp.Body.Close() // only the status is needed
 	if resp.StatusCode == http.StatusNotFound {
 		return nil, fs.ErrNotExist
 	}
@@ -154,7 +154,7 @@ func (f folderResults) list(prefix string) (map[string]string, error) {
 		if info != nil {
 			stamps[path] = fmt.Sprint(info.Sys().(*syscall.Stat_t).Ino, info.Size(), info.ModTime().UnixNano())
 		}
-		if errors.Is(err, fs.ErrNotExist) { // it was removed meanwhile
+		if errors.Is(err, fs.ErrNotExist) { // removed during the walk
 			return nil
 		}
 		return err
@@ -162,7 +162,7 @@ func (f folderResults) list(prefix string) (map[string]string, error) {
 	return stamps, err
 }
 
-// verify reads a result in full, and returns which generation of a content it is, and any defect.
+// verify reads r in full and returns the generation of c that it contains and a description of any mismatch.
 func verify(c webtest.Content, r io.Reader, size int64) (generation int, wrong string) {
 	var first [webtest.BlockSize]byte
 	head, err := io.ReadFull(r, first[:min(c.Size, webtest.BlockSize)])

@@ -20,12 +20,12 @@ type retriedGroup struct {
 	set *mixSet
 	// early completes on its first attempt. It is the only transfer whose record may expire.
 	early *mixJob
-	// late gets a 404 until the group has failed.
+	// late gets a 404 until the group fails.
 	late *mixJob
 	// canceled, if not nil, is canceled before it starts, so the retry must be rejected.
 	canceled *mixJob
 	jobs     []*mixJob
-	// delay is how long the group stays open after early has ended.
+	// delay is how long the group stays open after early finishes.
 	delay time.Duration
 	// enabledAt is the time of the first attempt to enable the group.
 	enabledAt time.Time
@@ -47,7 +47,7 @@ func (l *mixLoad) startRetriedGroup(ctx context.Context) {
 		g.jobs = append(g.jobs, g.canceled)
 	}
 	if retention := l.m.retention(); retention > 0 {
-		// The retention of early runs out before, during or after the retry.
+		// The retention period of g.early expires before, during or after the retry.
 		g.early.expires = true
 		g.delay = time.Duration((0.75 + 0.5*l.dice.Float64()) * float64(retention))
 	}
@@ -62,7 +62,7 @@ func (l *mixLoad) startRetriedGroup(ctx context.Context) {
 	l.sum += len(g.jobs)
 	l.sets[g.set.id] = g.set
 	l.retrying.Go(func() {
-		// L3 reports a group that is unfinished when ctx ends.
+		// If ctx is done first, check L3 reports the unfinished group.
 		if err := g.run(ctx); err != nil && ctx.Err() == nil {
 			l.m.fail(fmt.Errorf("completion group %s: %w", g.set.id, err))
 		}
@@ -82,7 +82,7 @@ func (g *retriedGroup) run(ctx context.Context) error {
 	id := g.set.id
 	failed := g.await(ctx, id)
 	g.l.m.origin.Add(g.late.id, g.late.content, g.late.whole)
-	// A retry can fail too, for example if the load cancels a member.
+	// A retry can fail too, for example if the load generator cancels a member.
 	for failed {
 		next, err := g.call(ctx, "completion.retry", id, (*nodes.Node).RetryCompletionGroup)
 		if client.CodeOf(err) == string(errcode.State) || g.expired(err) {
@@ -123,8 +123,8 @@ func (g *retriedGroup) create(ctx context.Context) error {
 	return nil
 }
 
-// enable enables the group after its delay. If early may expire, the load must first see its end, because
-// the record may be gone as soon as the group is done.
+// enable enables the group after its delay. If g.early may expire, enable first waits to observe it finish, because its
+// record may be gone as soon as the group is done.
 func (g *retriedGroup) enable(ctx context.Context) error {
 	for g.early.expires && !client.Terminal(g.early.status()) {
 		if err := nodes.Idle(ctx, watchEvery); err != nil {
@@ -159,7 +159,7 @@ func (g *retriedGroup) call(
 	})
 }
 
-// await polls the group or one of its retries until it ends, and reports whether it failed to meet its policy.
+// await polls the group or one of its retries until it finishes, and reports whether it failed to meet its policy.
 func (g *retriedGroup) await(ctx context.Context, id string) (failed bool) {
 	for nodes.Idle(ctx, watchEvery) == nil {
 		shown, err := g.l.readSet(ctx, id)
@@ -179,7 +179,7 @@ func (g *retriedGroup) await(ctx context.Context, id string) (failed bool) {
 	return false
 }
 
-// expired reports whether err says that the group is gone, and the retention can explain that.
+// expired reports whether err is a not-found error that the retention period can explain.
 func (g *retriedGroup) expired(err error) bool {
 	return client.CodeOf(err) == string(errcode.CompletionNotFound) && g.mayHaveExpired()
 }
@@ -207,7 +207,7 @@ func (g *retriedGroup) finishMembers(ctx context.Context) {
 	}
 }
 
-// retention returns the retention of the nodes, or 0 if no record expires during the run.
+// retention returns the nodes' retention period, or 0 if no record expires during the run.
 func (m *mix) retention() time.Duration {
 	if m.simulation == nil {
 		return 0
@@ -215,8 +215,8 @@ func (m *mix) retention() time.Duration {
 	return m.opts.Scenario.Retention
 }
 
-// keepLabels returns the labels that exempt a record from a short retention. Without them, a record could
-// expire while faults keep the load from reading it.
+// keepLabels returns the labels that exempt a record from a short retention period. Without them, a record could expire
+// while faults prevent the load generator from reading it.
 func (m *mix) keepLabels() map[string]string {
 	if m.retention() == 0 {
 		return nil

@@ -23,10 +23,10 @@ import (
 	"godwit/storage/backend/s3/s3test"
 )
 
-// memoryHost names the S3 server in memory, which only the harness and its proxy reach.
+// memoryHost is the host name of the in-memory S3 server, which only the harness and its proxy can reach.
 const memoryHost = "s3.invalid"
 
-// prepare starts the servers, the nodes and everything else that the mix needs.
+// prepare starts the servers, the nodes and everything else that the run needs.
 func (m *mix) prepare(ctx context.Context) error {
 	if err := os.MkdirAll(nodes.Files(m.opts.Folder), 0o700); err != nil {
 		return fmt.Errorf("prepare a mix: %w", err)
@@ -100,7 +100,7 @@ func (m *mix) prepare(ctx context.Context) error {
 	return err
 }
 
-// hostLimits returns the limits of hosts in the settings of the nodes.
+// hostLimits returns the per-host limits to configure on the nodes.
 func (m *mix) hostLimits() map[string]config.HostLimits {
 	if m.opts.OriginRate == 0 {
 		return nil
@@ -109,7 +109,7 @@ func (m *mix) hostLimits() map[string]config.HostLimits {
 	return map[string]config.HostLimits{m.origin.Addr(): limits}
 }
 
-// sleepers returns the commands in the settings of the nodes.
+// sleepers returns the sleep commands to configure on the nodes, with their durations.
 func (m *mix) sleepers() map[string]time.Duration {
 	if !m.opts.Scenario.maintains() {
 		return nil
@@ -120,10 +120,10 @@ func (m *mix) sleepers() map[string]time.Duration {
 // drive selects the driver that runs the nodes.
 func (m *mix) drive(ctx context.Context) error {
 	if m.opts.Driver == nil && m.opts.Scenario.Load == mixMoves {
-		m.opts.Driver = nodes.Loopback{} // where OpenSSH listens
+		m.opts.Driver = nodes.Loopback{} // OpenSSH listens on loopback
 	}
 	if m.opts.Driver == nil {
-		// The extra place is for the guest node.
+		// Reserve one extra address for the guest node.
 		network, err := nodes.NewNetwork(ctx, m.opts.Nodes+1)
 		switch {
 		case errors.Is(err, nodes.ErrNoNetwork):
@@ -261,7 +261,7 @@ func (m *mix) openSides() (err error) {
 	return nil
 }
 
-// openForwards starts an HTTP proxy for each node of a secured mix, and returns their URLs by number.
+// openForwards starts an HTTP proxy for each node if Secured is set, and returns their URLs by node number.
 func (m *mix) openForwards() (map[int]string, error) {
 	if !m.opts.Secured {
 		return nil, nil

@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// slowdown is how many times slower a slow node is than one connection of another node.
+	// slowdown is the ratio of a normal connection's rate to a slow node's total bandwidth.
 	slowdown = 10
-	// downloadsPerNode is the load of the phase with a straggler.
+	// downloadsPerNode is the number of downloads per node in the straggler phase.
 	downloadsPerNode = 3
 )
 
-// slowDown limits all connections of a node to the origin together.
+// slowDown limits the combined bandwidth of a node's connections to the origin.
 func slowDown(_ context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
 	ip, _, err := net.SplitHostPort(n.API)
 	if err != nil {
@@ -29,8 +29,8 @@ func slowDown(_ context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
 	}, nil
 }
 
-// straggle gives downloads that can move to an idle and healthy cluster in which one node is slow, and
-// waits for their end.
+// straggle slows down one node of an idle, healthy cluster, starts downloads that can migrate, and waits for them to
+// finish.
 func (m *mix) straggle(ctx context.Context) error {
 	live := m.c.Live()
 	if m.simulation == nil || len(live) < 2 || !m.opts.Scenario.has(history.FaultSlow) {

@@ -13,17 +13,18 @@ import (
 	"godwit/storage/backend/placetest"
 )
 
-// removalTime is how long nodes may take to remove a temporary file after its work has ended.
+// removalTime is how long nodes may take to remove a temporary file after its job finishes.
 const removalTime = time.Minute
 
-// sweep records the temporary files that stay in the file root. After a rollback, no record may know of them.
+// sweep records the temporary files left in the file root. It skips runs with rollbacks, which can lose the records
+// that track those files.
 func (m *mix) sweep(ctx context.Context) {
 	if m.replica != nil {
 		return
 	}
 	left := m.temporaryFiles()
 	for began := time.Now(); len(left) > 0 && time.Since(began) < removalTime && nodes.Idle(ctx, watchEvery) == nil; {
-		now := m.temporaryFiles() // scheduled runs make new ones
+		now := m.temporaryFiles() // scheduled runs create new temporary files
 		left = slices.DeleteFunc(left, func(path string) bool { return !slices.Contains(now, path) })
 	}
 	m.rec.Add(history.Event{Sweep: &history.Sweep{Leftovers: left}})

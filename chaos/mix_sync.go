@@ -15,32 +15,32 @@ import (
 const (
 	// syncName is the name of the sync in each namespace.
 	syncName = "mirror"
-	// syncFolder and copyFolder have the source and the destination of a sync.
+	// syncFolder and copyFolder are a sync's source and destination.
 	syncFolder = "original/"
 	copyFolder = "copy/"
-	// wideTree is a number of files for which a run has several batches.
+	// wideTree is a file count large enough to split a run into several batches.
 	wideTree   = 60
 	narrowTree = 8
 	// syncRest is the mean time between the end of a run and the next change.
 	syncRest = 15 * time.Second
-	// copyTimeout limits the wait for a fleeting file.
+	// copyTimeout limits the wait for a short-lived source file to be copied.
 	copyTimeout = 10 * time.Second
 )
 
-// mixSync is a sync with --delete that runs again and again while its source changes.
+// mixSync is a sync with --delete that runs repeatedly while its source changes.
 type mixSync struct {
 	*mixTree
 	syncClient
-	// due ends the rest before the next change.
+	// due cuts short the pause before the next change.
 	due chan struct{}
-	// last is the last observation, and tasks report the observed runs.
+	// last is the last observation. tasks lists the IDs of the tasks that report the observed runs.
 	last  history.Sync
 	tasks []string
-	// ended is set when all its runs have ended and were reported.
+	// ended is set once all runs finished and were reported.
 	ended atomic.Bool
 }
 
-// openSyncs gives each team a sync. The first one is wide and writes to S3, the second one writes to files.
+// openSyncs creates a sync for each team. The first has many files and writes to S3, and the second writes to files.
 func (l *mixLoad) openSyncs(ctx context.Context) error {
 	m := l.m
 	for i, at := range l.dice.Perm(len(l.teams)) {
@@ -54,7 +54,7 @@ func (l *mixLoad) openSyncs(ctx context.Context) error {
 			rec:  m.rec,
 			read: map[string]readFile{},
 		}
-		// A large file costs as much as many simulated faults.
+		// Simulating a large file costs as much as many faults, so only some seeds include one.
 		if m.simulation == nil || m.opts.Seed%3 == 0 {
 			s.large = i == 1+int(m.opts.Seed%2)
 		}
@@ -85,7 +85,7 @@ func (l *mixLoad) hurrySyncs() {
 	}
 }
 
-// run changes the source and runs the sync, until the load stops.
+// run repeatedly changes the source and runs the sync until the workload stops.
 func (s *mixSync) run(ctx context.Context) {
 	defer s.ended.Store(true)
 	if err := s.rounds(ctx); err != nil {
@@ -98,7 +98,7 @@ func (s *mixSync) run(ctx context.Context) {
 	}
 }
 
-// rounds returns an error if a run was refused or has not ended.
+// rounds alternates sync runs and source changes. It returns an error if a run is rejected or does not finish.
 func (s *mixSync) rounds(ctx context.Context) error {
 	for {
 		if err := s.round(ctx); err != nil {
@@ -108,7 +108,7 @@ func (s *mixSync) rounds(ctx context.Context) error {
 		select {
 		case <-time.After(syncRest/2 + time.Duration(s.dice.Int64N(int64(syncRest)))):
 		case <-s.due:
-			hurried = true // a fault is about to strike the run
+			hurried = true // a fault is about to be injected into the run
 		case <-s.l.stopping:
 			return nil
 		}
@@ -133,8 +133,8 @@ func (s *mixSync) change(c *history.Change) {
 	}
 }
 
-// interrupt makes a change with a fleeting file, and starts a run. Once that file has been copied, it
-// returns the change that removes it and rewrites other new files. The run has not ended by then.
+// interrupt applies a change that adds a short-lived file, and starts a run. Once that file is copied, while the run is
+// still in progress, it returns a change that removes the file and rewrites other new files.
 func (s *mixSync) interrupt(ctx context.Context, first *history.Change) (*history.Change, error) {
 	fleeting := fmt.Sprint(fleetingFile, first.Version)
 	first.Written = append(first.Written, fleeting)
@@ -145,7 +145,7 @@ func (s *mixSync) interrupt(ctx context.Context, first *history.Change) (*histor
 	waiting, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
 	for nodes.Idle(waiting, 5*nodes.Glance) == nil {
-		if version, _ := s.versionOf(fleeting); version != 0 { // the next look reports an error
+		if version, _ := s.versionOf(fleeting); version != 0 { // the next observation reports any error
 			break
 		}
 	}
@@ -155,7 +155,7 @@ func (s *mixSync) interrupt(ctx context.Context, first *history.Change) (*histor
 	return second, nil
 }
 
-// round requests a run, waits for its end, and records what it has done.
+// round requests a run, waits for it to finish and records the result.
 func (s *mixSync) round(ctx context.Context) error {
 	requested, err := s.request(ctx)
 	if err != nil {
@@ -169,7 +169,7 @@ func (s *mixSync) round(ctx context.Context) error {
 	return err
 }
 
-// trespass now and then asks for the sync of any team.
+// trespass occasionally uses this team's token to request a random team's sync, to test namespace isolation.
 func (s *mixSync) trespass(ctx context.Context) {
 	if s.dice.IntN(3) != 0 {
 		return
@@ -180,7 +180,7 @@ func (s *mixSync) trespass(ctx context.Context) {
 	}
 }
 
-// observe records a run together with the destination.
+// observe records a run along with the destination's contents.
 func (s *mixSync) observe(shown *pb.Sync) {
 	c := shown.GetCounts()
 	s.last = history.Sync{
@@ -208,7 +208,7 @@ func (s *mixSync) observe(shown *pb.Sync) {
 	s.lookAgain()
 }
 
-// lookAgain records the last run with the destination as it is now.
+// lookAgain records the last run again with the destination's current contents.
 func (s *mixSync) lookAgain() {
 	seen := s.last
 	e := history.Event{At: s.rec.Now(), Sync: &seen}

@@ -16,20 +16,20 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// syncClient calls the API for one sync of a team.
+// syncClient is an API client for one team's sync.
 type syncClient struct {
 	l    *mixLoad
 	team *mixTeam
 	name string
-	// requested is when the last request for a run began.
+	// requested is the time of the last run request.
 	requested time.Time
 }
 
-// create adds the name, the ends and a webhook to settings, and creates the sync.
+// create adds the name, source, destination and a webhook to settings, and creates the sync.
 func (s *syncClient) create(ctx context.Context, from, to *pb.Endpoint, settings *pb.Sync) error {
 	m := s.l.m
 	id := s.team.qualify(s.name)
-	retries := int32(1000) // faults are not to be a reason to give up
+	retries := int32(1000) // never give up because of injected faults
 	settings.Name = s.name
 	settings.Template = &pb.Transfer{Source: from, Destination: to, Retries: &retries}
 	settings.Webhook = m.hooks.Add(id)
@@ -38,7 +38,7 @@ func (s *syncClient) create(ctx context.Context, from, to *pb.Endpoint, settings
 	return err
 }
 
-// request requests a run until that succeeds, is refused, or the mix ends.
+// request requests a run, retrying until the call succeeds or is rejected, or ctx is done.
 func (s *syncClient) request(ctx context.Context) (*pb.Sync, error) {
 	s.requested = time.Now()
 	s.advance(false)
@@ -48,10 +48,10 @@ func (s *syncClient) request(ctx context.Context) (*pb.Sync, error) {
 	})
 }
 
-// redeliveryAdvice finds the task in the reason of a move that waits for an event.
+// redeliveryAdvice extracts the task ID from the status reason of a move that is waiting for an event to be delivered.
 var redeliveryAdvice = regexp.MustCompile(`godwit task redeliver (\w+)`)
 
-// await waits for the end of a requested run.
+// await waits for a requested run to finish.
 func (s *syncClient) await(ctx context.Context, requested *pb.Sync) (*pb.Sync, error) {
 	shown := requested
 	for nodes.Idle(ctx, watchEvery) == nil {
@@ -74,7 +74,7 @@ func (s *syncClient) await(ctx context.Context, requested *pb.Sync) (*pb.Sync, e
 	return nil, fmt.Errorf("it has not ended: run %d is %s on %s: %s", shown.GetRun(), shown.GetStatus(), shown.GetNode(), s.explain(ctx))
 }
 
-// hasAdvanced reports whether a sync has done work between two looks.
+// hasAdvanced reports whether a sync made progress between two observations.
 func hasAdvanced(before, after *pb.Sync) bool {
 	was := before.GetProgress()
 	is := after.GetProgress()
@@ -85,8 +85,8 @@ func (s *syncClient) advance(ended bool) {
 	s.l.m.rec.Add(history.Event{Advance: &history.Advance{Sync: s.team.qualify(s.name), Ended: ended}})
 }
 
-// fulfills reports whether an ended run is the final response to a request. It repeats a request that a
-// rollback has undone.
+// fulfills reports whether a finished run satisfies the request and cannot be rolled back. It resends a request that a
+// rollback undid.
 func (s *syncClient) fulfills(ctx context.Context, shown, requested *pb.Sync) bool {
 	replica := s.l.m.replica
 	if replica == nil {
@@ -94,14 +94,14 @@ func (s *syncClient) fulfills(ctx context.Context, shown, requested *pb.Sync) bo
 	}
 	key := record.Address{Kind: record.KindSync, ID: s.team.qualify(s.name)}.Key()
 	if latest, _ := lastRun(replica.primary(key)); latest.GetStarted().AsTime().Before(s.requested) {
-		_, _ = s.request(ctx) // the next look repeats it
+		_, _ = s.request(ctx) // retried on the next poll
 		return false
 	}
 	run, reported := lastRun(replica.replicated(key))
 	return reported && !run.GetStarted().AsTime().Before(s.requested) && proto.Equal(run.GetFinished(), shown.GetFinishTime())
 }
 
-// explain describes what the sync waits for, even after ctx has ended.
+// explain describes what the sync is waiting for. It works even after ctx is done.
 func (s *syncClient) explain(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookTimeout)
 	defer cancel()
@@ -114,7 +114,7 @@ func (s *syncClient) explain(ctx context.Context) string {
 	return fmt.Sprintf("%q; %v", res.GetReasons(), res.GetSync().GetProgress())
 }
 
-// get asks for the sync of a namespace, with the token of the team.
+// get fetches the sync in the given namespace, using the team's token.
 func (s *syncClient) get(ctx context.Context, namespace string) (*pb.Sync, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
@@ -123,7 +123,7 @@ func (s *syncClient) get(ctx context.Context, namespace string) (*pb.Sync, error
 	})
 }
 
-// reasonOf returns why a run has not completed.
+// reasonOf returns the reason why a run did not complete.
 func reasonOf(shown *pb.Sync) string {
 	reason := cmp.Or(shown.GetError().GetMessage(), shown.GetReason())
 	for _, f := range shown.GetFailures() {

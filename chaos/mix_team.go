@@ -15,23 +15,23 @@ import (
 )
 
 const (
-	// rootToken is the token of the harness.
+	// rootToken is the API token that the harness uses.
 	rootToken = "the-root-token-of-a-chaos-run-0123456789"
-	// teamRemote is the name under which each namespace reaches its part of the bucket.
+	// teamRemote is the name of the remote through which each namespace accesses its part of the bucket.
 	teamRemote = "store"
 )
 
 // otherTeams are the namespaces besides the default one.
 var otherTeams = []string{"team-a", "team-b"}
 
-// mixTeam is a namespace with a token, a folder and a remote of its own. All teams use the same ids.
+// mixTeam is a namespace with its own token, folder and remote. All teams use the same IDs.
 type mixTeam struct {
 	name string
-	// token is "" for rootToken.
+	// token is the team's API token, or "" to use rootToken.
 	token string
-	// serial counts its transfers. Only the goroutine that creates them uses it.
+	// serial counts the team's transfers. Only the goroutine that creates them uses it.
 	serial int
-	// shown has what it has been shown. Only the goroutine that watches transfers uses it.
+	// shown is the set of accesses already recorded. Only the goroutine that watches transfers uses it.
 	shown map[history.Access]bool
 }
 
@@ -73,10 +73,10 @@ func (l *mixLoad) openTeams(ctx context.Context) error {
 	return nil
 }
 
-// on returns the team's client of a node.
+// on returns a client for node n that uses the team's token and namespace.
 func (t *mixTeam) on(n *nodes.Node) *client.Client { return t.into(t.name, n) }
 
-// into returns a client that uses the team's token in any namespace.
+// into returns a client that uses the team's token in the given namespace.
 func (t *mixTeam) into(name string, n *nodes.Node) *client.Client {
 	c, err := n.NewClient(client.Config{Token: t.token, Namespace: name})
 	if err != nil {
@@ -85,10 +85,10 @@ func (t *mixTeam) into(name string, n *nodes.Node) *client.Client {
 	return c
 }
 
-// qualify returns an id as the history, the logs and the store have it.
+// qualify returns the namespace-qualified ID used in the history, the logs and the store.
 func (t *mixTeam) qualify(id string) string { return namespace.Qualify(t.name, id) }
 
-// folder begins the names of the team's files and objects.
+// folder returns the name prefix of the team's files and objects.
 func (t *mixTeam) folder() string {
 	if t.name == namespace.Default {
 		return ""
@@ -96,7 +96,7 @@ func (t *mixTeam) folder() string {
 	return t.name + "/"
 }
 
-// access describes that the team was shown some work. The destination tells whose work it is.
+// access returns a record that the API showed a job to this team. The job's namespace is inferred from its destination.
 func (t *mixTeam) access(id string, destination *pb.Endpoint) history.Access {
 	a := history.Access{Namespace: t.name, What: id, Of: namespace.Default}
 	for _, name := range otherTeams {

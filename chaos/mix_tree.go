@@ -17,21 +17,21 @@ import (
 	"godwit/syncs/plan"
 )
 
-// The files with a part of their own. They sort before all others, so a run begins with them.
+// Files with special roles. They sort before all other files, so a run processes them first.
 const (
-	// fleetingFile begins the name of a file that the source loses as soon as it has been copied.
+	// fleetingFile is the name prefix of files that are removed from the source as soon as they are copied.
 	fleetingFile = "0-fleeting-"
-	// hotFile is written by each change.
+	// hotFile is rewritten by every change.
 	hotFile = "1-hot"
-	// largeFile becomes a transfer.
+	// largeFile is large enough to be copied as a separate transfer.
 	largeFile = "2-large"
-	// failingFile does not have its declared checksum. steadyFile has, and never changes: a sync refuses
-	// checksums of which none has a file.
+	// failingFile does not match its declared checksum. steadyFile matches and never changes; it is needed because a
+	// sync rejects a checksum list that matches no file.
 	failingFile = "3-failing"
 	steadyFile  = "4-steady"
 )
 
-// minGrowth is how many files a change adds at least.
+// minGrowth is the minimum number of files that a change adds.
 const minGrowth = 2
 
 // mixTree changes the source of a sync, and reads its destination. Only one goroutine may use it.
@@ -44,14 +44,14 @@ type mixTree struct {
 	large    bool
 
 	version int
-	// files are the ordinary files of the source, and gone are those that it had earlier.
+	// files lists the regular source files, and gone lists recently removed ones.
 	files, gone []string
 	failing     bool
-	// read has the files that were found at the destination.
+	// read caches the versions of the files found at the destination.
 	read map[string]readFile
 }
 
-// readFile is the version of a file that had some stamp.
+// readFile is a cached file version, valid while the stamp is unchanged.
 type readFile struct {
 	stamp   string
 	version int
@@ -76,7 +76,7 @@ func (t *mixTree) checksums() map[string]string {
 	}
 }
 
-// next begins a change.
+// next returns a new change with the next version number.
 func (t *mixTree) next() *history.Change {
 	t.version++
 	c := &history.Change{Sync: t.id, Version: t.version, Written: []string{hotFile}}
@@ -90,7 +90,7 @@ func (t *mixTree) newPath(kind string, number int) string {
 	return fmt.Sprintf("d%d/e %d/%s%d-%d", t.dice.IntN(4), t.dice.IntN(2), kind, t.version, number)
 }
 
-// plant returns the first change, with a number of ordinary files.
+// plant returns the initial change, which creates the given number of regular files.
 func (t *mixTree) plant(files int) *history.Change {
 	c := t.next()
 	for i := range files {
@@ -104,8 +104,7 @@ func (t *mixTree) plant(files int) *history.Change {
 	return c
 }
 
-// grow returns a change that removes, rewrites and adds a few files. Some of the new files have been
-// there before.
+// grow returns a change that removes, rewrites and adds a few files. Some added files reuse the paths of removed ones.
 func (t *mixTree) grow() *history.Change {
 	c := t.next()
 	t.dice.Shuffle(len(t.files), func(i, j int) { t.files[i], t.files[j] = t.files[j], t.files[i] })
@@ -133,10 +132,10 @@ func (t *mixTree) grow() *history.Change {
 	return c
 }
 
-// newFiles returns some of the files that the last call of grow has added.
+// newFiles returns some of the files added by the last call to grow.
 func (t *mixTree) newFiles() []string { return t.files[:minGrowth] }
 
-// addFailingFile adds the file that fails to a change.
+// addFailingFile adds failingFile to a change.
 func (t *mixTree) addFailingFile(c *history.Change) {
 	c.Failing = []string{failingFile}
 	t.failing = true
@@ -179,7 +178,7 @@ func (t *mixTree) versionOf(path string) (int, error) {
 	return version, nil
 }
 
-// destination returns the versions of all files at the destination. It reads those that have changed.
+// destination returns the versions of all files at the destination. It rereads only the files that changed.
 func (t *mixTree) destination() (map[string]int, error) {
 	stamps, err := t.to.store.list(t.to.prefix)
 	if err != nil {

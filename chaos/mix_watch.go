@@ -18,16 +18,15 @@ const (
 	// watchEvery and probeEvery are the intervals for checking transfers and results.
 	watchEvery = time.Second
 	probeEvery = 500 * time.Millisecond
-	// secondLook is the delay before an ended transfer is checked once more and deleted.
+	// secondLook is the delay before a finished transfer is rechecked and deleted.
 	secondLook = 12 * time.Second
 	// nudgeAfter is the longest that the harness waits for a task's next attempt.
 	nudgeAfter = 2 * time.Second
-	// lookTimeout limits a request that only looks.
+	// lookTimeout is the timeout for read-only requests.
 	lookTimeout = 3 * time.Second
 )
 
-// watch looks at transfers and completion groups as their users see them, and
-// at the results of those that have ended.
+// watch polls transfers and completion groups through the API and verifies the output of finished transfers.
 func (l *mixLoad) watch(ctx context.Context) {
 	for n := 0; nodes.Idle(ctx, watchEvery) == nil; n++ {
 		l.look(ctx, l.teams[n%len(l.teams)])
@@ -35,7 +34,7 @@ func (l *mixLoad) watch(ctx context.Context) {
 	}
 }
 
-// look lists the transfers of a team at some node.
+// look lists a team's transfers on any node and records their state.
 func (l *mixLoad) look(ctx context.Context, team *mixTeam) {
 	asking, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -50,7 +49,7 @@ func (l *mixLoad) look(ctx context.Context, team *mixTeam) {
 		return found, nil
 	})
 	if err != nil {
-		return // the next one
+		return // retry on the next poll
 	}
 	for _, t := range found {
 		access := team.access(t.GetId(), t.GetDestination())
@@ -67,7 +66,7 @@ func (l *mixLoad) look(ctx context.Context, team *mixTeam) {
 	}
 }
 
-// saw records the state of a transfer and, if the transfer has ended, checks its result.
+// saw records a transfer's state and, if the transfer is finished, verifies its output.
 func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
 	if client.Terminal(t.GetStatus()) && !l.m.replica.hasEnd(j.id, t.GetStatus()) {
 		return
@@ -93,7 +92,7 @@ func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
 	}
 }
 
-// describe returns what the API shows of a transfer.
+// describe converts an API transfer to its history representation.
 func (j *mixJob) describe(t *pb.Transfer) history.Transfer {
 	return history.Transfer{
 		ID:         j.id,
@@ -107,8 +106,8 @@ func (j *mixJob) describe(t *pb.Transfer) history.Transfer {
 	}
 }
 
-// finish checks the result of a transfer, and removes it so that the disk does not fill. Later it
-// checks once more and forgets the transfer.
+// finish verifies a transfer's output and removes it so that the disk does not fill up. It also schedules a later
+// recheck and the transfer's deletion.
 func (l *mixLoad) finish(ctx context.Context, j *mixJob, shown history.Transfer) {
 	shown.Final = true
 	var look history.Look
@@ -143,13 +142,13 @@ func (l *mixLoad) finish(ctx context.Context, j *mixJob, shown history.Transfer)
 func (l *mixLoad) forget(ctx context.Context, j *mixJob) {
 	select {
 	case <-time.After(secondLook):
-	case <-l.stopping: // there is a last look
+	case <-l.stopping: // lastLooks does the recheck
 		return
 	case <-ctx.Done():
 		return
 	}
 	l.lookAgain(j)
-	// A member cannot be deleted until its completion group has ended.
+	// A member cannot be deleted until its completion group finishes.
 	for l.belongs(j) {
 		if nodes.Idle(ctx, time.Second) != nil {
 			return
@@ -183,10 +182,10 @@ func (l *mixLoad) belongs(j *mixJob) bool {
 	return s != nil && !s.ended && !l.stopped
 }
 
-// lookAgain looks for a result that must not be there any more.
+// lookAgain checks that a removed output file did not reappear.
 func (l *mixLoad) lookAgain(j *mixJob) {
 	if j.purpose == mixUpload {
-		return // a request that was thought lost may be carried out late
+		return // a request that seemed lost may still be executed later
 	}
 	if look := l.lookAt(j, false); look.There {
 		look.Wrong = "it is there again after it was removed"
@@ -194,7 +193,7 @@ func (l *mixLoad) lookAgain(j *mixJob) {
 	}
 }
 
-// lookAt reads a result.
+// lookAt reads and verifies a transfer's output.
 func (l *mixLoad) lookAt(j *mixJob, final bool) history.Look {
 	look := history.Look{ID: j.id, Final: final}
 	if j.purpose == mixUpload {
@@ -245,7 +244,7 @@ func (l *mixLoad) probe(ctx context.Context) {
 			}
 			look := l.lookAt(j, false)
 			j.mu.Lock()
-			final := j.final // it was removed meanwhile
+			final := j.final // finish may have removed the output by now
 			j.there = look.There
 			j.mu.Unlock()
 			if look.There && !final {
@@ -255,8 +254,7 @@ func (l *mixLoad) probe(ctx context.Context) {
 	}
 }
 
-// lookAtSets checks completion groups that have not ended, and triggers the next attempt of tasks
-// with a long backoff.
+// lookAtSets polls unfinished completion groups and triggers the next attempt of tasks with a long backoff.
 func (l *mixLoad) lookAtSets(ctx context.Context) {
 	l.mu.Lock()
 	var open []*mixSet
@@ -314,7 +312,7 @@ func (l *mixLoad) recordSet(ctx context.Context, s *mixSet, shown history.Group)
 	}
 }
 
-// nudge triggers the next attempt of a task with a long backoff, and reports whether the task has ended.
+// nudge triggers the next attempt of a task with a long backoff, and reports whether the task is finished.
 func (l *mixLoad) nudge(ctx context.Context, team *mixTeam, id string) (ended bool) {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
@@ -330,8 +328,8 @@ func taskEnded(t *pb.Task) bool {
 	return t.GetStatus() == pb.Task_SUCCEEDED || t.GetStatus() == pb.Task_DEAD_LETTER
 }
 
-// await waits until all work has ended or ctx ends. It enables groups that could not be enabled
-// during faults, and resumes transfers that were left paused.
+// await waits until all jobs finish or ctx is done. It enables groups that could not be enabled during faults, and
+// resumes transfers that were left paused.
 func (l *mixLoad) await(ctx context.Context) {
 	for nodes.Idle(ctx, watchEvery) == nil {
 		l.mu.Lock()
@@ -391,7 +389,7 @@ func (l *mixLoad) lastLooks(ctx context.Context) {
 		final := j.final
 		j.mu.Unlock()
 		if err != nil {
-			continue // the checkers miss what was accepted
+			continue // the checks report an accepted transfer that is missing
 		}
 		shown := j.describe(t)
 		shown.Final = true

@@ -33,9 +33,9 @@ const (
 	needProcesses
 	// needSimulation requires simulated nodes, whose disks can be filled.
 	needSimulation
-	// needParts requires contents that go to S3 in several parts.
+	// needParts requires files large enough for multipart uploads to S3.
 	needParts
-	// needSyncs requires syncs in the load.
+	// needSyncs requires syncs in the workload.
 	needSyncs
 	// needDatabase requires the state to be stored in PostgreSQL.
 	needDatabase
@@ -45,35 +45,35 @@ const (
 	needMachines
 	// needSecured requires nodes with certificates and proxies.
 	needSecured
-	// needClocks requires simulated nodes with clocks of their own.
+	// needClocks requires simulated nodes with independent clocks.
 	needClocks
-	// needMaintenance requires the scenario of the maintenance day, whose nodes have a slow command.
+	// needMaintenance requires the maintenance scenario, which configures a slow command on the nodes.
 	needMaintenance
 )
 
-// Nemesis injects one kind of fault into a mix. It is a row of [Nemeses].
+// Nemesis injects one kind of fault into a chaos run. See [Nemeses].
 type Nemesis struct {
 	// Kind is the kind of the faults; About describes them.
 	Kind, About string
 	Needs       need
-	// Weight is how often it is chosen, compared with others.
+	// Weight is the relative probability of choosing this nemesis.
 	Weight int
-	// Permanent marks a fault of one node that may also be left in place for good.
+	// Permanent marks a single-node fault that can also be used as a permanent fault.
 	Permanent bool
 	// Plan plans a fault for the nodes that are currently free, with dice as its only source of
 	// randomness. It returns nil if no fault is possible.
 	Plan func(m *mix, dice *mathrand.Rand) *plannedFault
-	// inject is set for a fault that all nodes can have at once.
+	// inject is set if the fault can be injected into all nodes at once.
 	inject injector
 }
 
 // injector injects a fault into one node. It receives a random number in roll.
 type injector func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error)
 
-// undo ends a fault.
+// undo reverts a fault.
 type undo func(context.Context) error
 
-// plannedFault is a planned fault.
+// plannedFault is a fault that is ready to be injected.
 type plannedFault struct {
 	kind, detail string
 	nodes        []*nodes.Node
@@ -81,28 +81,28 @@ type plannedFault struct {
 	// nothing to undo. That function is called once the duration hold has passed.
 	begin func(context.Context) (undo, error)
 	hold  time.Duration
-	// graceful means that the fault must not lose anything. mayEnd means that the affected nodes
-	// need not be running afterwards.
+	// graceful is set if the fault must not lose any data. mayEnd is set if the affected nodes need not be running
+	// afterwards.
 	graceful, mayEnd bool
-	// permanent means that the fault lasts until all work must have ended.
+	// permanent is set if the fault is not repaired before the deadline for all jobs to finish.
 	permanent bool
 	// side marks a fault of a server that nodes use. Such a fault does not count toward the limit
 	// of overlapping faults.
 	side bool
-	// ordinary marks an ordinary day, which uses only kind, nodes and begin.
+	// ordinary marks a routine operation rather than a fault. It uses only kind, nodes and begin.
 	ordinary bool
-	// harm has what begin has seen go wrong on such a day.
+	// harm lists the problems that begin observed during a routine operation.
 	harm []string
-	// afresh means that the affected transfers restart from the beginning. hit returns the affected
-	// transfers; it is set only for faults that affect just some of the unfinished transfers.
+	// afresh is set if the affected transfers restart from the beginning. hit returns the affected transfers; it is set
+	// only for faults that affect just some of the unfinished transfers.
 	afresh bool
 	hit    func() []string
 }
 
-// Nemeses lists all nemeses except those of a database, which cannot be simulated, rollbacks and the maintenance day.
+// Nemeses lists all nemeses except the database faults (which cannot be simulated), rollbacks and maintenance.
 var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, syncNemeses, sideNemeses, upgradeNemeses, brokenNemeses, ordinaryNemeses)
 
-// have returns the requirements that this mix meets.
+// have returns the requirements that this run meets.
 func (m *mix) have() need {
 	have := needProcesses
 	if m.simulation != nil {
@@ -150,7 +150,7 @@ func (m *mix) have() need {
 	return have
 }
 
-// able returns the nemeses that this mix can and may use.
+// able returns the nemeses whose requirements are met and that the run's options allow.
 func (m *mix) able() []Nemesis {
 	var table []Nemesis
 	for _, n := range slices.Concat(Nemeses, databaseNemeses, rollbackNemeses, []Nemesis{maintenanceNemesis}) {
@@ -233,7 +233,7 @@ func (m *mix) revive(ctx context.Context, n *nodes.Node, fresh bool) error {
 	}
 }
 
-// terminate stops a node gracefully, and kills it if other faults prevent that.
+// terminate stops a node gracefully, or kills it if other faults prevent that.
 func (m *mix) terminate(ctx context.Context, n *nodes.Node) error {
 	ending, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
 	defer cancel()
@@ -255,14 +255,14 @@ func (m *mix) terminate(ctx context.Context, n *nodes.Node) error {
 	return nil
 }
 
-// storeFailedSince reports whether a rule of the proxy has been in place since a time.
+// storeFailedSince reports whether any store proxy fault was active since the given time.
 func (m *mix) storeFailedSince(at time.Duration) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.rules) > 0 || m.ruleEnded > at
 }
 
-// disturb adds a rule to the proxy, until it is undone.
+// disturb adds a fault rule to the proxy and returns a function that removes it.
 func (m *mix) disturb(r proxy.Rule) undo {
 	rule := &r
 	m.mu.Lock()

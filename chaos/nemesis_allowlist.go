@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	// listedDownloads is how often the URL is fetched. Nearly always, other nodes get some of them.
+	// listedDownloads is the number of downloads of the URL, enough that other nodes almost always get some of them.
 	listedDownloads = 6
 	listedContent   = "for listed addresses only"
 )
 
-// admitOneNode starts a server that only one node reaches, and downloads its URL without retries. Promise S4 notices
-// if that makes other transfers start over.
+// admitOneNode starts a server that only one node can reach, and downloads from it without retries. Check S4 detects if
+// this causes other transfers to restart.
 func admitOneNode(ctx context.Context, m *mix, admitted *nodes.Node, roll int) (undo, error) {
 	listener, err := m.opts.Driver.Listen(0)
 	if err != nil {
@@ -32,7 +32,7 @@ func admitOneNode(ctx context.Context, m *mix, admitted *nodes.Node, roll int) (
 		Handler:           http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, listedContent) }),
 		ReadHeaderTimeout: time.Minute,
 	}
-	go func() { _ = server.Serve(listener) }() // ends with Close
+	go func() { _ = server.Serve(listener) }() // returns after Close
 	var repairs []nodes.Repair
 	end := func(ctx context.Context) error {
 		err := server.Close()
@@ -64,7 +64,7 @@ func admitOneNode(ctx context.Context, m *mix, admitted *nodes.Node, roll int) (
 	return end, nil
 }
 
-// fetchListed completes a download, and removes it and its result.
+// fetchListed runs a download to completion and then deletes the transfer and its file.
 func (m *mix) fetchListed(ctx context.Context, n *nodes.Node, id, url string) error {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()

@@ -9,10 +9,10 @@ import (
 	"godwit/chaos/nodes"
 )
 
-// faultBroken begins the kinds of faults that leave a node running with one part broken.
+// faultBroken is the kind prefix for faults that leave a node running with one component broken.
 const faultBroken = "broken"
 
-// brokenNemeses break a part of a node.
+// brokenNemeses each break one component of a running node.
 var brokenNemeses = []Nemesis{
 	broken("share", "a node finds an empty folder in place of the share", 0, breakShare(nodes.Unmounted)),
 	broken("frozen", "the share does not respond to a node", 0, breakShare(nodes.Frozen)),
@@ -47,7 +47,7 @@ func expireCertificate(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo,
 	if err := m.c.ExpireCertificate(ctx, n); err != nil {
 		return renew, err
 	}
-	// Only a handshake checks a certificate, so busy connections would hide the fault.
+	// Certificates are checked only during the handshake, so existing connections would hide the fault.
 	return renew, m.machines.Disconnect(ctx, n)
 }
 
@@ -69,8 +69,8 @@ func stopProxy(_ context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
 	return func(context.Context) error { return forward.Start() }, nil
 }
 
-// missetClock restarts a node to change its clock. Virtual time has no monotonic clock, so a running node
-// would see a step in all durations that it measures.
+// missetClock restarts a node with a wrong clock. The restart is needed because virtual time has no monotonic clock, so
+// a running node would see a jump in every duration that it measures.
 func missetClock(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
 	restart := func(ctx context.Context, ahead time.Duration) error {
 		if err := m.terminate(ctx, n); err != nil {

@@ -15,12 +15,12 @@ import (
 const (
 	// keptFor is the age at which a cleanup removes a file.
 	keptFor = 7 * 24 * time.Hour
-	// cleanupPause is longer than nodes take to notice what has happened to a marker.
+	// cleanupPause is longer than nodes take to detect a change to a marker file.
 	cleanupPause = 5 * time.Second
 )
 
-// cleanByAge lets the marker of the share grow old. It then stops a node, removes the marker if it is still
-// old, and starts the node. The results of the load are too young for such a cleanup.
+// cleanByAge simulates an age-based cleanup of the shared folder. It backdates the marker files, stops a node, removes
+// the markers that are still old, and restarts the node. The workload's files are too recent for such a cleanup.
 func cleanByAge(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
 	past := time.Now().Add(-2 * keptFor)
 	if err := m.eachMarker(func(path string) error { return os.Chtimes(path, past, past) }); err != nil {
@@ -43,7 +43,7 @@ func removeMarkers(_ context.Context, m *mix, _ *nodes.Node, _ int) (undo, error
 	return nil, m.eachMarker(os.Remove)
 }
 
-// eachMarker changes the files that the nodes keep in the share. A node may remove such a file at any time.
+// eachMarker calls change for each marker file in the shared folder. A node may remove such a file at any time.
 func (m *mix) eachMarker(change func(path string) error) error {
 	paths, err := filepath.Glob(filepath.Join(nodes.Files(m.opts.Folder), fileroot.MarkerPrefix+"*"))
 	if len(paths) == 0 {

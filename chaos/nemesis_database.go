@@ -9,7 +9,7 @@ import (
 	"godwit/chaos/proxy"
 )
 
-// databaseNemeses strike a state store in PostgreSQL.
+// databaseNemeses inject faults into a PostgreSQL state store.
 var databaseNemeses = []Nemesis{
 	{
 		Kind:   "database.restart",
@@ -58,7 +58,7 @@ func planDatabaseFault(longest float64, begin func(*mixDatabase), end func(*mixD
 			hold:   hold,
 			detail: fmt.Sprintf("for %.1f s", hold.Seconds()),
 			begin: func(context.Context) (undo, error) {
-				calm := m.disturb(proxy.Rule{Scope: proxy.State}) // matches no call, and tells storeFailedSince
+				calm := m.disturb(proxy.Rule{Scope: proxy.State}) // no-op rule, only for storeFailedSince
 				begin(m.database)
 				return func(ctx context.Context) error {
 					defer m.database.reserved.Store(false)

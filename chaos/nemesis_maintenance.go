@@ -16,14 +16,14 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// On a maintenance day, an operator drains, restarts and uncordons each node, adds a node and removes it again.
-// Work that cannot resume keeps arriving meanwhile, and none of it may fail or be repeated.
+// In the maintenance scenario, an operator drains, restarts and uncordons each node, then adds a node and removes it
+// again. Non-resumable jobs keep arriving meanwhile, and none may fail or be repeated.
 
 const (
 	faultMaintenance = "maintenance"
-	// fragileTime is how long one piece of that work takes. It is longer than any grace period of a move.
+	// fragileTime is the duration of each non-resumable job. It is longer than any migration grace period.
 	fragileTime = 8 * time.Second
-	// fragileWorkers is how many pieces of each kind are in progress for each node.
+	// fragileWorkers is the number of concurrent jobs of each kind per node.
 	fragileWorkers = 2
 	// slowCommand is the name of the command that takes fragileTime.
 	slowCommand = "slow"
@@ -46,17 +46,17 @@ var maintenanceNemesis = Nemesis{
 	},
 }
 
-// maintenanceDay is one such day.
+// maintenanceDay is one round of the maintenance scenario.
 type maintenanceDay struct {
 	m *mix
-	// over is set when no further work is to begin.
+	// over is set to stop the creation of new jobs.
 	over atomic.Bool
 
 	mu   sync.Mutex // guards harm
 	harm []string
 }
 
-// spend does the maintenance, and waits for the work that has begun meanwhile.
+// spend performs the maintenance and waits for the jobs started during it.
 func (d *maintenanceDay) spend(ctx context.Context) error {
 	var workers sync.WaitGroup
 	for range fragileWorkers * d.m.opts.Nodes {
@@ -82,7 +82,7 @@ func (d *maintenanceDay) spend(ctx context.Context) error {
 	return nil
 }
 
-// step performs a part of the day, and records it like a fault.
+// step performs one maintenance step and records it as a graceful fault.
 func (d *maintenanceDay) step(ctx context.Context, kind string, n *nodes.Node, do func(context.Context, *nodes.Node) error) {
 	d.m.perform(ctx, ctx, &plannedFault{
 		kind:     kind,
@@ -126,7 +126,7 @@ func (d *maintenanceDay) add(ctx context.Context, n *nodes.Node) error {
 	return errors.Join(d.m.operate(ctx, (*client.Client).Uncordon, n), <-started)
 }
 
-// repeat does one piece of work after the other until the day is over.
+// repeat runs jobs one after another until the maintenance is over.
 func (d *maintenanceDay) repeat(ctx context.Context, work func(context.Context, string) error) {
 	for !d.over.Load() && nodes.Idle(ctx, 5*nodes.Glance) == nil {
 		id := fmt.Sprint("fragile-", d.m.fragile.Add(1))
@@ -171,11 +171,11 @@ func (d *maintenanceDay) download(ctx context.Context, id string) error {
 	return err
 }
 
-// transfer runs a transfer at a rate at which it takes fragileTime.
+// transfer runs t with a rate limit that makes it take fragileTime.
 func (d *maintenanceDay) transfer(ctx context.Context, size int64, t *pb.Transfer) error {
 	t.LimitRate = size / int64(fragileTime/time.Second)
 	got, err := poll(ctx, d.m, func(ctx context.Context, n *nodes.Node) (*pb.Transfer, error) {
-		return n.Create(ctx, t, true) // a repeated request returns the transfer
+		return n.Create(ctx, t, true) // idempotent, so it also polls the transfer
 	}, func(t *pb.Transfer) bool { return t.GetFinishTime() != nil })
 	if err == nil && (got.GetStatus() != pb.Transfer_COMPLETED || got.GetProgress().GetRestarts() > 0) {
 		return fmt.Errorf("the transfer is %s after %d restarts: %v", got.GetStatus(), got.GetProgress().GetRestarts(), got.GetError())
@@ -206,7 +206,7 @@ func (d *maintenanceDay) script(ctx context.Context, id string) error {
 	return err
 }
 
-// poll repeats a call, at any node, until its result is final or ctx ends.
+// poll repeats a call on any node until final accepts the result or ctx is done.
 func poll[T any](ctx context.Context, m *mix, call func(context.Context, *nodes.Node) (T, error), final func(T) bool) (T, error) {
 	for {
 		got, err := nodes.AskAny(ctx, m.c, call)

@@ -15,7 +15,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// processNemeses strike processes.
+// processNemeses inject faults into node processes.
 var processNemeses = []Nemesis{
 	{Kind: "kill", About: "kill -9 a node, and start it again", Weight: 30, Plan: planKillFault(false)},
 	{
@@ -153,8 +153,8 @@ var linkNemeses = []Nemesis{
 	},
 }
 
-// lasting returns a Strike function for a fault that affects one node and may overlap other faults.
-// The arguments from and to bound the fault's duration, in seconds.
+// lasting returns a Plan function for a fault that affects one node and may overlap other faults. The arguments from
+// and to bound the fault's duration, in seconds.
 func lasting(from, to float64, begin injector) func(*mix, *mathrand.Rand) *plannedFault {
 	return func(m *mix, dice *mathrand.Rand) *plannedFault {
 		hold := m.lasts(dice, from, to)
@@ -177,7 +177,7 @@ func lasting(from, to float64, begin injector) func(*mix, *mathrand.Rand) *plann
 
 func planKillFault(fresh bool) func(*mix, *mathrand.Rand) *plannedFault {
 	return func(m *mix, dice *mathrand.Rand) *plannedFault {
-		// The node usually returns before other nodes take over, and sometimes much later.
+		// The node usually restarts before other nodes take over, but sometimes much later.
 		hold := m.lasts(dice, 0, 1)
 		if dice.IntN(3) == 0 {
 			hold = m.lasts(dice, 1, 12)
@@ -252,7 +252,7 @@ func planCallFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	return s
 }
 
-// killAt plans to kill a node at the call that a rule selects.
+// killAt plans a fault that kills a node when one of its store calls matches rule.
 func (m *mix) killAt(dice *mathrand.Rand, rule proxy.Rule, detail string) *plannedFault {
 	n := m.take(dice)
 	if n == nil {
@@ -264,13 +264,13 @@ func (m *mix) killAt(dice *mathrand.Rand, rule proxy.Rule, detail string) *plann
 		detail: detail,
 		begin: func(ctx context.Context) (undo, error) {
 			m.ambush(ctx, rule, func() { m.kill(n) })
-			return nil, nil // who has died is started again
+			return nil, nil // perform restarts the killed node
 		},
 	}
 }
 
-// ambush applies a rule until it strikes a call, and holds that call while do runs. If there is no such
-// call within killAtCallWithin, do runs anyway.
+// ambush applies rule until it matches a call, and blocks that call while do runs. If no call matches within
+// killAtCallWithin, do runs anyway.
 func (m *mix) ambush(ctx context.Context, rule proxy.Rule, do func()) {
 	reached := make(chan struct{})
 	done, release := context.WithCancel(ctx)
@@ -289,7 +289,7 @@ func (m *mix) ambush(ctx context.Context, rule proxy.Rule, do func()) {
 	case <-ctx.Done():
 	}
 	do()
-	_ = end(ctx) // a rule is always removed
+	_ = end(ctx) // removing a rule cannot fail
 }
 
 func planRestartFault(m *mix, dice *mathrand.Rand) *plannedFault {
@@ -308,10 +308,10 @@ func planRestartFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	}
 }
 
-// operation changes the role of the node with a name.
+// operation drains, cordons or uncordons the named node.
 type operation func(c *client.Client, ctx context.Context, name string) (*pb.Node, error)
 
-// operate repeats an operation until a node has performed it.
+// operate retries an operation until it succeeds on some node or times out.
 func (m *mix) operate(ctx context.Context, verb operation, n *nodes.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, nodes.StartTimeout)
 	defer cancel()
@@ -374,8 +374,8 @@ func planJoinFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	}
 }
 
-// planCutFault cuts the links from a node to the others (outward), those to it (inward), or both. Unless
-// the cut is permanent, up to half of the nodes may be on that side.
+// planCutFault plans a partition that cuts a node's outgoing links, its incoming links, or both. Unless the fault is
+// permanent, up to half of the nodes may be on the isolated side.
 func planCutFault(outward, inward bool) func(*mix, *mathrand.Rand) *plannedFault {
 	return lasting(1, 15, func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error) {
 		side := []*nodes.Node{n}

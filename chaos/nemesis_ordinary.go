@@ -15,23 +15,25 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// An ordinary day is something that happens to healthy installations, and that a guard could mistake for a
-// fault. It takes its turn among the faults, but waits until the cluster has recovered from them, so that any harm
-// is its own. The load continues meanwhile.
+// An "ordinary day" is a routine event in a healthy installation that a safety check could mistake for a fault. It is
+// scheduled like a fault, but waits until the cluster has recovered from earlier faults, so that any problem can be
+// attributed to it. The workload continues meanwhile.
 
 const (
-	// faultOrdinary begins the kinds of ordinary days.
+	// faultOrdinary is the kind prefix for routine events.
 	faultOrdinary = "ordinary"
-	// recoveredFor is how long a cluster must be healthy before a day, because a node may report a fault after
-	// its end. A day is left out if that does not happen within turnTimeout.
+	// recoveredFor is how long the cluster must be healthy before a routine event, because a node may report a fault
+	// after it is over. The event is skipped if that does not happen within turnTimeout.
 	recoveredFor = 5 * time.Second
-	// dayLength is longer than a node takes to be impaired or to raise a warning.
+	// dayLength is the observation period after a routine event. It is longer than a node takes to become degraded or
+	// raise a warning.
 	dayLength = 25 * time.Second
-	// probesPerNode is how many transfers each node is asked for after a day. Their ids reach the shards of all nodes.
+	// probesPerNode is the number of transfer IDs looked up on each node after a routine event, enough to cover shards
+	// on all nodes.
 	probesPerNode = 16
 )
 
-// ordinaryNemeses are the ordinary days.
+// ordinaryNemeses lists the routine events.
 var ordinaryNemeses = []Nemesis{
 	ordinary("certificate", "a node gets a certificate that is valid for a day", needSecured, shortenCertificate),
 	ordinary("addresses", "two nodes restart with each other's addresses, and DNS is late", needSimulation|needMany, swapAddresses),
@@ -40,8 +42,8 @@ var ordinaryNemeses = []Nemesis{
 	ordinary("url", "a URL that only one node reaches is downloaded", needMachines|needMany, admitOneNode),
 }
 
-// ordinary returns the nemesis of a day. begin gets a random node, and the day ends dayLength after begin has
-// returned. No other fault holds a node in that time.
+// ordinary returns the nemesis for a routine event. begin is called with a random node, and the cluster is observed for
+// dayLength after it returns. No other fault is injected during that time.
 func ordinary(name, about string, needs need, begin injector) Nemesis {
 	return Nemesis{
 		Kind:   faultOrdinary + "." + name,
@@ -64,7 +66,8 @@ func shortenCertificate(_ context.Context, m *mix, n *nodes.Node, _ int) (undo, 
 	return func(context.Context) error { return m.c.RenewCertificate(n) }, m.c.ShortenCertificate(n, 24*time.Hour)
 }
 
-// dnsLag is how long names keep their former addresses. After twice that time, a node is rightly cut off.
+// dnsLag is how long DNS keeps returning stale addresses. After twice that time, a node is correctly considered
+// unreachable.
 const dnsLag = 5 * time.Second
 
 func swapAddresses(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {
@@ -82,7 +85,7 @@ func swapAddresses(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, err
 	return nil, err
 }
 
-// spendDay lets an ordinary day pass, and records its harm. No fault may be under way.
+// spendDay runs a routine event and records any problems that it causes. No fault may be active.
 func (m *mix) spendDay(ctx context.Context, s *plannedFault) error {
 	if trouble := m.awaitRecovery(ctx); trouble != nil {
 		m.opts.Logf("%s is left out: %q", s.kind, trouble)
@@ -115,8 +118,8 @@ func (m *mix) spendDay(ctx context.Context, s *plannedFault) error {
 	return err
 }
 
-// awaitRecovery waits until the cluster has had no troubles for recoveredFor. After turnTimeout, it returns
-// those that remain.
+// awaitRecovery waits until the cluster has been healthy for recoveredFor. After turnTimeout, it gives up and returns
+// the remaining problems.
 func (m *mix) awaitRecovery(ctx context.Context) []string {
 	began := time.Now()
 	for since := began; time.Since(since) < recoveredFor; {
@@ -133,7 +136,8 @@ func (m *mix) awaitRecovery(ctx context.Context) []string {
 	return nil
 }
 
-// alarms returns the impairments and warnings that the nodes show. There must be none at any time of a day.
+// alarms returns the degradations and warnings that the nodes report. There must be none at any time during a routine
+// event.
 func (m *mix) alarms(ctx context.Context) (found []string) {
 	for _, n := range m.c.Live() {
 		members, _ := n.Members(ctx) // the node may be restarting
@@ -149,11 +153,12 @@ func (m *mix) alarms(ctx context.Context) (found []string) {
 	return found
 }
 
-// troubles returns what keeps nodes from doing their share. There must be none at the end of a day.
+// troubles returns the membership and shard problems that prevent nodes from running jobs. There must be none after a
+// routine event.
 func (m *mix) troubles(ctx context.Context) (found []string) {
 	live := m.c.Live()
 	for _, n := range live {
-		members, _ := n.Members(ctx) // an error leaves no member
+		members, _ := n.Members(ctx) // empty on error
 		if slices.ContainsFunc(live, func(other *nodes.Node) bool { return members[other.Name].State != "ALIVE" }) {
 			found = append(found, n.Name+" does not see all nodes as ALIVE")
 		}
@@ -167,7 +172,8 @@ func (m *mix) troubles(ctx context.Context) (found []string) {
 	return found
 }
 
-// probeShards asks a node for transfers that do not exist, which only the owners of their shards can know.
+// probeShards checks that a node can reach the shards by looking up nonexistent transfers. Only a shard's owner can
+// report that a transfer does not exist.
 func probeShards(ctx context.Context, n *nodes.Node) error {
 	for i := range probesPerNode {
 		_, err := n.Get(ctx, fmt.Sprint("absent-", i))

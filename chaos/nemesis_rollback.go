@@ -10,8 +10,8 @@ import (
 	"godwit/chaos/nodes"
 )
 
-// rollbackNemeses make the state store lose its last writes. Some promises are weaker then, so only a scenario
-// that names these faults has them.
+// rollbackNemeses make the state store lose its most recent writes. This weakens some guarantees, so these faults are
+// used only in scenarios that list them explicitly.
 var rollbackNemeses = []Nemesis{
 	{
 		Kind:   history.FaultRollback,
@@ -47,7 +47,7 @@ func planRollbackFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	}
 }
 
-// lastRequests is how long the requests of a killed node may still be on their way to the store.
+// lastRequests is how long a killed node's store requests may still be in flight.
 const lastRequests = 2 * time.Second
 
 func planRestoreFault(m *mix, dice *mathrand.Rand) *plannedFault {
@@ -60,7 +60,7 @@ func planRestoreFault(m *mix, dice *mathrand.Rand) *plannedFault {
 		for _, n := range m.c.Nodes() {
 			m.kill(n)
 		}
-		_ = nodes.Idle(ctx, lastRequests) // only the time differs
+		_ = nodes.Idle(ctx, lastRequests) // cancellation only shortens the pause
 		m.replica.promote()
 		return m.c.Each(ctx, m.c.Nodes(), func(n *nodes.Node, ctx context.Context) error { return m.revive(ctx, n, false) })
 	}

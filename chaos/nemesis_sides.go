@@ -252,7 +252,7 @@ func planOriginFault(f servers.Fault) func(*mix, *mathrand.Rand) *plannedFault {
 		every := 1 + dice.IntN(3)
 		hold := m.lasts(dice, 2, 8)
 		if !m.origin.Begin(f, every) {
-			return nil // one fault of it at a time
+			return nil // only one origin fault at a time
 		}
 		var hits []string
 		return &plannedFault{

@@ -11,8 +11,8 @@ import (
 	"godwit/syncs/pages"
 )
 
-// syncNemeses inject faults while a sync changes its destination, a moment that random faults rarely hit.
-// Only the simulation knows which node sends such a request.
+// syncNemeses inject faults while a sync is modifying its destination, a window that random faults rarely hit. Only in
+// a simulation can such a request be attributed to a node.
 var syncNemeses = []Nemesis{
 	{
 		Kind:   "kill.copy",
@@ -58,7 +58,7 @@ var syncNemeses = []Nemesis{
 	},
 }
 
-// planBatchFault kills a node at one of its next requests of a kind to the destination of a sync.
+// planBatchFault kills a node during one of its next requests of type op to a sync's destination.
 func planBatchFault(op string) func(*mix, *mathrand.Rand) *plannedFault {
 	return func(m *mix, dice *mathrand.Rand) *plannedFault {
 		rule := proxy.Rule{Ops: []string{op}, Key: copyFolder, Nth: 1 + dice.IntN(2), Do: oneOf(dice, proxy.Drop, proxy.Lose, proxy.Lose)}
@@ -77,7 +77,7 @@ func planPageFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	return m.killAt(dice, rule, fmt.Sprintf("at page %d", rule.Nth))
 }
 
-// planUnconfirmedFault makes a sync repeat writes that have succeeded, while their sources change.
+// planUnconfirmedFault makes a sync retry writes that already succeeded, while the source files change.
 func planUnconfirmedFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	s := planStoreFault(proxy.Rule{Ops: []string{"put", "head"}, Key: copyFolder, Do: proxy.Lose})(m, dice)
 	if s != nil {
@@ -86,8 +86,8 @@ func planUnconfirmedFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	return s
 }
 
-// planLeaseFault refuses a write of a node to a destination, and from then on its requests to the state
-// store. Its further attempts fail so slowly that they outlast its lease.
+// planLeaseFault rejects one of a node's writes to a destination, and then all of its state store requests. The write's
+// retries fail so slowly that they outlast the node's lease.
 func planLeaseFault(m *mix, dice *mathrand.Rand) *plannedFault {
 	writes := proxy.Rule{Ops: []string{"put", "delete"}, Scope: proxy.Data, Do: proxy.Refuse}
 	decide := lasting(14, 20, func(ctx context.Context, m *mix, n *nodes.Node, _ int) (undo, error) {

@@ -8,7 +8,7 @@ import (
 	"godwit/chaos/nodes"
 )
 
-// faultUpgrade is the kind of the faults that replace the binary of a node.
+// faultUpgrade is the fault kind that replaces a node's binary.
 const faultUpgrade = "upgrade"
 
 var upgradeNemeses = []Nemesis{

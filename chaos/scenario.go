@@ -9,7 +9,7 @@ import (
 	"godwit/chaos/history"
 )
 
-// Scenario is a mix that is restricted to some faults or to one kind of transfer.
+// Scenario restricts a chaos run to certain faults or to one kind of workload.
 type Scenario struct {
 	Name, About string
 	// Kinds are the kinds of faults to inject, including their subkinds after a dot; empty for all.
@@ -20,11 +20,11 @@ type Scenario struct {
 	Nodes int
 	// Store is the default of [MixOptions.Store].
 	Store string
-	// Retention is how long simulated nodes keep ended records; 0 selects the default.
+	// Retention is how long simulated nodes keep the records of finished jobs; 0 selects the default.
 	Retention time.Duration
 }
 
-// expiryScenario has the shortest retention that a node accepts. Only its load tolerates expired records.
+// expiryScenario uses the shortest retention period that a node accepts. Only its workload tolerates expired records.
 var expiryScenario = Scenario{
 	Name:      "expiry",
 	About:     "retry completion groups under faults; with -simulate, records expire after a minute",
@@ -33,7 +33,7 @@ var expiryScenario = Scenario{
 	Retention: time.Minute,
 }
 
-// Scenarios lists all scenarios. The first is the mix of everything.
+// Scenarios lists all scenarios. The first one combines all faults and workloads.
 var Scenarios = []Scenario{
 	{Name: "mix", About: "every fault, under a load of everything"},
 	{Name: "kill", About: "kill -9 one node after another, and start it again", Kinds: []string{"kill"}},

@@ -23,32 +23,32 @@ import (
 	"godwit/storage/backend/s3/s3test"
 )
 
-// SimulationOptions configures a batch of simulated mixes. Zero values select the defaults.
+// SimulationOptions configures a batch of simulated chaos runs. Zero values select the defaults.
 type SimulationOptions struct {
 	// Program runs each seed, and must call [ServeSimulation]. The default is this program.
 	Program string
-	// Env has additional environment variables for Program.
+	// Env holds additional environment variables for Program.
 	Env []string
-	// Folder gets a folder for each run. Only those of failed runs remain, unless Keep is set.
+	// Folder receives a subfolder for each run. Only failed runs' folders are kept, unless Keep is set.
 	Folder string
 	Keep   bool
 	// Seed is the first of Seeds consecutive seeds. Each is run Repeat times, because a seed does not
 	// determine the order in which goroutines run.
 	Seed          uint64
 	Seeds, Repeat int
-	// Mix has the settings that do not vary. The seed chooses each one that is zero.
+	// Mix holds the settings shared by all runs. Fields left at zero are chosen from the seed.
 	Mix MixOptions
 	// Workers is how many seeds run at a time. The default is one for each processor.
 	Workers int
-	// Ended, if not nil, is called for one run at a time.
+	// Ended, if not nil, is called after each run. The calls are serialized.
 	Ended func(SimulatedRun)
 }
 
-// faultsPerSeed is the default number of faults in a simulated mix.
+// faultsPerSeed is the default number of faults in a simulated run.
 const faultsPerSeed = 100
 
-// Simulate runs mixes in virtual time. Each runs in a process of its own, so that
-// one that panics or hangs fails alone.
+// Simulate runs chaos tests in virtual time. Each runs in its own process, so that a panic or hang does not affect the
+// others.
 func Simulate(ctx context.Context, opts SimulationOptions) (SimulationReport, error) {
 	if opts.Program == "" {
 		var err error
@@ -86,7 +86,7 @@ func Simulate(ctx context.Context, opts SimulationOptions) (SimulationReport, er
 	return report, err
 }
 
-// run runs one seed. It returns an error only if it could not find out how the run ends.
+// run runs one seed. It returns an error only if the run's outcome could not be determined.
 func (o SimulationOptions) run(ctx context.Context, seed uint64) (SimulatedRun, error) {
 	run := SimulatedRun{Seed: seed}
 	var err error
@@ -142,7 +142,7 @@ func (o SimulationOptions) run(ctx context.Context, seed uint64) (SimulatedRun, 
 	return run, os.RemoveAll(run.Folder)
 }
 
-// cause returns the line of a worker's log that says why it ended.
+// cause returns the line of a worker's log that explains why it exited.
 func cause(log string) string {
 	text, err := os.ReadFile(log)
 	if err != nil {
@@ -158,20 +158,20 @@ func cause(log string) string {
 	return "see " + log
 }
 
-// simulatedMix is the task of a worker process.
+// simulatedMix is the configuration passed to a worker process.
 type simulatedMix struct {
 	Mix    MixOptions
 	Tuning nodes.Tuning
 }
 
-// mixOf chooses the settings of a seed. Few faults at a time reach states that all of them together
-// prevent, so most seeds leave out half of the kinds.
+// mixOf derives a run's settings from its seed. Most seeds disable half of the fault kinds, because some states are
+// reachable only when few kinds are active.
 func mixOf(seed uint64, o MixOptions) simulatedMix {
 	dice := mathrand.New(mathrand.NewPCG(seed, 20))
 	const ms = time.Millisecond
 	o.Seed = seed
 	o.Store = "memory"
-	if o.Scenario.maintains() { // a day takes minutes
+	if o.Scenario.maintains() { // one maintenance round takes minutes
 		o.Faults = cmp.Or(o.Faults, 1)
 	}
 	o.Faults = cmp.Or(o.Faults, faultsPerSeed)
@@ -179,7 +179,7 @@ func mixOf(seed uint64, o MixOptions) simulatedMix {
 	o.Pause = cmp.Or(o.Pause, oneOf(dice, 200*ms, 400*ms, 800*ms))
 	o.Overlap = cmp.Or(o.Overlap, oneOf(dice, 4, 4, 6, 8))
 	size := oneOf(dice, 3, 3, 3, 3, 3, 4, 5, 2)
-	if o.Scenario.rollsBack() { // each rollback restarts all work of all nodes, which is expensive
+	if o.Scenario.rollsBack() { // each rollback restarts every job, which is expensive
 		size = oneOf(dice, 1, 2, 2, 3)
 		o.Transfers = cmp.Or(o.Transfers, 4)
 		o.Size = cmp.Or(o.Size, 64<<10)
@@ -190,7 +190,8 @@ func mixOf(seed uint64, o MixOptions) simulatedMix {
 	o.Nodes = cmp.Or(o.Nodes, o.Scenario.Nodes, size)
 	o.Objects = cmp.Or(o.Objects, oneOf(dice, 10, 50, 50, 90))
 	o.Latency = cmp.Or(o.Latency, oneOf(dice, storeLatency, storeLatency, proxy.Delay{Min: ms, Max: 5 * ms}, proxy.Delay{Min: 10 * ms, Max: 300 * ms}))
-	// Only large contents go to S3 in several parts. They cost more than all else, so they are few and slow.
+	// Only large files use multipart uploads to S3. They dominate the simulation's cost, so use few of them, at a low
+	// rate.
 	if dice.IntN(8) == 0 {
 		o.Size = cmp.Or(o.Size, 8*mib)
 		o.Transfers = cmp.Or(o.Transfers, 3)
@@ -207,11 +208,11 @@ func mixOf(seed uint64, o MixOptions) simulatedMix {
 		Suspicion:     oneOf(dice, 1, 1, 2, 4),
 		Retention:     o.Scenario.Retention,
 	}
-	if o.Everywhere != "" { // with few slots, shards also move to balance the work that still runs
+	if o.Everywhere != "" { // with few slots, load balancing would also move shards
 		tuning.Slots = 32
 	}
 	o.Brevity = cmp.Or(o.Brevity, oneOf[float64](dice, 2, 4, 8, 8))
-	if o.Scenario.rollsBack() && seed%4 != 0 { // a restart of all nodes would hide what a running node gets wrong
+	if o.Scenario.rollsBack() && seed%4 != 0 { // restarting all nodes would hide bugs in running nodes
 		o.Without = []string{history.FaultRestore}
 	}
 	if len(o.Scenario.Kinds) > 0 {

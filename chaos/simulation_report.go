@@ -11,10 +11,10 @@ import (
 	"godwit/chaos/check"
 )
 
-// SimulatedRun is the outcome of one simulated mix.
+// SimulatedRun is the outcome of one simulated chaos run.
 type SimulatedRun struct {
 	Seed uint64
-	// Folder has the history and the logs, if the run has failed.
+	// Folder holds the history and the logs if the run failed.
 	Folder string
 	// CPU is the processor time of the run.
 	CPU time.Duration
@@ -23,7 +23,7 @@ type SimulatedRun struct {
 	Err    error
 }
 
-// Violations are the promises that the run has broken, or the error that ended it.
+// Violations returns the run's guarantee violations, or the error that aborted it.
 func (r *SimulatedRun) Violations() []string {
 	if r.Err != nil {
 		return []string{r.Err.Error()}
@@ -52,7 +52,7 @@ func (r *SimulationReport) Faults() (byKind map[string]int, total int) {
 	return byKind, total
 }
 
-// Coverage sums up the states that the runs have reached.
+// Coverage returns the combined coverage of all runs.
 func (r *SimulationReport) Coverage() check.Coverage {
 	sum := check.Coverage{}
 	for _, run := range r.Runs {
@@ -61,11 +61,12 @@ func (r *SimulationReport) Coverage() check.Coverage {
 	return sum
 }
 
-// Missed returns the states that the runs are there for and have not reached. Only runs with all kinds
-// of faults and load count toward the number of faults that must reach a state.
+// Missed returns the coverage goals that the runs should have reached but did not. Only runs with all kinds of faults
+// and workloads count toward a goal's fault threshold.
 func (r *SimulationReport) Missed() []string {
 	faults := 0
-	// Simulated nodes share their memory, and no seed chooses a fault of all nodes.
+	// S9 and L11 are never checked: simulated nodes share one process's memory, and no seed injects a fault into all
+	// nodes.
 	never := []string{"S9", "L11"}
 	unjudged := append([]string{"L5", "L9", "L10"}, never...)
 	for _, run := range r.Runs {
@@ -109,7 +110,7 @@ func (r *SimulationReport) String() string {
 	return b.String()
 }
 
-// outcome sums up the outcomes of all runs on a promise.
+// outcome summarizes the results of all runs for one guarantee.
 func (r *SimulationReport) outcome(c check.Check) string {
 	sum := check.Outcome{Check: c}
 	judged := 0

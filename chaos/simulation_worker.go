@@ -18,15 +18,16 @@ import (
 )
 
 const (
-	// simulationVariable makes a process a worker of [Simulate], and holds its simulatedMix as JSON.
+	// simulationVariable is the environment variable that turns a process into a [Simulate] worker. It holds a
+	// simulatedMix as JSON.
 	simulationVariable = "GODWIT_SIMULATION"
-	// reportFile gets the MixReport of a worker.
+	// reportFile is the file to which a worker writes its MixReport.
 	reportFile = "report.json"
-	// aborted begins the last message of a worker that has no report.
+	// aborted is the prefix of the error that a worker prints when it exits without a report.
 	aborted = "aborted: "
 )
 
-// ServeSimulation runs one mix and exits, if [Simulate] has started this process. Otherwise it does nothing.
+// ServeSimulation runs one simulation and exits if this process was started by [Simulate]. Otherwise it does nothing.
 func ServeSimulation() {
 	text := os.Getenv(simulationVariable)
 	if text == "" {
@@ -47,12 +48,12 @@ func ServeSimulation() {
 		}
 		os.Exit(0)
 	}
-	// Only a test can start a bubble.
+	// A synctest bubble can only be started from a test.
 	test := testing.InternalTest{Name: "Simulation", F: func(t *testing.T) { synctest.Test(t, bubble) }}
 	testing.Main(nil, []testing.InternalTest{test}, nil, nil)
 }
 
-// simulate runs the mix that text describes, and writes its report.
+// simulate runs the JSON-encoded simulatedMix in text and writes its report.
 func simulate(ctx context.Context, text string) error {
 	var job simulatedMix
 	if err := json.Unmarshal([]byte(text), &job); err != nil {
@@ -76,8 +77,8 @@ func simulate(ctx context.Context, text string) error {
 	return os.WriteFile(filepath.Join(job.Mix.Folder, reportFile), encoded, 0o600)
 }
 
-// watchClock panics, which prints all goroutines, when virtual time has stopped. It runs outside the
-// bubble. It sets no limit in real time, because a busy machine may starve the process.
+// watchClock panics, dumping all goroutines, if virtual time stops advancing. It runs outside the synctest bubble. It
+// uses no wall-clock timeout, because a busy machine may starve the process.
 func watchClock(seconds *atomic.Int64) {
 	const (
 		idleLooks = 3
@@ -101,7 +102,7 @@ func watchClock(seconds *atomic.Int64) {
 			idle = 0
 		case idle < idleLooks:
 			idle++
-			runtime.GC() // on a busy machine, a goroutine that waits for a collection would look stuck
+			runtime.GC() // on a busy machine, a goroutine waiting for GC would look stuck
 		default:
 			panic("virtual time has stopped: a goroutine waits for a mutex whose holder sleeps, or for something outside the bubble")
 		}

@@ -16,8 +16,8 @@ import (
 type accepted struct {
 	*history.Call
 	requested, at time.Duration
-	// shown is the last state that the API showed, or nil. ended is when a terminal status was
-	// first seen, or 0 if none was seen.
+	// shown is the last state that the API reported, or nil. ended is when a terminal status was first seen, or 0 if
+	// none was seen.
 	shown *history.Transfer
 	ended time.Duration
 	// deleted is set if the user deleted the transfer or may have. canceled is set if the user
@@ -30,8 +30,8 @@ type accepted struct {
 // doomed reports whether a transfer is expected to fail.
 func (a *accepted) doomed() bool { return a.Size < 0 || a.Expect != "" }
 
-// mayHaveExpired reports whether the retention can explain a missing record at the given time. S26 checks that
-// the transfer's group no longer needed it.
+// mayHaveExpired reports whether the retention period can explain a missing record at the given time. Check S26
+// verifies that the transfer's group no longer needed the record.
 func (a *accepted) mayHaveExpired(at time.Duration) bool {
 	return a.Retention > 0 && at >= a.requested+a.Retention
 }
@@ -49,9 +49,9 @@ func (v *view) acceptedTransfers() map[string]*accepted {
 		switch a := all[c.ID]; {
 		case a == nil:
 		case c.Op == "delete":
-			a.deleted = true // one that is refused may follow one that was not answered
+			a.deleted = true // even if rejected: an earlier attempt may have succeeded
 			if a.missing >= e.At {
-				a.missing = 0 // that call was still under way, so it may have come second
+				a.missing = 0 // the not-found response was concurrent with this delete
 			}
 		case c.Op == "cancel" && c.Outcome != history.Refused:
 			a.canceled = true
@@ -74,7 +74,7 @@ func (v *view) acceptedTransfers() map[string]*accepted {
 	return all
 }
 
-// nothingLost checks promise S1: an accepted transfer is never lost.
+// nothingLost checks guarantee S1: an accepted transfer is never lost.
 func nothingLost(v *view) Result {
 	var r Result
 	for _, id := range slices.Sorted(maps.Keys(v.accepted)) {
@@ -88,7 +88,7 @@ func nothingLost(v *view) Result {
 	return r.of(len(v.accepted), "accepted transfers")
 }
 
-// allComplete checks promise L1: a transfer that can complete does so after the faults.
+// allComplete checks guarantee L1: every valid transfer completes once the faults stop.
 func allComplete(v *view) Result {
 	var r Result
 	judged := 0
@@ -108,15 +108,15 @@ func allComplete(v *view) Result {
 	return r.of(judged, "transfers that had to complete")
 }
 
-// quarantineDeaths is how many nodes must die under a transfer before it may be quarantined.
+// quarantineDeaths is the number of nodes that must die while owning a transfer before it may be quarantined.
 const quarantineDeaths = 6
 
-// exitTime is how long after a kill the end of a node may be recorded. A simulated node is cut off at once,
-// and others may take over while its goroutines are ending.
+// exitTime is the maximum delay between killing a node and recording its exit. A simulated node is disconnected
+// immediately, so other nodes may take over while its goroutines are still exiting.
 const exitTime = time.Second
 
-// rightlyQuarantined reports whether a transfer was quarantined after enough of its owners were killed.
-// Nodes cannot tell that from a transfer that crashes them.
+// rightlyQuarantined reports whether a transfer was quarantined after enough of its owners were killed. Nodes cannot
+// distinguish that case from a transfer that crashes them.
 func (v *view) rightlyQuarantined(a *accepted) bool {
 	if a.shown.Code != "internal.quarantined" {
 		return false
@@ -137,7 +137,7 @@ func (v *view) rightlyQuarantined(a *accepted) bool {
 	return deaths >= quarantineDeaths
 }
 
-// doomedFail checks promise L2: a transfer that cannot succeed fails.
+// doomedFail checks guarantee L2: a transfer that cannot succeed eventually fails.
 func doomedFail(v *view) Result {
 	var r Result
 	judged := 0
@@ -153,7 +153,8 @@ func doomedFail(v *view) Result {
 	return r.of(judged, "transfers that cannot succeed")
 }
 
-// judgeable yields the accepted transfers that their user did not end, in id order.
+// judgeable yields, in ID order, the observed transfers that the user neither canceled nor deleted before they
+// finished.
 func (v *view) judgeable() iter.Seq2[string, *accepted] {
 	return func(yield func(string, *accepted) bool) {
 		for _, id := range slices.Sorted(maps.Keys(v.accepted)) {
@@ -171,7 +172,7 @@ func (v *view) judgeable() iter.Seq2[string, *accepted] {
 // code matches a stable error code.
 var code = regexp.MustCompile(`^[a-z][a-z0-9_]*(\.[a-z0-9_]+)+$`)
 
-// errorsHaveCodes checks promise S8: each error has a stable code that names its cause.
+// errorsHaveCodes checks guarantee S8: each error has a stable code that names its cause.
 func errorsHaveCodes(v *view) Result {
 	var r Result
 	calls := 0

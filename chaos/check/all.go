@@ -1,6 +1,6 @@
 package check
 
-// All are the promises, in the order in which reports show them.
+// All lists the guarantees in report order.
 var All = []Check{
 	{"S1", "An accepted transfer is never lost.", nothingLost},
 	{"S2", "A completed file matches exactly one version of the source file.", bytesRight},

@@ -7,8 +7,8 @@ import (
 	"godwit/chaos/history"
 )
 
-// bytesRight checks promise S2: the result of a completed transfer was read in full and equals one
-// generation of the origin's content.
+// bytesRight checks guarantee S2: a completed transfer's output, read in full, matches one generation of the origin's
+// content.
 func bytesRight(v *view) Result {
 	served := map[string]map[int]bool{}
 	for _, e := range v.Serves {
@@ -17,7 +17,7 @@ func bytesRight(v *view) Result {
 		}
 		served[e.Serve.ID][e.Serve.Generation] = true
 	}
-	looks := map[string]*history.Event{} // the first that read everything
+	looks := map[string]*history.Event{} // first full read of each output
 	for _, e := range v.Looks {
 		if e.Look.Final && looks[e.Look.ID] == nil {
 			looks[e.Look.ID] = e
@@ -46,8 +46,7 @@ func bytesRight(v *view) Result {
 	return r.of(judged, "results that were read to their end")
 }
 
-// neverPartial checks promise S7: a reader of a result that is being written sees either nothing or
-// the whole result.
+// neverPartial checks guarantee S7: a reader of the destination sees either no file or the complete file.
 func neverPartial(v *view) Result {
 	var r Result
 	for _, e := range v.Looks {
@@ -58,7 +57,7 @@ func neverPartial(v *view) Result {
 	return r.of(len(v.Looks), "looks at destinations")
 }
 
-// nothingLeft checks promise S24: no partial file or journal stays beside the results.
+// nothingLeft checks guarantee S24: no partial files or journals are left at the destination.
 func nothingLeft(v *view) Result {
 	var r Result
 	for _, e := range v.Sweeps {

@@ -12,12 +12,12 @@ import (
 	"godwit/chaos/history"
 )
 
-// Check is a promise.
+// Check is a guarantee and the function that verifies it.
 type Check struct {
-	// ID begins with "S" for a safety promise (must never happen) and with "L" for a liveness
-	// promise (must eventually happen).
+	// ID starts with "S" for a safety property (something must never happen) and with "L" for a liveness property
+	// (something must eventually happen).
 	ID string
-	// Promise states the promise in one sentence.
+	// Promise states the guarantee in one sentence.
 	Promise string
 	judge   func(*view) Result
 }
@@ -29,11 +29,11 @@ type Result struct {
 	Violations []Violation
 }
 
-// Violation is something that breaks a promise.
+// Violation describes one breach of a guarantee.
 type Violation struct {
-	// At is when it happened.
+	// At is the time of the violation.
 	At time.Duration
-	// Subject is the record, transfer, group or node that it happened to.
+	// Subject is the affected record, transfer, group or node.
 	Subject string
 	// Text is a human-readable description.
 	Text string
@@ -45,8 +45,7 @@ func (r *Result) violate(at time.Duration, subject, format string, args ...any) 
 	r.Violations = append(r.Violations, Violation{At: at, Subject: subject, Text: fmt.Sprintf(format, args...)})
 }
 
-// of records the number and the kind of things that the promise was checked against. If count is 0,
-// the promise is reported as not judged.
+// of records how many items were checked, and of what kind. If count is 0, the guarantee is reported as not judged.
 func (r Result) of(count int, things string) Result {
 	if count > 0 {
 		r.Judged = fmt.Sprintf("%d %s", count, things)
@@ -54,17 +53,17 @@ func (r Result) of(count int, things string) Result {
 	return r
 }
 
-// State is the outcome of checking a promise.
+// State is the outcome of checking a guarantee.
 type State string
 
-// The states. A promise is NotJudged if there was nothing to check.
+// Possible states. A guarantee is NotJudged if there was nothing to check.
 const (
 	Held      State = "held"
 	NotJudged State = "not judged"
 	Violated  State = "violated"
 )
 
-// Outcome is a promise with the result of its check.
+// Outcome pairs a guarantee with the result of its check.
 type Outcome struct {
 	Check
 	Result
@@ -82,7 +81,7 @@ func (v Outcome) State() State {
 	return Held
 }
 
-// Judge checks all promises against a history.
+// Judge checks all guarantees against a history.
 func Judge(h *history.History) []Outcome {
 	v := newView(h)
 	var all []Outcome

@@ -9,12 +9,11 @@ import (
 	"godwit/chaos/history"
 )
 
-// Goal is a state that faults are injected for. Promises that hold in runs which never reach it prove
-// little.
+// Goal is a cluster state that fault injection is meant to reach. Passing runs prove little if they never reach it.
 type Goal struct {
 	Name string
-	// Within is a number of faults of all kinds that reaches the state many times, or 0 if only a
-	// particular scenario reaches it.
+	// Within is the number of mixed faults that is enough to reach the state many times, or 0 if only a specific
+	// scenario reaches it.
 	Within int
 	count  func(*view) int
 }
@@ -47,7 +46,7 @@ var Goals = []Goal{
 	{GoalExpired, 0, expiredMembers},
 }
 
-// Coverage counts how often runs have reached each goal, by name, and have judged each promise, by id.
+// Coverage counts how often runs reached each goal (keyed by name) and checked each guarantee (keyed by ID).
 type Coverage map[string]int
 
 // Reached returns the coverage of one run.
@@ -81,11 +80,11 @@ func (c Coverage) String() string {
 	return b.String()
 }
 
-// judgedWithin is a number of faults after which each promise must have been judged.
+// judgedWithin is the number of faults after which every guarantee must have been checked at least once.
 const judgedWithin = 1000
 
-// Missing returns what runs with this many faults should have reached and have not. The promises with
-// the ids in exempt need not have been judged.
+// Missing returns the goals and guarantees that runs with this many faults should have covered but did not. Guarantees
+// whose IDs are in exempt are ignored.
 func (c Coverage) Missing(faults int, exempt ...string) []string {
 	var missing []string
 	for _, g := range Goals {
@@ -117,7 +116,7 @@ func revocations(v *view) (n int) {
 	return n
 }
 
-// survivals counts the processes that have written a new lease after theirs was revoked.
+// survivals counts the processes that wrote a new lease after their previous one was revoked.
 func survivals(v *view) (n int) {
 	for node, writes := range v.leases {
 		for i := 1; i < len(writes); i++ {
@@ -130,7 +129,7 @@ func survivals(v *view) (n int) {
 	return n
 }
 
-// firstWrite returns when the incarnation of a lease first wrote it.
+// firstWrite returns when the lease's incarnation first wrote a lease record.
 func (v *view) firstWrite(lease *history.Event) (at time.Duration) {
 	for _, e := range v.leases[idOf(lease.Store.Key)] {
 		if e.Store.Incarnation == lease.Store.Incarnation {
@@ -147,8 +146,8 @@ func lostReplies(v *view) int {
 	})
 }
 
-// takeoversIn returns a function that counts the records in a phase whose owner has changed without a
-// handover.
+// takeoversIn returns a function that counts the records that changed owner in the given phase without a graceful
+// handoff.
 func takeoversIn(phase string) func(*view) int {
 	return func(v *view) (n int) {
 		for _, writes := range v.written {

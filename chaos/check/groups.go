@@ -10,13 +10,12 @@ import (
 // notices a closed connection only when it writes.
 const overlap = time.Second
 
-// oneByOne checks promise S10: the members of a serialized transfer group run one at a time. The
-// check applies only while kills are the only faults, because a frozen or partitioned node keeps
-// its connections open.
+// oneByOne checks guarantee S10: the members of a serialized transfer group run one at a time. The check applies only
+// while kills are the only faults, because a frozen or partitioned node keeps its connections open.
 func oneByOne(v *view) Result {
 	var r Result
 	judged := 0
-	var last *history.Event // the one that ends last
+	var last *history.Event // the response that finishes last
 	for _, e := range v.Serves {
 		if a := v.accepted[e.Serve.ID]; a == nil || a.Group == "" || a.Group != v.Run.Serialized {
 			continue
@@ -44,8 +43,7 @@ func (v *view) disturbed(from, to time.Duration) bool {
 	return false
 }
 
-// oneEffect checks promise S5: a receiver that deduplicates by webhook id executes the task of a
-// group once.
+// oneEffect checks guarantee S5: a receiver that deduplicates by webhook ID executes a group's task once.
 func oneEffect(v *view) Result {
 	var r Result
 	judged := 0
@@ -72,7 +70,7 @@ func oneEffect(v *view) Result {
 	return r.of(judged, "deliveries")
 }
 
-// delivered checks promise L3: each task is delivered or visibly abandoned.
+// delivered checks guarantee L3: every task is either delivered or reported as failed.
 func delivered(v *view) Result {
 	taken := map[string]bool{}
 	for _, e := range v.Deliveries {
@@ -84,7 +82,7 @@ func delivered(v *view) Result {
 		switch g := e.Group; {
 		case !g.Final:
 			r.violate(e.At, id, "it is %s at the end", g.Status)
-		case (g.RetryRejected || g.Expired) && v.hasCanceledMember(g): // the policy cannot be met, so no task is due
+		case (g.RetryRejected || g.Expired) && v.hasCanceledMember(g): // the policy cannot be met, so no task is expected
 		case g.RetryRejected:
 			r.violate(e.At, id, "its retry was rejected although no member was canceled")
 		case g.Expired:
@@ -100,11 +98,11 @@ func delivered(v *view) Result {
 	return r.of(len(last), "completion groups")
 }
 
-// terminalStays checks promise S6: a completed or canceled transfer stays so. It looks at API
-// responses and destinations; promise S3 covers the records.
+// terminalStays checks guarantee S6: a completed or canceled transfer never changes state. It examines API responses
+// and destinations; S3 covers the stored records.
 func terminalStays(v *view) Result {
 	var r Result
-	over := map[string]*history.Event{} // the first that showed it completed or canceled
+	over := map[string]*history.Event{} // first completed or canceled observation
 	for _, e := range v.Transfers {
 		t := e.Transfer
 		switch known := over[t.ID]; {

@@ -7,7 +7,7 @@ import (
 	"godwit/chaos/history"
 )
 
-// withinStatedLimits checks promise S22: the origin gets no more requests and connections than the settings state.
+// withinStatedLimits checks guarantee S22: requests and connections to the origin never exceed the configured limits.
 func withinStatedLimits(v *view) Result {
 	var r Result
 	rate := v.Run.OriginRate
@@ -23,7 +23,7 @@ func withinStatedLimits(v *view) Result {
 	var open []*history.Event
 	for _, e := range v.Serves {
 		if v.heldByRoute(e) && e.Serve.Bytes == 0 && e.End == e.At {
-			continue // its node has given it up, and has returned the connection to the limit
+			continue // the node abandoned the request and released its connection
 		}
 		open = slices.DeleteFunc(open, func(earlier *history.Event) bool { return earlier.End <= e.At })
 		open = append(open, e)
@@ -34,16 +34,16 @@ func withinStatedLimits(v *view) Result {
 	return r.of(len(v.Serves), "requests")
 }
 
-// heldByRoute reports whether a request reaches the origin at the very instant at which a broken route is repaired.
-// Its node has sent it earlier, and the simulated network delivers all such requests together.
+// heldByRoute reports whether a request reached the origin at the instant a broken route was repaired. Such requests
+// were sent earlier, and the simulated network delivers them all at once.
 func (v *view) heldByRoute(request *history.Event) bool {
 	return slices.ContainsFunc(v.Faults, func(e *history.Event) bool {
 		return e.Fault.Is(history.FaultNoRoute) && e.End == request.At
 	})
 }
 
-// startedAnew reports whether a node started between two times while no other was ready. Leases are not stored, so
-// that node cannot know of earlier requests.
+// startedAnew reports whether a node started between from and to while no other node was ready. Host limit leases are
+// not persisted, so such a node cannot account for earlier requests.
 func (v *view) startedAnew(from, to time.Duration) bool {
 	ready := map[string]bool{}
 	for _, e := range v.Processes {

@@ -8,11 +8,11 @@ import (
 	"godwit/chaos/history"
 )
 
-// maxIdle is how long a node may be idle beside a slow node that has work.
+// maxIdle is how long a node may stay idle while a slow node has transfers.
 const maxIdle = 20 * time.Second
 
-// nobodyIdles checks promise L8: no node idles for long while a slow node has work that can move. It judges
-// the phase in which all work can move and no other fault explains a wait.
+// nobodyIdles checks guarantee L8: no node stays idle for long while a slow node has transfers that could migrate. It
+// checks only the straggler phase, in which all transfers can migrate and no other fault can cause a delay.
 func nobodyIdles(v *view) Result {
 	var r Result
 	phases := 0
@@ -31,7 +31,7 @@ func nobodyIdles(v *view) Result {
 	return r.of(phases, "phases with a slow node")
 }
 
-// nodesAliveAt returns the nodes that have a process at a time.
+// nodesAliveAt returns the nodes that were running at the given time.
 func (v *view) nodesAliveAt(at time.Duration) []string {
 	alive := map[string]bool{}
 	for _, e := range v.Processes {
@@ -46,7 +46,8 @@ func (v *view) nodesAliveAt(at time.Duration) []string {
 	return slices.Sorted(maps.Keys(alive))
 }
 
-// idlesBeside returns when a node began to be idle for too long during a phase, while the slow node was not.
+// idlesBeside reports whether node stayed idle for longer than maxIdle during phase while the slow node was busy, and
+// if so, since when.
 func (v *view) idlesBeside(node, slow string, phase *history.Event) (since time.Duration, found bool) {
 	owners := map[string]string{}
 	has := func(node string) bool { return slices.Contains(slices.Collect(maps.Values(owners)), node) }

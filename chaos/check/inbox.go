@@ -6,7 +6,7 @@ import (
 	"godwit/chaos/history"
 )
 
-// state identifies the bytes of a file of the partner.
+// state identifies the content of a file written to the inbox.
 type state struct {
 	number int
 	size   int64
@@ -14,7 +14,7 @@ type state struct {
 
 func stateOf(f history.File) state { return state{f.Number, f.Size} }
 
-// ofInbox makes a check of the inbox, which is not judged if the history has none.
+// ofInbox wraps an inbox check so that it is skipped if the history has no inbox.
 func ofInbox(judge func(v *view, end *history.Event) Result) func(*view) Result {
 	return func(v *view) Result {
 		if len(v.Inboxes) == 0 {
@@ -24,7 +24,7 @@ func ofInbox(judge func(v *view, end *history.Event) Result) func(*view) Result 
 	}
 }
 
-// onOneSide checks promise S19: all that a partner has written is on at least one side of the inbox.
+// onOneSide checks guarantee S19: every file written to an inbox exists at the source, the destination or both.
 func onOneSide(v *view, end *history.Event) Result {
 	longest := map[int]int64{}
 	for _, f := range slices.Concat(end.Inbox.Left, end.Inbox.Arrived) {
@@ -42,8 +42,8 @@ func onOneSide(v *view, end *history.Event) Result {
 	return r.of(len(files), "files")
 }
 
-// arrivesOnce checks promise S20: a file arrives once, and only after it has been stable. A file that
-// the partner renames may arrive under each name.
+// arrivesOnce checks guarantee S20: a file is delivered once, and only after it stops changing. A file that the sender
+// renames may be delivered under each name.
 func arrivesOnce(v *view, end *history.Event) Result {
 	stable := map[state]int{}
 	next := map[int]*history.Event{}
@@ -70,7 +70,8 @@ func arrivesOnce(v *view, end *history.Event) Result {
 	return r.of(len(end.Inbox.Arrived), "arrivals")
 }
 
-// announcedOnce checks promise S21: a receiver that deduplicates by webhook id learns of each arrival once.
+// announcedOnce checks guarantee S21: a receiver that deduplicates by webhook ID is notified of each delivered file
+// once.
 func announcedOnce(v *view, end *history.Event) Result {
 	var r Result
 	var named []history.File
@@ -89,7 +90,7 @@ func announcedOnce(v *view, end *history.Event) Result {
 			r.violate(e.At, d.Webhook, "attempt %d names other files than an earlier one", d.Attempt)
 		}
 	}
-	// A name without a checksum fits several arrivals, so it gets one of those that the others leave.
+	// An entry without a checksum can match several delivered files, so match the entries with checksums first.
 	slices.SortStableFunc(named, func(a, b history.File) int { return len(b.CRC) - len(a.CRC) })
 	unnamed := slices.Clone(end.Inbox.Arrived)
 	for _, n := range named {
@@ -109,7 +110,7 @@ func announcedOnce(v *view, end *history.Event) Result {
 	return r.of(len(events), "events")
 }
 
-// endsEmpty checks promise L7: after the partner's last write, one run completes and empties the inbox.
+// endsEmpty checks guarantee L7: after the sender's last write, a single run completes and empties the inbox.
 func endsEmpty(_ *view, end *history.Event) Result {
 	var r Result
 	if end.Inbox.Status != "COMPLETED" {
@@ -121,7 +122,7 @@ func endsEmpty(_ *view, end *history.Event) Result {
 	return r.of(1, "inboxes")
 }
 
-// reusedNames counts the files that have arrived under the name of another one.
+// reusedNames counts the delivered files that reuse another file's name.
 func reusedNames(v *view) (n int) {
 	for _, e := range v.Inboxes {
 		numbers := map[string]int{}

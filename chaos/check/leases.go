@@ -10,18 +10,18 @@ import (
 )
 
 const (
-	// leaseValid is how long a node may work after it has begun a renewal. After leaseExpiry another node
-	// may have taken over.
+	// leaseValid is how long a lease is valid after its renewal starts. After leaseExpiry, another node may have taken
+	// over.
 	leaseValid  = 5 * time.Second
 	leaseExpiry = leaseValid * 3 / 2
-	// resend is how long after the end of a fault TCP may still deliver what the fault has held up.
+	// resend is how long after a fault TCP may still retransmit data that the fault delayed.
 	resend = 5 * time.Second
 )
 
-// holdingFaults are the kinds of faults that can hold up a request after its node has checked its lease.
+// holdingFaults lists the fault kinds that can delay a request after the sending node checked its lease.
 var holdingFaults = []string{"stop", "cut.store", "link"}
 
-// delayed reports whether a fault may have held up a request on its way to the store.
+// delayed reports whether a fault may have delayed a request on its way to the store.
 func (v *view) delayed(request *history.Event) bool {
 	return slices.ContainsFunc(v.Faults, func(e *history.Event) bool {
 		during := e.At <= request.At && request.At <= e.Until()+resend
@@ -29,7 +29,7 @@ func (v *view) delayed(request *history.Event) bool {
 	})
 }
 
-// executedPuts returns the writes of the records with a prefix, in the order of their execution.
+// executedPuts returns the successful writes to records with the given key prefix, in execution order.
 func (v *view) executedPuts(prefix string) []*history.Event {
 	var writes []*history.Event
 	for _, e := range v.Stores {
@@ -50,7 +50,7 @@ func (v *view) leaseWrites() map[string][]*history.Event {
 	return all
 }
 
-// lastRenewal returns the last write of its own lease that a node had sent at some time, or nil.
+// lastRenewal returns the last lease renewal that node sent at or before the given time, or nil.
 func (v *view) lastRenewal(node string, at time.Duration) *history.Event {
 	for _, e := range slices.Backward(v.leases[node]) {
 		if e.Node == node && e.At <= at {
@@ -60,8 +60,7 @@ func (v *view) lastRenewal(node string, at time.Duration) *history.Event {
 	return nil
 }
 
-// needsLease reports whether a request changes the record of some work, or a destination, and its
-// sender is known.
+// needsLease reports whether a request has a known sender and modifies a shard's record or a destination.
 func (v *view) needsLease(s *history.Store) bool {
 	changes := s.Op == "put" || s.Op == "delete" || s.Op == "upload.complete"
 	if s.Record {
@@ -70,8 +69,8 @@ func (v *view) needsLease(s *history.Store) bool {
 	return changes && v.Run.Simulated
 }
 
-// writesFenced checks promise S17: a node changes records and destinations only while it renews its
-// lease. A request counts even if the store refuses it.
+// writesFenced checks guarantee S17: a node modifies records and destinations only while its lease is valid. A request
+// counts even if the store rejects it.
 func writesFenced(v *view) Result {
 	var r Result
 	judged := 0
@@ -91,8 +90,8 @@ func writesFenced(v *view) Result {
 	return r.of(judged, "writes")
 }
 
-// endOf returns the write with which the lease of an incarnation has ended: it was released or revoked,
-// or replaced by the next incarnation. It returns nil if there is none.
+// endOf returns the write that ended an incarnation's lease by releasing, revoking or replacing it. It returns nil if
+// there is none.
 func (v *view) endOf(incarnation string) *history.Event {
 	for _, writes := range v.leases {
 		first := slices.IndexFunc(writes, func(e *history.Event) bool { return e.Store.Incarnation == incarnation })
@@ -108,13 +107,13 @@ func (v *view) endOf(incarnation string) *history.Event {
 	return nil
 }
 
-// holds reports whether a node has written a lease for an incarnation.
+// holds reports whether node's lease was ever written with the given incarnation.
 func (v *view) holds(node, incarnation string) bool {
 	return slices.ContainsFunc(v.leases[node], func(e *history.Event) bool { return e.Store.Incarnation == incarnation })
 }
 
-// takenFromEnded checks promise S18: a node loses shards only when its lease has ended, and its lease
-// only when a renewal is overdue or its port refuses connections.
+// takenFromEnded checks guarantee S18: a node loses shards only after its lease ends, and a lease is revoked only if
+// its renewal is overdue or the node's port refuses connections.
 func takenFromEnded(v *view) Result {
 	var r Result
 	tables := v.executedPuts(history.OwnersKey)

@@ -7,12 +7,12 @@ import (
 	"godwit/chaos/history"
 )
 
-// Recovery is how soon after a node has stopped working the others must accept each new call. Such a call
-// may wait 10 s for its shard, so this allows the 30 s that docs/failures.md gives for a node that is cut off.
+// Recovery is the time after a node failure by which the other nodes must accept all new calls. A call may wait 10 s
+// for its shard, so this matches the 30 s that docs/failures.md specifies for a partitioned node.
 const Recovery = 20 * time.Second
 
-// othersTakeOver checks promise L5: when a node is broken for good, the others soon accept all new
-// work at the first attempt. L1 and L3 then require that the work ends.
+// othersTakeOver checks guarantee L5: soon after a node fails permanently, the other nodes accept all new transfers on
+// the first attempt. L1 and L3 then require those transfers to finish.
 func othersTakeOver(v *view) Result {
 	var r Result
 	asked := map[string]bool{}

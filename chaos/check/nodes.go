@@ -1,7 +1,7 @@
 package check
 
-// staysUp checks promise L4: no node crashes or logs an error, and all nodes agree on the members
-// after the faults.
+// staysUp checks guarantee L4: no node crashes or logs an error, and all nodes agree on cluster membership after the
+// faults.
 func staysUp(v *view) Result {
 	var r Result
 	lives := 0
@@ -19,7 +19,7 @@ func staysUp(v *view) Result {
 	return r.of(lives, "lives of nodes")
 }
 
-// withinMemory checks promise S9: memory use stays within its limit.
+// withinMemory checks guarantee S9: memory usage stays within its limit.
 func withinMemory(v *view) Result {
 	var r Result
 	for _, e := range v.Samples {

@@ -1,6 +1,7 @@
 package check
 
-// daysDoNoHarm checks promise L12: an ordinary day impairs no node, raises no warning, and leaves each node its share.
+// daysDoNoHarm checks guarantee L12: routine operations cause no warnings or degraded nodes, and every node keeps
+// receiving jobs.
 func daysDoNoHarm(v *view) Result {
 	var r Result
 	for _, e := range v.Days {

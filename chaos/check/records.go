@@ -13,9 +13,9 @@ import (
 type view struct {
 	*history.History
 	accepted map[string]*accepted
-	// written has the writes that the store executed, in order, by record key.
+	// written maps each record key to the writes that the store executed, in order.
 	written map[string][]*history.Event
-	// leases has the executed writes of each node's lease, in order.
+	// leases maps each node to the executed writes of its lease, in order.
 	leases map[string][]*history.Event
 	rounds []*round
 }
@@ -26,7 +26,7 @@ func newView(h *history.History) *view {
 	v.leases = v.leaseWrites()
 	v.rounds = v.syncRounds()
 	for _, e := range h.Stores {
-		// Nodes use other keys to probe a store.
+		// Skip the keys outside of shards/, such as those used to probe the store.
 		if s := e.Store; s.Record && s.Status/100 == 2 && (s.Op == "put" || s.Op == "delete") && strings.HasPrefix(s.Key, "shards/") {
 			v.written[s.Key] = append(v.written[s.Key], e)
 		}
@@ -40,13 +40,12 @@ func newView(h *history.History) *view {
 // idOf returns the last segment of a key, which is the id of a transfer, group or task.
 func idOf(key string) string { return key[strings.LastIndexByte(key, '/')+1:] }
 
-// terminal reports whether a phase or status means that a transfer has ended.
+// terminal reports whether a transfer phase or status is final.
 func terminal(phase string) bool {
 	return phase == "COMPLETED" || phase == "FAILED" || phase == "CANCELED"
 }
 
-// oneOwner checks promise S3: a record has one owner at a time, and each write replaces the
-// previous one.
+// oneOwner checks guarantee S3: a record has one owner at a time, and each write is based on the previous one.
 func oneOwner(v *view) Result {
 	var r Result
 	for key, writes := range v.written {
@@ -77,13 +76,13 @@ func oneOwner(v *view) Result {
 	return r.of(len(v.written), "records")
 }
 
-// Measure is a distribution that a run has measured.
+// Measure is a named series of values measured during a run.
 type Measure struct {
 	Name, Unit string
 	Values     []float64
 }
 
-// Measures are the distributions that a history holds.
+// Measures extracts recovery times and other statistics from a history.
 func Measures(h *history.History) []Measure {
 	v := newView(h)
 	takeover := Measure{Name: "kill of a node to the next owner of what it ran", Unit: "s"}

@@ -15,13 +15,13 @@ func (v *view) lastGroups() map[string]*history.Event {
 	return last
 }
 
-// hasCanceledMember reports whether the load may have canceled a member of the group.
+// hasCanceledMember reports whether the load generator may have canceled a member of the group.
 func (v *view) hasCanceledMember(g *history.Group) bool {
 	return slices.ContainsFunc(g.Members, func(id string) bool { return v.accepted[id] != nil && v.accepted[id].canceled })
 }
 
-// allMembersReported checks promise S25: the task of an all-succeeded group reports every member as completed,
-// even after a retry.
+// allMembersReported checks guarantee S25: an all-succeeded group's task reports every member as completed, even after
+// a retry.
 func allMembersReported(v *view) Result {
 	var r Result
 	judged := 0
@@ -45,8 +45,8 @@ func allMembersReported(v *view) Result {
 	return r.of(judged, "deliveries")
 }
 
-// memberRecordsKept checks promise S26: the records of a group's members are kept until its task has run.
-// A duplicate delivery may lack them, because the group may be done by then.
+// memberRecordsKept checks guarantee S26: the records of a group's members are kept until its task has run. They may be
+// missing from a duplicate delivery, because the group may be done by then.
 func memberRecordsKept(v *view) Result {
 	var r Result
 	judged := 0
@@ -55,7 +55,7 @@ func memberRecordsKept(v *view) Result {
 	for _, e := range v.Deliveries {
 		d := e.Delivery
 		g := groups[d.Group]
-		// The load may delete the members of other groups before their tasks run.
+		// For other groups, the load generator may delete members before the task runs.
 		if g == nil || !g.Group.AllSucceeded || taken[d.Group] {
 			continue
 		}
@@ -76,7 +76,7 @@ func rejectedRetries(v *view) int {
 	return count(v.Groups, func(e *history.Event) bool { return e.Group.RetryRejected })
 }
 
-// overdueMembers counts the members that a delivery reported after their retention had run out.
+// overdueMembers counts the members that a delivery reported after their retention period expired.
 func overdueMembers(v *view) int {
 	overdue := map[string]bool{}
 	for _, e := range v.Deliveries {

@@ -7,7 +7,7 @@ import (
 	"godwit/chaos/history"
 )
 
-// faultActive reports whether a kind of fault was in place at some time between from and to.
+// faultActive reports whether a fault of the given kind was active at any time between from and to.
 func (v *view) faultActive(kind string, from, to time.Duration) bool {
 	return slices.ContainsFunc(v.Faults, func(e *history.Event) bool { return e.Fault.Is(kind) && e.At <= to && from <= e.Until() })
 }
@@ -20,8 +20,9 @@ func (v *view) rolledBack(from, to time.Duration) bool {
 // lost reports whether a rollback may have undone a write between from and to.
 func (v *view) lost(from, to time.Duration) bool { return v.rolledBack(from+history.ReplicaRest, to) }
 
-// forgotten reports whether a sync may not know that a version of a file is its own: no observation has found
-// it at the destination before the source lost it, and a rollback may have undone the plan to copy it.
+// forgotten reports whether a sync may have lost track of a file version that it copied. That is possible if the
+// version was never observed at the destination before its removal from the source, and a rollback may have undone the
+// plan to copy it.
 func (v *view) forgotten(sync, path string, version int) bool {
 	observed := slices.ContainsFunc(v.rounds, func(r *round) bool {
 		return r.ID == sync && r.source[path] == version && r.Files[path] == version
@@ -39,7 +40,7 @@ func (v *view) forgotten(sync, path string, version int) bool {
 	return false
 }
 
-// undone reports whether a rollback may have undone a write that gave a transfer a phase.
+// undone reports whether a rollback may have undone a write that moved a transfer to the given phase.
 func (v *view) undone(id, phase string) bool {
 	return slices.ContainsFunc(v.Stores, func(e *history.Event) bool {
 		return e.Store.Phase == phase && idOf(e.Store.Key) == id && v.lost(e.At, e.End)

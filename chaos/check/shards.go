@@ -7,12 +7,12 @@ import (
 	"godwit/chaos/history"
 )
 
-// workReturns checks promise L10: a repaired node completes work again.
+// workReturns checks guarantee L10: a repaired node completes transfers again.
 func workReturns(v *view) Result {
 	var r Result
 	repairs := 0
 	for _, f := range v.Faults {
-		// The harness offers new work only if the earlier work has ended.
+		// The harness creates new transfers only if all earlier ones finished.
 		isOffer := func(e *history.Event) bool { return e.At >= f.End && e.Call.Op == "create" }
 		if !f.Fault.Permanent || !slices.ContainsFunc(v.Calls, isOffer) {
 			continue
@@ -25,7 +25,8 @@ func workReturns(v *view) Result {
 	return r.of(repairs, "repairs")
 }
 
-// firstResultAfter returns the first new transfer that the node of a fault has completed after its end, or nil.
+// firstResultAfter returns the first transfer that was created after the fault and completed by the repaired node, or
+// nil.
 func (v *view) firstResultAfter(fault *history.Event) *history.Event {
 	for _, e := range v.Transfers {
 		t := e.Transfer
@@ -37,11 +38,11 @@ func (v *view) firstResultAfter(fault *history.Event) *history.Event {
 	return nil
 }
 
-// maxMoves is how often a shard may change its node while all nodes have the same fault: to try another
-// node, and to return.
+// maxMoves is how many times a shard may move while all nodes have the same fault: once to try another node, and once
+// to move back.
 const maxMoves = 2
 
-// shardsStay checks promise L11: a fault that all nodes share moves no shard in circles.
+// shardsStay checks guarantee L11: a fault shared by all nodes does not cause shards to be reassigned repeatedly.
 func shardsStay(v *view) Result {
 	var r Result
 	judged := 0
@@ -60,8 +61,8 @@ func shardsStay(v *view) Result {
 	return r.of(judged, "shards")
 }
 
-// shardMoves returns how often each shard has changed its node during a fault of all nodes. It returns
-// nil for other faults.
+// shardMoves returns how many times each shard moved during a fault that affects all nodes. It returns nil for other
+// faults.
 func (v *view) shardMoves(fault *history.Event) (moves []int) {
 	if !fault.Fault.Everywhere {
 		return nil

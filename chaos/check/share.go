@@ -10,8 +10,8 @@ import (
 // mountTime is how long the harness may take to mount or unmount a share.
 const mountTime = 2 * time.Second
 
-// onlyInTheShare checks promise S23: a node without the share completes no download to a file. With whole
-// processes, S2 would miss the file too. A simulated node always writes to the real folder.
+// onlyInTheShare checks guarantee S23: a node never completes a download to a shared folder that it has not mounted.
+// With real processes, S2 would also detect the missing file, but a simulated node always writes to the real folder.
 func onlyInTheShare(v *view) Result {
 	var r Result
 	faults := 0

@@ -8,24 +8,24 @@ import (
 	"godwit/chaos/history"
 )
 
-// maxStandstill is how long work may make no progress while a healthy node could do it.
+// maxStandstill is how long a job may stall while a healthy node could run it.
 const maxStandstill = time.Minute
 
-// step is a moment at which some work has begun, advanced or ended.
+// step is a point in time at which a job started, made progress or finished.
 type step struct {
 	at time.Duration
-	// due is set if the work must then advance again.
+	// due is set if further progress is expected after this step.
 	due bool
 }
 
-// standstill is the longest time in which some work was due and did not advance.
+// standstill is the longest interval in which a job was expected to make progress and did not.
 type standstill struct {
 	id            string
 	since, length time.Duration
 }
 
-// nothingStandsStill checks promise L9: while a healthy node could do it, no work stands still for long. It
-// judges the phase with a permanent fault, in which all other nodes and all servers are healthy.
+// nothingStandsStill checks guarantee L9: no job stalls for long while a healthy node could run it. It checks only the
+// permanent-fault phase, in which all other nodes and all servers are healthy.
 func nothingStandsStill(v *view) Result {
 	var r Result
 	all := v.standstills()
@@ -37,7 +37,7 @@ func nothingStandsStill(v *view) Result {
 	return r.of(len(all), "transfers, syncs and tasks")
 }
 
-// standstills has an entry for all work that was due during a permanent fault.
+// standstills returns the longest stall of each job that was runnable during a permanent fault.
 func (v *view) standstills() (all []standstill) {
 	for _, f := range v.Faults {
 		if !f.Fault.Permanent {
@@ -48,7 +48,7 @@ func (v *view) standstills() (all []standstill) {
 			steps[e.Advance.Sync] = append(steps[e.Advance.Sync], step{e.At, !e.Advance.Ended})
 		}
 		for _, e := range v.Groups {
-			// A failed attempt to deliver the task is no progress.
+			// A failed delivery attempt does not count as progress.
 			if g := e.Group; g.Task != "" && (g.Final || steps[g.ID] == nil) {
 				steps[g.ID] = append(steps[g.ID], step{e.At, !g.Final})
 			}
@@ -76,7 +76,8 @@ func longestStandstill(id string, steps []step, during *history.Event) (longest 
 	return longest
 }
 
-// transferSteps returns the steps of each accepted transfer. A new status or owner is no progress.
+// transferSteps returns the progress steps of each accepted transfer. A change of status or owner does not count as
+// progress.
 func (v *view) transferSteps(broken []string) map[string][]step {
 	steps := map[string][]step{}
 	for id, a := range v.accepted {
@@ -96,7 +97,7 @@ func (v *view) transferSteps(broken []string) map[string][]step {
 			continue
 		}
 		steps[t.ID] = append(steps[t.ID], step{e.At, due})
-		// A transfer in a queue advances with the work that it waits for.
+		// A queued transfer counts as making progress when a transfer ahead of it does.
 		for id, other := range last {
 			if other.Status != "QUEUED" || v.accepted[id] == nil {
 				continue

@@ -9,16 +9,16 @@ import (
 	"godwit/chaos/history"
 )
 
-// tree is what the harness has done to the ends of a sync up to some time.
+// tree holds the files that the harness wrote to a sync's source and destination up to a point in time.
 type tree struct {
-	// prefix is as in [history.Change].
+	// prefix is the destination's key prefix; see [history.Change].
 	prefix string
-	// source and foreign have the version of each file. Files that cannot be copied are in failing
-	// instead of source.
+	// source, foreign and failing map paths to versions. Source files that cannot be copied are in failing instead of
+	// source.
 	source, foreign, failing map[string]int
 }
 
-// treeAt replays the changes of a sync that began before a time.
+// treeAt replays the changes to a sync's files that started before the given time.
 func (v *view) treeAt(sync string, at time.Duration) tree {
 	t := tree{source: map[string]int{}, foreign: map[string]int{}, failing: map[string]int{}}
 	for _, e := range v.Changes {
@@ -49,14 +49,14 @@ type round struct {
 	*history.Sync
 	tree
 	at time.Duration
-	// before is the previous observation. For the first one it has the run 0 and no files.
+	// before is the previous observation. For the first round, it has run number 0 and no files.
 	before *history.Sync
-	// changes are those between the two observations.
+	// changes lists the file changes between the two observations.
 	changes []*history.Change
-	// revived has the paths that a delayed request has created. No condition keeps such a request from
-	// bringing back a file that was deleted in the meantime.
+	// revived holds the paths created by delayed requests. No precondition can prevent such a request from recreating a
+	// file that was deleted in the meantime.
 	revived map[string]bool
-	// rolledBack means that the state store has gone back in time since the previous observation.
+	// rolledBack is set if the state store was rolled back since the previous observation.
 	rolledBack bool
 }
 
@@ -94,7 +94,7 @@ func (v *view) syncRounds() []*round {
 	return all
 }
 
-// pathOf returns the path at the destination that a request to the store is about.
+// pathOf returns the destination path that a store request refers to.
 func (t *tree) pathOf(s *history.Store) (path string, ok bool) {
 	if t.prefix == "" || s.Record {
 		return "", false
@@ -102,20 +102,19 @@ func (t *tree) pathOf(s *history.Store) (path string, ok bool) {
 	return strings.CutPrefix(s.Key, t.prefix)
 }
 
-// ended reports whether the run has passed over all files.
+// ended reports whether the run processed all files.
 func (r *round) ended() bool { return r.Status == "COMPLETED" || r.Status == "INCOMPLETE" }
 
-// alone reports whether the run is the only one since the previous observation, and has seen no change
-// of its source.
+// alone reports whether this is the only run since the previous observation and its source did not change while it ran.
 func (r *round) alone() bool { return r.Run == r.before.Run+1 && len(r.changes) == 1 }
 
-// deleted returns the files that have left the destination since the previous observation.
+// deleted returns the files removed from the destination since the previous observation.
 func (r *round) deleted() []string {
 	return slices.DeleteFunc(sortedKeys(r.before.Files), func(path string) bool { return r.Files[path] != 0 })
 }
 
-// mirrored checks promise S11: after a completed run, the destination of a sync has what its source had
-// at the request. A file that fails keeps no other file from being copied.
+// mirrored checks guarantee S11: after a completed sync run, the destination matches the source as of the time the run
+// was requested. A failing file does not prevent other files from being copied.
 func mirrored(v *view) Result {
 	var r Result
 	judged := 0
@@ -143,8 +142,8 @@ func mirrored(v *view) Result {
 	return r.of(judged, "runs")
 }
 
-// deletedOnEvidence checks promise S12: a sync deletes only its own files that the source lacks, and
-// nothing if a file has failed.
+// deletedOnEvidence checks guarantee S12: a sync deletes only its own copies of removed source files, and deletes
+// nothing if a file failed.
 func deletedOnEvidence(v *view) Result {
 	var r Result
 	for _, run := range v.rounds {
@@ -162,7 +161,7 @@ func deletedOnEvidence(v *view) Result {
 			}
 		}
 	}
-	// The next run would hide a wrong deletion by copying the file again.
+	// Check the store requests too, because the next run would hide a wrong deletion by copying the file again.
 	for sync, t := range v.finalTrees() {
 		for _, e := range v.Stores {
 			path, ok := t.pathOf(e.Store)
@@ -183,8 +182,8 @@ func (v *view) finalTrees() map[string]tree {
 	return all
 }
 
-// neverOlder checks promise S13: old content never replaces new content, and each write of a sync names
-// what it replaces.
+// neverOlder checks guarantee S13: a sync never overwrites a file with an older version, and all its writes are
+// conditional.
 func neverOlder(v *view) Result {
 	var r Result
 	for _, run := range v.rounds {
@@ -208,8 +207,8 @@ func neverOlder(v *view) Result {
 	return r.of(len(v.rounds), "runs")
 }
 
-// countsRight checks promise S14: the counts of a run say what it has done. Only a run that was alone
-// can be compared with the difference at its destination.
+// countsRight checks guarantee S14: a run's file counts match the changes that it made. Runs that overlap other runs or
+// source changes are skipped, because their effect on the destination cannot be isolated.
 func countsRight(v *view) Result {
 	var r Result
 	judged := 0
@@ -236,7 +235,7 @@ func countsRight(v *view) Result {
 	return r.of(judged, "runs")
 }
 
-// hasRevivedFile reports whether a delayed request may have changed what the run had to do.
+// hasRevivedFile reports whether a delayed request may have changed which files the run had to copy or delete.
 func (r *round) hasRevivedFile() bool {
 	for path := range r.revived {
 		if r.Files[path] != 0 && r.before.Files[path] != r.source[path] {
@@ -252,7 +251,7 @@ type runOf struct {
 	number, part int
 }
 
-// oneEventPerRun checks promise S15: a receiver that deduplicates by webhook id learns of each run once.
+// oneEventPerRun checks guarantee S15: a receiver that deduplicates by webhook ID is notified of each run once.
 func oneEventPerRun(v *view) Result {
 	var r Result
 	ids := map[runOf]string{}
@@ -290,8 +289,7 @@ func oneEventPerRun(v *view) Result {
 	return r.of(judged, "deliveries")
 }
 
-// runsEnd checks promise L6: each run of a sync ends and is reported, and completes unless a file cannot
-// be copied.
+// runsEnd checks guarantee L6: every sync run finishes and is reported, and fails only if a file cannot be copied.
 func runsEnd(v *view) Result {
 	reported := map[runOf]bool{}
 	for _, e := range v.Deliveries {
@@ -311,8 +309,8 @@ func runsEnd(v *view) Result {
 	return r.of(len(v.rounds), "runs")
 }
 
-// namespacesApart checks promise S16: a namespace sees and touches only its own work. All namespaces use
-// the same ids, so a request that reaches the wrong record also breaks the promises for that record.
+// namespacesApart checks guarantee S16: a namespace can read and modify only its own jobs. All namespaces use the same
+// IDs, so a request that reaches the wrong record also violates the guarantees for that record.
 func namespacesApart(v *view) Result {
 	var r Result
 	for _, e := range v.Accesses {

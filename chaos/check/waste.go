@@ -8,16 +8,15 @@ import (
 	"godwit/chaos/history"
 )
 
-// spilled is how many parts an origin may serve in vain for one transfer without any fault. They are
-// lost in the buffers of a connection that is closed mid-response because other connections have fetched
-// the rest.
+// spilled is the number of extra parts that an origin may serve per transfer even without faults. That data is lost in
+// the buffers of a connection that is closed mid-response because other connections fetched the rest.
 const spilled = 1.6
 
 // fetched describes the load that a transfer put on its origin.
 type fetched struct {
 	*accepted
-	// bytes is the number of served bytes that had a route; generations has the content generations
-	// that they came from.
+	// bytes counts the served bytes, excluding those lost to a broken route. generations is the set of content
+	// generations served.
 	bytes       int64
 	generations map[int]bool
 	// broken counts the responses that the origin aborted on purpose and the parts that the store
@@ -26,7 +25,7 @@ type fetched struct {
 	broken, faults, afresh, pauses int
 }
 
-// extra is how many bytes were fetched more than once.
+// extra returns the number of bytes that were fetched more than once.
 func (f *fetched) extra() int64 { return max(f.bytes-f.Size, 0) }
 
 // explained returns how many extra bytes have a known cause.
@@ -44,7 +43,7 @@ func (f *fetched) explained(run history.Run) int64 {
 	return int64(parts*float64(min(f.PartSize, f.Size))) + int64(max(afresh, 0))*f.Size + run.Drained
 }
 
-// fetchedTransfers are the transfers of known size that an origin has served.
+// fetchedTransfers returns the transfers of known size for which an origin served data.
 func (v *view) fetchedTransfers() map[string]*fetched {
 	all := map[string]*fetched{}
 	for id, a := range v.accepted {
@@ -91,8 +90,8 @@ func (v *view) fetchedTransfers() map[string]*fetched {
 	return all
 }
 
-// unrouted returns how many bytes of a response were lost because the receiving node had no route. A real origin
-// stops for lack of acknowledgments, but the simulated network takes the whole rest of the response.
+// unrouted returns how many bytes of a response were lost because the receiving node had no route. A real origin would
+// stop sending without acknowledgments, but the simulated network accepts the rest of the response.
 func (v *view) unrouted(response *history.Event) int64 {
 	if !v.Run.Simulated {
 		return 0
@@ -100,20 +99,21 @@ func (v *view) unrouted(response *history.Event) int64 {
 	for _, f := range v.Faults {
 		interrupts := f.Fault.Is(history.FaultNoRoute) && response.At <= f.At && f.At < response.End
 		if interrupts && slices.Contains(f.Fault.Nodes, v.ownerAt(response.Serve.ID, response.At)) {
-			// A connection that outlasts the fault still delivers these bytes, and nobody asks for them again.
+			// A connection that outlasts the fault still delivers these bytes, so count only those that were requested
+			// again.
 			return v.servedAgain(response, offsetAt(response, f.At), offsetAt(response, f.End))
 		}
 	}
 	return 0
 }
 
-// offsetAt returns how far a response has come at a time, if its rate is constant.
+// offsetAt returns the file offset that a response reached at the given time, assuming a constant rate.
 func offsetAt(response *history.Event, at time.Duration) int64 {
 	share := min(float64(at-response.At)/float64(response.End-response.At), 1)
 	return response.Serve.Offset + int64(share*float64(response.Serve.Bytes))
 }
 
-// servedAgain returns how many bytes between two offsets are also in responses that began after the given one.
+// servedAgain returns how many bytes between the offsets from and to were served again by later responses.
 func (v *view) servedAgain(response *history.Event, from, to int64) (n int64) {
 	for _, e := range v.Serves {
 		if s := e.Serve; s.ID == response.Serve.ID && e.At > response.At {
@@ -123,7 +123,7 @@ func (v *view) servedAgain(response *history.Event, from, to int64) (n int64) {
 	return min(n, to-from)
 }
 
-// ownerAt returns the node that last wrote the record of a transfer before a time, or "".
+// ownerAt returns the owner in the last write of a transfer's record up to the given time, or "".
 func (v *view) ownerAt(id string, at time.Duration) (owner string) {
 	for _, e := range v.executedPuts("shards/") {
 		if idOf(e.Store.Key) == id && e.At <= at {
@@ -133,7 +133,7 @@ func (v *view) ownerAt(id string, at time.Duration) (owner string) {
 	return owner
 }
 
-// boundedWaste checks promise S4: only faults make a transfer download bytes twice.
+// boundedWaste checks guarantee S4: no data is downloaded twice unless a fault occurs.
 func boundedWaste(v *view) Result {
 	all := v.fetchedTransfers()
 	var r Result

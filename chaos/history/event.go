@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// Event is one thing that happened, a line of a history. Exactly one of the
-// pointers is set.
+// Event is one entry in a history. Exactly one of its pointer fields is set.
 type Event struct {
 	// At is when the event began and End is when its outcome was known, both relative to the start
 	// of the run. End is 0 if it equals At or the outcome was never known.
@@ -52,20 +51,21 @@ type Run struct {
 	// memory of a node, in bytes.
 	Waste  float64 `json:"waste"`
 	Memory int64   `json:"memory"`
-	// Drained is how many bytes the connections of a transfer may read only so that they can be used again.
+	// Drained is the number of bytes that a transfer may read and discard to keep its connections reusable.
 	Drained int64 `json:"drained,omitempty"`
 	// Serialized is the transfer group whose members run one at a time.
 	Serialized string `json:"serialized"`
-	// OriginConnections and OriginRate, per second, are the stated limits of the origin. Both or neither are 0.
+	// OriginConnections and OriginRate (requests per second) are the configured limits for the origin. Either both are
+	// set or both are 0.
 	OriginConnections int `json:"originConnections,omitempty"`
 	OriginRate        int `json:"originRate,omitempty"`
-	// Simulated is set in virtual time. Each request for a result then comes from the node of its event. Otherwise
-	// that is the node that has created the transfer or sync, whose endpoint all later owners use.
+	// Simulated is set if the run uses virtual time. In that case, Event.Node of a destination request is the node that
+	// sent it. Otherwise it is the node that created the transfer or sync, because all later owners use that node's
+	// endpoint.
 	Simulated bool `json:"simulated,omitempty"`
 }
 
-// Fault is a fault that a nemesis injected. It lasts from the At to the End of its event. The event
-// is written when the fault is over.
+// Fault is an injected fault. It lasts from its event's At to its End, and is recorded when it is over.
 type Fault struct {
 	// Kind is the kind of the fault, such as "kill", "stop", "cut" or "store.unavailable". The
 	// kinds that checks treat specially have constants, such as FaultKill.
@@ -78,18 +78,17 @@ type Fault struct {
 	Affected []string `json:"struck,omitempty"`
 	// Graceful marks a fault that must not lose anything, such as a drain or a planned restart.
 	Graceful bool `json:"graceful,omitempty"`
-	// Afresh means that the affected transfers restart at byte 0, because their uploads are gone.
+	// Afresh is set if the affected transfers restart at byte 0 because their uploads are gone.
 	Afresh bool `json:"afresh,omitempty"`
-	// Permanent marks a fault that lasts until all work must have ended.
+	// Permanent marks a fault that is not repaired before the deadline for all jobs to finish.
 	Permanent bool `json:"permanent,omitempty"`
-	// Everywhere marks a fault that all nodes have for a long time.
+	// Everywhere marks a long-lasting fault that affects all nodes.
 	Everywhere bool `json:"everywhere,omitempty"`
 }
 
-// The kinds of faults that checks know. A kind may have a subkind after a dot: "kill.all" is a
-// "kill".
+// Fault kinds that the checks treat specially. A kind may have a subkind after a dot: "kill.all" is a "kill".
 const (
-	// FaultKill ends a process without warning.
+	// FaultKill kills a process without warning.
 	FaultKill = "kill"
 	// FaultMachine makes a machine disappear, so that connections to its address are not even
 	// refused.
@@ -99,13 +98,13 @@ const (
 	// FaultRollback undoes the writes to the state store since the fault began. FaultRestore does so while no node runs.
 	FaultRollback = "rollback"
 	FaultRestore  = "rollback.stopped"
-	// FaultNoShare makes a node find an empty folder at its file root.
+	// FaultNoShare replaces a node's file root with an empty folder, as if the share were unmounted.
 	FaultNoShare = "broken.share"
-	// FaultNoRoute drops the traffic between a node and the servers of its work.
+	// FaultNoRoute drops the traffic between a node and the servers that its jobs use.
 	FaultNoRoute = "broken.route"
-	// FaultSlow makes the link of a node to the origin slow.
+	// FaultSlow throttles the network link between a node and the origin.
 	FaultSlow = "link.slow"
-	// FaultStraggler is FaultSlow in a phase without other faults, in which all work can move.
+	// FaultStraggler is FaultSlow during a phase with no other faults, in which all transfers can migrate.
 	FaultStraggler = "link.slow.alone"
 )
 
@@ -114,31 +113,32 @@ func (f *Fault) Is(kind string) bool {
 	return f.Kind == kind || strings.HasPrefix(f.Kind, kind+".")
 }
 
-// Day is an ordinary day. Unlike a [Fault], it excuses nothing.
+// Day records a routine operational event, such as a certificate renewal. Unlike a [Fault], it does not relax any
+// guarantee.
 type Day struct {
 	Kind string `json:"kind"`
-	// Harm describes what the harness has seen go wrong.
+	// Harm lists the problems that the harness observed.
 	Harm []string `json:"harm,omitempty"`
 }
 
-// The steps in the life of a process.
+// Process lifecycle steps.
 const (
 	StepStart = "start"
 	StepReady = "ready"
 	StepEnd   = "end"
 )
 
-// Process is a step in the life of a node.
+// Process is a lifecycle event of a node's process.
 type Process struct {
 	// Step is StepStart, StepReady or StepEnd.
 	Step string `json:"step"`
-	// Code is the exit code, or -1 if a signal ended the process. Wanted is set if the harness
-	// ended the process.
+	// Code is the exit code, or -1 if the process was killed by a signal. Wanted is set if the harness stopped the
+	// process.
 	Code   int  `json:"code,omitempty"`
 	Wanted bool `json:"wanted,omitempty"`
 }
 
-// Call is a call of the API, or a command.
+// Call is an API call or a command.
 type Call struct {
 	// Op is "create", "get", "list", "cancel", "pause", "resume", "retry", "delete",
 	// "completion.create", "completion.enable", "completion.retry", "sync.run", "drain".
@@ -154,7 +154,7 @@ type Call struct {
 	// -1 for a transfer that must fail.
 	Group string `json:"group,omitempty"`
 	Size  int64  `json:"size,omitempty"`
-	// PartSize is that of a created transfer, in bytes.
+	// PartSize is the part size of a created transfer, in bytes.
 	PartSize int64 `json:"partSize,omitempty"`
 	// Expect is the error code of a transfer that must fail, "" for any code.
 	Expect string `json:"expect,omitempty"`
@@ -170,20 +170,20 @@ type Call struct {
 // Outcome is the known result of a call.
 type Outcome string
 
-// The outcomes.
+// Call outcomes.
 const (
 	OK      Outcome = "ok"
 	Refused Outcome = "refused"
 	Unknown Outcome = "unknown"
 )
 
-// Store is a request to the store, as the proxy in front of it saw it.
+// Store is a store request as recorded by the proxy.
 type Store struct {
 	// Op is "get", "head", "put", "delete", "list", "upload.create", "upload.part",
 	// "upload.complete", "upload.abort", "upload.list".
 	Op  string `json:"op"`
 	Key string `json:"key"`
-	// Record is set if Key belongs to the state store rather than to a result.
+	// Record is set if Key belongs to the state store rather than to a transferred file.
 	Record      bool   `json:"record,omitempty"`
 	Upload      string `json:"upload,omitempty"`
 	Part        int    `json:"part,omitempty"`
@@ -199,22 +199,22 @@ type Store struct {
 	Told   int `json:"told,omitempty"`
 	// Fault is the fault that the proxy injected, "" for none.
 	Fault string `json:"fault,omitempty"`
-	// The following fields describe the record in the body. Phase is that of a transfer, sync or batch,
-	// and Released is set if the owner releases the record.
+	// The following fields describe the record in the request body. Phase is the phase of a transfer, sync or batch,
+	// and Released is set if the owner is releasing the record.
 	Epoch       uint64 `json:"epoch,omitempty"`
 	Owner       string `json:"owner,omitempty"`
 	Incarnation string `json:"incarnation,omitempty"`
 	Phase       string `json:"phase,omitempty"`
 	Released    bool   `json:"released,omitempty"`
-	// Run names the sync and the run of a batch.
+	// Run identifies the sync and run that a batch belongs to.
 	Run string `json:"run,omitempty"`
-	// Revoked is set for a lease that another node has revoked. PortRefused means that the port of the
-	// lease's node has refused connections.
+	// Revoked is set if another node revoked the lease. PortRefused is set if the lease holder's port refused
+	// connections.
 	Revoked     bool `json:"revoked,omitempty"`
 	PortRefused bool `json:"portRefused,omitempty"`
-	// Owners are the incarnations that have shards in the table of owners.
+	// Owners lists the incarnations that own shards in the ownership table.
 	Owners []string `json:"owners,omitempty"`
-	// Shards has the shards of each node in that table.
+	// Shards maps each node in the ownership table to its shards.
 	Shards map[string][]int `json:"shards,omitempty"`
 }
 
@@ -225,19 +225,19 @@ const (
 	BatchEnded    = "ENDED"
 )
 
-// SyncRemoving is the phase of a sync that has recorded its copies and not yet removed all their sources.
+// SyncRemoving is the phase in which a sync has recorded its copies but not yet removed all source files.
 const SyncRemoving = "REMOVE"
 
-// The keys of the table of owners and of the leases. A lease has the name of its node after the prefix.
+// Store keys for the ownership table and the leases. A lease's key is LeasePrefix followed by the node name.
 const (
 	OwnersKey   = "owners"
 	LeasePrefix = "nodes/"
 )
 
-// Executed reports whether the store has carried out the request.
+// Executed reports whether the store executed the request.
 func (s *Store) Executed() bool { return s.Status/100 == 2 }
 
-// Serve is a response of an origin.
+// Serve is a response sent by an origin.
 type Serve struct {
 	ID         string `json:"id"`
 	Generation int    `json:"generation"`
@@ -249,14 +249,14 @@ type Serve struct {
 	Fault string `json:"fault,omitempty"`
 }
 
-// Delivery is a webhook as its receiver saw it.
+// Delivery is a webhook request as recorded by the receiver.
 type Delivery struct {
 	// Group is the completion group or the sync that is reported. Run is the number of a sync's run.
 	Group   string `json:"group"`
 	Run     int    `json:"run,omitempty"`
 	Webhook string `json:"webhook"`
 	Attempt int    `json:"attempt"`
-	// Finished is the end of the run, as the event states it.
+	// Finished is the run's finish time from the webhook payload.
 	Finished string `json:"finished,omitempty"`
 	// Reply is "taken", "refused" or "dropped" (accepted without a response).
 	Reply string `json:"reply"`
@@ -266,12 +266,12 @@ type Delivery struct {
 	Members map[string]string `json:"members,omitempty"`
 	// Missing lists the members that the webhook reports without a record.
 	Missing []string `json:"missing,omitempty"`
-	// Files are the arrivals that an event of the inbox names. Part counts the events of its run.
+	// Files lists the delivered files in an inbox event. Part is the event's sequence number within its run.
 	Files []File `json:"files,omitempty"`
 	Part  int    `json:"part,omitempty"`
 }
 
-// Look is an observation of a destination by a reader of results.
+// Look is an observation of a transfer's destination.
 type Look struct {
 	ID string `json:"id"`
 	// There is set if the destination exists. Size, Generation and Wrong then describe it.
@@ -279,11 +279,11 @@ type Look struct {
 	Size       int64  `json:"size,omitempty"`
 	Generation int    `json:"generation,omitempty"`
 	Wrong      string `json:"wrong,omitempty"`
-	// Final is the last look at the end of the run, which reads every byte.
+	// Final marks the last observation at the end of the run, which reads every byte.
 	Final bool `json:"final,omitempty"`
 }
 
-// Sweep is a search of the file root after all work has ended.
+// Sweep is a scan of the file root for leftovers after all jobs finish.
 type Sweep struct {
 	// Leftovers are the paths of temporary files that no transfer needs.
 	Leftovers []string `json:"leftovers,omitempty"`
@@ -291,11 +291,11 @@ type Sweep struct {
 
 // Sample is the resource usage of a node's process at one moment.
 type Sample struct {
-	// Resident is in bytes.
+	// Resident is the resident set size in bytes.
 	Resident int64 `json:"resident"`
 }
 
-// Transfer is what the API shows of a transfer.
+// Transfer is a transfer's state as reported by the API.
 type Transfer struct {
 	ID         string `json:"id"`
 	Status     string `json:"status"`
@@ -310,7 +310,7 @@ type Transfer struct {
 	Final bool `json:"final,omitempty"`
 }
 
-// Group is what the API shows of a completion group.
+// Group is a completion group's state as reported by the API.
 type Group struct {
 	ID      string   `json:"id"`
 	Status  string   `json:"status"`
@@ -322,21 +322,21 @@ type Group struct {
 	Final      bool   `json:"final,omitempty"`
 	// Code is the error code of a failed group.
 	Code string `json:"code,omitempty"`
-	// AllSucceeded is set for a group with that policy. The load retries such a group, and records the
-	// retries under the same ID.
+	// AllSucceeded is set if the group has the all-succeeded policy. The load generator retries such a group and
+	// records the retries under the same ID.
 	AllSucceeded  bool `json:"allSucceeded,omitempty"`
 	RetryRejected bool `json:"retryRejected,omitempty"`
-	// Expired is set if the group or its task expired before the load saw the outcome.
+	// Expired is set if the group or its task expired before the load generator saw the outcome.
 	Expired bool `json:"expired,omitempty"`
 }
 
 // Finding is an observation of the harness that fits no other kind of event, such as a log line.
 type Finding struct {
 	Text string `json:"text"`
-	// Wrong is set if the finding violates a promise.
+	// Wrong is set if the finding violates a guarantee.
 	Wrong bool `json:"wrong,omitempty"`
 }
 
-// ReplicaRest is the last part of a [FaultRollback], in which the new replica keeps up with the store. Without
-// that time, no write would last.
+// ReplicaRest is the duration of the last phase of a [FaultRollback], in which the new replica stays in sync with the
+// store. Without it, back-to-back rollbacks could undo every write.
 const ReplicaRest = 2 * time.Second

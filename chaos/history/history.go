@@ -21,17 +21,17 @@ type History struct {
 	lives map[string][]Life
 }
 
-// Life is one process of a node.
+// Life describes one process of a node, from start to exit.
 type Life struct {
 	Node string
-	// Number counts the lives of that node, from 1.
+	// Number counts the node's processes, starting at 1.
 	Number int
 	// Start, Ready and End are when the process started, became ready and ended. Ready is 0 if the
 	// process never became ready. If the process was still running at the end of the history, Ended
 	// is false and End is the end of the history.
 	Start, Ready, End time.Duration
 	Ended             bool
-	// Code and Wanted describe the end of the process, as in [Process].
+	// Code and Wanted describe how the process exited, as in [Process].
 	Code   int
 	Wanted bool
 }
@@ -47,7 +47,7 @@ func New(events []Event) *History {
 	return h
 }
 
-// file puts an event into the list of its kind.
+// file appends an event to the list for its kind.
 func (h *History) file(e *Event) {
 	add := func(list *[]*Event) { *list = append(*list, e) }
 	switch {
@@ -119,7 +119,7 @@ func (h *History) live() {
 	}
 }
 
-// End is when the last event was over.
+// End returns the latest end time of any event.
 func (h *History) End() time.Duration {
 	var end time.Duration
 	for i := range h.Events {
@@ -128,13 +128,13 @@ func (h *History) End() time.Duration {
 	return end
 }
 
-// Until is when an event was over: its End, or its At when it has none.
+// Until returns the event's end time, or its start time if End is not set.
 func (e *Event) Until() time.Duration { return max(e.At, e.End) }
 
 // Nodes returns the sorted names of all nodes that were ever started.
 func (h *History) Nodes() []string { return slices.Sorted(maps.Keys(h.lives)) }
 
-// Lives returns the lives of a node, in order.
+// Lives returns a node's processes in start order.
 func (h *History) Lives(node string) []Life { return h.lives[node] }
 
 // LifeAt returns the process that a node was running at the given time, or nil if there was none.
@@ -148,7 +148,7 @@ func (h *History) LifeAt(node string, at time.Duration) *Life {
 	return nil
 }
 
-// Healed is when the last fault was over, 0 when there was none.
+// Healed returns the end time of the last fault, or 0 if there were no faults.
 func (h *History) Healed() time.Duration {
 	var last time.Duration
 	for _, e := range h.Faults {

@@ -2,35 +2,36 @@ package history
 
 import "time"
 
-// File is a state of a file that the partner of an inbox has written.
+// File is one version of a file that the sender wrote to an inbox.
 type File struct {
 	Path string `json:"path"`
-	// Number identifies the content, or is [Damaged]. Of two files with one number, the longer one begins
-	// with the shorter one. An event does not have the number.
+	// Number identifies the content, or is [Damaged]. If two files have the same number, the shorter is a prefix of the
+	// longer. Webhook events do not include the number.
 	Number int   `json:"number,omitempty"`
 	Size   int64 `json:"size"`
 	// CRC is the CRC-64/NVME in hexadecimal digits, if it is known.
 	CRC string `json:"crc,omitempty"`
 }
 
-// Write is a step of the partner: it has created, extended or renamed a file.
+// Write records that the sender created, appended to or renamed a file.
 type Write struct {
 	File
-	// Late is set if the file lost its name while the partner had it open. No move can protect such bytes.
+	// Late is set if the file was removed or renamed while the sender had it open. A move cannot preserve bytes written
+	// after that.
 	Late bool `json:"late,omitempty"`
 }
 
-// Inbox is the state of both ends of the inbox after its last run, which was requested after the last
+// Inbox is the state of an inbox's source and destination after its last run, which was requested after the last
 // [Write].
 type Inbox struct {
-	// ID is as in [Change.Sync].
+	// ID is the sync's qualified name, as in [Change.Sync].
 	ID        string        `json:"id"`
 	StableFor time.Duration `json:"stableFor"`
 	// Status and Reason are as in [Sync].
 	Status string `json:"status"`
 	Reason string `json:"reason,omitempty"`
-	// Left are the files of the source, and Arrived are those of the destination. A backup has the path of
-	// its original.
+	// Left lists the files at the source, and Arrived the files at the destination. A backup is listed under its
+	// original path.
 	Left    []File `json:"left"`
 	Arrived []File `json:"arrived"`
 }

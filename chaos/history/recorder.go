@@ -14,10 +14,10 @@ import (
 type Recorder struct {
 	began time.Time
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	events []Event
 	out    *os.File
-	failed error // the first, after which nothing is written
+	failed error // first error; stops further writes
 }
 
 // Create creates the file and records the parameters of the run. All times are relative to this
@@ -32,7 +32,7 @@ func Create(path string, run Run) (*Recorder, error) {
 	return r, nil
 }
 
-// Now is the time since the run began.
+// Now returns the time since the run started.
 func (r *Recorder) Now() time.Duration {
 	if r == nil {
 		return 0
@@ -61,7 +61,7 @@ func (r *Recorder) Add(e Event) {
 	r.failed = err
 }
 
-// Close ends the file and returns everything that was recorded.
+// Close closes the file and returns the recorded history.
 func (r *Recorder) Close() (*History, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

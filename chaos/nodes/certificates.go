@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// longValidity outlasts every run and every wrong clock.
+	// longValidity is longer than any run or clock skew.
 	longValidity = 365 * 24 * time.Hour
 	// backdating lets a node whose clock is behind accept a new certificate.
 	backdating = 2 * time.Hour
-	// shortValidity gives a node the time to load a certificate before it expires.
+	// shortValidity gives a node just enough time to load a certificate before it expires.
 	shortValidity = 2 * time.Second
 )
 
@@ -57,7 +57,7 @@ func (a *authority) write(name, kind string, der []byte) error {
 	return os.WriteFile(a.path(name), pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600)
 }
 
-// sign completes a certificate, and writes it under a name.
+// sign fills in and signs a certificate template, and writes the certificate under the given name.
 func (a *authority) sign(name string, template *x509.Certificate, validity time.Duration) (*x509.Certificate, error) {
 	template.Subject = pkix.Name{CommonName: name}
 	template.NotBefore = time.Now().Add(-backdating)
@@ -70,14 +70,14 @@ func (a *authority) sign(name string, template *x509.Certificate, validity time.
 	return signed, errors.Join(err, a.write(name, "CERTIFICATE", der))
 }
 
-// issue writes the certificate of a node.
+// issue signs and writes a node's certificate.
 func (a *authority) issue(n *Node, validity time.Duration) error {
 	_, err := a.sign(n.Name, &x509.Certificate{IPAddresses: []net.IP{net.ParseIP(n.ip())}}, validity)
 	return err
 }
 
-// forHarness returns the settings with which the harness calls nodes. They accept a certificate that
-// expires during the run, so that the harness can still watch its node.
+// forHarness returns the harness's TLS client configuration. It accepts certificates that expire during the run, so
+// that the harness can still monitor those nodes.
 func (a *authority) forHarness() (*tls.Config, error) {
 	own, err := a.sign("harness", new(x509.Certificate), longValidity)
 	if err != nil {
@@ -93,11 +93,12 @@ func (a *authority) forHarness() (*tls.Config, error) {
 	}, nil
 }
 
-// ExpireCertificate returns when the certificate of a running node has expired. It needs [Options.TLS].
+// ExpireCertificate gives a running node a short-lived certificate and waits until it expires. It requires
+// [Options.TLS].
 func (c *Cluster) ExpireCertificate(ctx context.Context, n *Node) error {
 	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
-	for { // a node on a busy machine may read the certificate too late, and refuse it
+	for { // retry: a slow node may load the certificate too late and reject it
 		if err := c.replaceCertificate(n, shortValidity); err != nil {
 			return err
 		}

@@ -12,39 +12,40 @@ import (
 	"time"
 )
 
-// All simulated nodes call the same time.Now. To give each node a clock of its own, the simulation is
-// compiled with a changed package time, in which each goroutine has an offset.
+// All simulated nodes call the same time.Now. To give each node its own clock, the simulation is compiled with a
+// patched package time in which each goroutine has a clock offset.
 
 // clockOffsetSource is the file that is added to package time.
 //
 //go:embed clock_offset.go.txt
 var clockOffsetSource string
 
-// clockEdits has pairs of old and new text for the files of package time.
+// clockEdits maps files in package time to pairs of old and new text.
 var clockEdits = map[string][][2]string{
 	"time.go":  {{"mono := runtimeNow()\n", "mono := runtimeNow()\n\tsec += offsetSeconds()\n"}},
 	"tick.go":  {{"sendTime, c,", "sendOwnTime(), c,"}},
 	"sleep.go": {{"sendTime, c,", "sendOwnTime(), c,"}, {"goFunc, f,", "goFunc, withOwnClock(f),"}},
 }
 
-// clockOffsetter is a time.Duration of the changed package.
+// clockOffsetter is implemented by time.Duration in the patched package time.
 type clockOffsetter interface{ OffsetClock() }
 
-// HasClocks reports whether [BuildWithClocks] has compiled this program.
+// HasClocks reports whether this program was compiled by [BuildWithClocks].
 func HasClocks() bool {
 	_, has := any(time.Hour).(clockOffsetter)
 	return has
 }
 
-// offsetClock sets the clock of this goroutine, and of those that it starts, if the program has such clocks.
+// offsetClock sets the clock offset of this goroutine and the goroutines that it starts. It does nothing unless
+// [HasClocks] is true.
 func offsetClock(ahead time.Duration) {
 	if offset, has := any(ahead).(clockOffsetter); has {
 		offset.OffsetClock()
 	}
 }
 
-// BuildWithClocks compiles a command into a folder, so that its simulated nodes can have wrong clocks, and
-// returns the program. The first call compiles all dependencies again, which takes minutes.
+// BuildWithClocks compiles pkg into folder with support for per-node clock offsets, and returns the binary's path. The
+// first call recompiles all dependencies, which takes minutes.
 func BuildWithClocks(ctx context.Context, folder, pkg string) (string, error) {
 	overlay, err := writeClockOverlay(ctx, folder)
 	if err != nil {
@@ -54,7 +55,7 @@ func BuildWithClocks(ctx context.Context, folder, pkg string) (string, error) {
 	return program, command(ctx, "go", "build", "-overlay", overlay, "-o", program, pkg)
 }
 
-// writeClockOverlay writes the changed files into a folder, and returns the file for go build -overlay.
+// writeClockOverlay writes the patched files to folder and returns the path to pass to go build -overlay.
 func writeClockOverlay(ctx context.Context, folder string) (string, error) {
 	root, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
 	if err != nil {
@@ -83,7 +84,7 @@ func writeClockOverlay(ctx context.Context, folder string) (string, error) {
 	return overlay, os.WriteFile(overlay, text, 0o600)
 }
 
-// edited returns the text of a file after edits, each of which must match one place.
+// edited returns a file's text with edits applied. Each edit must match exactly once.
 func edited(path string, edits [][2]string) (string, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {

@@ -28,9 +28,9 @@ import (
 // StartTimeout bounds how long nodes may take to become ready.
 const StartTimeout = 90 * time.Second
 
-// Options describe a cluster.
+// Options configures a cluster.
 type Options struct {
-	// Binary is the godwit to run.
+	// Binary is the path of the godwit binary.
 	Binary string
 	// Folder holds everything that nodes and harness write.
 	Folder string
@@ -40,19 +40,18 @@ type Options struct {
 	// needed to reach the store. Each node may have its own route, which can be disturbed
 	// separately.
 	Store func(number int) (url string, env []string)
-	// Hosts has the limits of hosts. Only simulated nodes get them.
+	// Hosts holds the per-host limits. They apply only to simulated nodes.
 	Hosts map[string]config.HostLimits
-	// Sleepers has the commands of the nodes, each with the time for which it does nothing.
+	// Sleepers maps the names of commands that only sleep to their durations.
 	Sleepers map[string]time.Duration
-	// Commands has further commands. Simulated nodes cannot run them.
+	// Commands holds additional commands. Simulated nodes cannot run them.
 	Commands map[string]subprocess.Config
-	// Proxies has the URL of the HTTP proxy of each node that has one, by number. NoProxy has the servers
-	// that nodes reach directly.
+	// Proxies maps node numbers to HTTP proxy URLs. NoProxy lists the servers that nodes reach directly.
 	Proxies map[int]string
 	NoProxy []string
 	// TLS gives each node a certificate for its API and for the calls between nodes.
 	TLS bool
-	// Token is the root token of the API; "" lets everybody in.
+	// Token is the API's root token; "" disables authentication.
 	Token string
 	// Seed makes the decisions repeatable. It does not control the behavior of the processes.
 	Seed uint64
@@ -69,13 +68,13 @@ type Options struct {
 type Cluster struct {
 	opts Options
 	http *http.Client
-	// authority and tls, the settings of the harness, are nil without TLS.
+	// authority and tls, the harness's client configuration, are nil without TLS.
 	authority *authority
 	tls       *tls.Config
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	nodes []*Node
-	route *mathrand.Rand // which node is asked
+	route *mathrand.Rand // chooses the node for each request
 }
 
 // New starts all nodes and returns when they are ready. The caller must close a non-nil cluster,
@@ -110,7 +109,7 @@ func New(ctx context.Context, opts Options) (*Cluster, error) {
 	return c, c.AwaitMembers(ctx)
 }
 
-// prepare makes the files that all nodes share.
+// prepare creates the files that all nodes share.
 func (c *Cluster) prepare() error {
 	if err := os.MkdirAll(Files(c.opts.Folder), 0o700); err != nil {
 		return fmt.Errorf("start a cluster: %w", err)
@@ -127,7 +126,7 @@ func (c *Cluster) prepare() error {
 	return nil
 }
 
-// secure makes the CA, if the cluster has TLS.
+// secure creates the CA if the cluster uses TLS.
 func (c *Cluster) secure() (err error) {
 	if !c.opts.TLS {
 		return nil
@@ -245,7 +244,7 @@ func (c *Cluster) Close() {
 	c.http.CloseIdleConnections()
 }
 
-// Files is the file root of all nodes.
+// Files returns the file root shared by all nodes.
 func (c *Cluster) Files() string { return Files(c.opts.Folder) }
 
 // Logf logs progress.
@@ -268,7 +267,7 @@ func (c *Cluster) Node(name string) *Node {
 	return nil
 }
 
-// Live returns the nodes that are running and neither paused nor shunned, in random order.
+// Live returns the running nodes in random order, excluding paused nodes and those removed by [Node.Shun].
 func (c *Cluster) Live() []*Node {
 	live := slices.DeleteFunc(c.Nodes(), func(n *Node) bool { return !n.Live() || n.shunned.Load() })
 	c.mu.Lock()
@@ -277,7 +276,7 @@ func (c *Cluster) Live() []*Node {
 	return live
 }
 
-// Tails returns the ends of all logs.
+// Tails returns the last lines of every node's log.
 func (c *Cluster) Tails() string {
 	var all []string
 	for _, n := range c.Nodes() {

@@ -12,11 +12,11 @@ import (
 // Running is one process of a node, from its start to its exit, under any driver. [Process]
 // implements it.
 type Running interface {
-	// Kill ends the node abruptly, like a power failure, and waits until it is gone.
+	// Kill stops the node abruptly, like a power failure, and waits until it exits.
 	Kill()
 	// Signal sends a signal to the node. SIGSTOP pauses the node and SIGCONT resumes it.
 	Signal(sig os.Signal) error
-	// Wait returns the exit code, which is -1 if a signal ended the node, or ctx's error.
+	// Wait returns the exit code, which is -1 if a signal killed the node, or ctx's error.
 	Wait(ctx context.Context) (int, error)
 	// Ended reports whether the node has exited.
 	Ended() bool
@@ -76,7 +76,7 @@ func (Loopback) Dial(ctx context.Context, network, addr string) (net.Conn, error
 	return new(net.Dialer).DialContext(ctx, network, addr)
 }
 
-// listen opens a port of this machine.
+// listen opens a TCP port on this machine.
 func listen(host string, port int) (net.Listener, error) {
 	if port == 0 {
 		port = webtest.FreePorts(1)

@@ -5,32 +5,32 @@ import "context"
 // Repair undoes a fault.
 type Repair = func(context.Context) error
 
-// ShareFault is what a node finds in place of the shared folder.
+// ShareFault is a way in which a node's shared folder can fail.
 type ShareFault int
 
-// The faults of a share.
+// Shared folder faults.
 const (
-	// Unmounted is an empty folder of the node's own.
+	// Unmounted replaces the share with an empty local folder.
 	Unmounted ShareFault = iota + 1
-	// Frozen is a file system that does not respond.
+	// Frozen replaces the share with a file system that does not respond.
 	Frozen
-	// ReadOnly is the share, mounted read-only.
+	// ReadOnly remounts the share read-only.
 	ReadOnly
 )
 
 // largestPacket is the size in bytes above which [Machines.DropLarge] drops packets.
 const largestPacket = 1300
 
-// Machines is a driver that can break a part of the machine under a running node.
+// Machines is a driver that can inject file system and network faults into a running node's machine.
 type Machines interface {
-	// CanBreak returns an error if the system lacks something that the other methods need.
+	// CanBreak returns an error if a prerequisite of the other methods is missing.
 	CanBreak() error
 	// BreakShare replaces the file root for one node.
 	BreakShare(ctx context.Context, n *Node, how ShareFault) (Repair, error)
 	// DropLarge drops the large packets between a node and the other nodes.
 	DropLarge(ctx context.Context, n *Node) (Repair, error)
-	// Unroute keeps a node from servers of the harness, given as ip:port. Its dials get no response if
-	// silent is set, and otherwise fail at once.
+	// Unroute blocks a node's access to the given harness servers (ip:port). Dials hang if silent is set, and otherwise
+	// fail immediately.
 	Unroute(ctx context.Context, n *Node, servers []string, silent bool) (Repair, error)
 	// Disconnect resets the open connections between a node and the other nodes.
 	Disconnect(ctx context.Context, n *Node) error

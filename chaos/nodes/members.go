@@ -9,7 +9,7 @@ import (
 	"net/http"
 )
 
-// Member is a node as the cluster shows it.
+// Member is a node's status as reported by the cluster API.
 type Member struct {
 	Name      string `json:"name"`
 	State     string `json:"state"`

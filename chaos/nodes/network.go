@@ -13,10 +13,10 @@ import (
 	"sync"
 )
 
-// ErrNoNetwork means that nodes cannot be partitioned on this machine.
+// ErrNoNetwork is returned if nodes cannot be partitioned on this machine.
 var ErrNoNetwork = errors.New("nodes cannot be held apart here")
 
-// Ports of nodes that have an address of their own.
+// Ports used by nodes that have their own IP address.
 const (
 	networkAPI    = "7480"
 	networkRemote = "7481"
@@ -29,12 +29,12 @@ const (
 type Network struct {
 	// name is the name of the gateway's interface, and the prefix of the namespace names.
 	name string
-	// subnet is the first three numbers of all addresses.
+	// subnet is the first three octets of all addresses.
 	subnet string
 	nodes  int
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	serial int
-	// rules has the drop rules for incoming packets, by node and by unique rule number.
+	// rules holds the drop rules for incoming packets, keyed by node and then by rule ID.
 	rules map[int]map[int]rule
 }
 
@@ -66,7 +66,7 @@ func NewNetwork(ctx context.Context, nodes int) (*Network, error) {
 	return n, nil
 }
 
-// claimName creates the namespace of the bridge, under a name that no other network has.
+// claimName creates the bridge's namespace under an unused name.
 func (n *Network) claimName(ctx context.Context) (err error) {
 	const names = 200
 	for i := range names {
@@ -142,7 +142,7 @@ func (n *Network) Dial(ctx context.Context, network, addr string) (net.Conn, err
 	return Loopback{}.Dial(ctx, network, addr)
 }
 
-// Gateway is the harness's own address, which all nodes reach.
+// Gateway returns the harness's address, which all nodes can reach.
 func (n *Network) Gateway() string { return n.subnet + ".1" }
 
 // Prefix implements [Driver].
@@ -184,7 +184,7 @@ func (n *Network) drop(ctx context.Context, to int, r rule) (func(context.Contex
 	}, n.apply(ctx, to)
 }
 
-// apply replaces the packet filter of a node with its rules, in one step. The caller must hold mu.
+// apply atomically replaces a node's packet filter with its current rules. The caller must hold mu.
 func (n *Network) apply(ctx context.Context, to int) error {
 	script := "flush chain ip chaos deaf\n"
 	for _, r := range n.rules[to] {
@@ -204,15 +204,15 @@ func (n *Network) nft(ctx context.Context, number int, script string) error {
 
 // Close removes the network. All processes in it must have exited.
 func (n *Network) Close() {
-	ctx := context.Background() // also after an interrupt
+	ctx := context.Background() // clean up even after an interrupt
 	for i := 1; i <= n.nodes; i++ {
-		_ = command(ctx, "ip", "netns", "del", n.namespace(i)) // may not have been made
+		_ = command(ctx, "ip", "netns", "del", n.namespace(i)) // may not exist
 	}
 	_ = command(ctx, "ip", "link", "del", n.name)
 	_ = command(ctx, "ip", "netns", "del", n.hub())
 }
 
-// command runs a command of the system.
+// command runs an external command.
 func command(ctx context.Context, words ...string) error { return commandWith(ctx, nil, words...) }
 
 // commandWith is like command, but with standard input.

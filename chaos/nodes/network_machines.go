@@ -27,12 +27,13 @@ func (n *Network) CanBreak() error {
 	return device.Close()
 }
 
-// BreakShare implements [Machines]. It mounts over the root in the mount namespace that "ip netns exec" has
-// made for the process. No other process sees that mount, which ends with the node. Open files stay usable.
+// BreakShare implements [Machines]. It mounts over the file root in the mount namespace that "ip netns exec" created
+// for the process. The mount is invisible to other processes and disappears when the node exits. Open files stay
+// usable.
 func (n *Network) BreakShare(ctx context.Context, node *Node, how ShareFault) (Repair, error) {
 	root := Files(node.folder)
 	enter := []string{"nsenter", "--mount", "--target", strconv.Itoa(node.Process().Pid())}
-	// Without these options, both programs would look at the frozen folder and hang.
+	// Without these options, mount and umount would access the frozen folder and hang.
 	options := []string{"--no-mtab", "--no-canonicalize", "--internal-only"}
 	mount := slices.Concat(enter, []string{"mount"}, options)
 	unmount := func(ctx context.Context) error {
@@ -44,7 +45,7 @@ func (n *Network) BreakShare(ctx context.Context, node *Node, how ShareFault) (R
 	case ReadOnly:
 		return unmount, command(ctx, append(mount, "-o", "bind,ro", root, root)...)
 	}
-	// Each call into a FUSE file system waits for its server, which never reads the device. The calls fail
+	// Calls into a FUSE file system block until its server responds, and nothing ever reads this device. The calls fail
 	// when the device is closed, so they are released even if the harness is killed.
 	device, err := os.OpenFile(fuseDevice, os.O_RDWR, 0)
 	if err != nil {
@@ -78,7 +79,7 @@ func (n *Network) Unroute(ctx context.Context, node *Node, servers []string, sil
 	return func(ctx context.Context) error { return change(ctx, "del") }, change(ctx, "add")
 }
 
-// filter drops the packets from and to a node that match an expression of nft.
+// filter drops a node's incoming and outgoing packets that match an nft expression.
 func (n *Network) filter(ctx context.Context, node *Node, match string) (Repair, error) {
 	script := "add table ip broken\n"
 	for _, hook := range []string{"input", "output"} {

@@ -31,11 +31,11 @@ const tailLines = 60
 // use.
 type Node struct {
 	Name string
-	// Number counts nodes from 1.
+	// Number is the node's index, starting at 1.
 	Number int
-	// API, Remote and Gossip are host:port.
+	// API, Remote and Gossip are the node's host:port addresses.
 	API, Remote, Gossip string
-	// Log is the file that receives the output of all the node's lives.
+	// Log is the file that receives the node's output across restarts.
 	Log string
 	*client.Client
 
@@ -48,18 +48,17 @@ type Node struct {
 	env    []string
 	folder string
 	rec    *history.Recorder
-	// shunned is set once the harness sends the node no more requests.
+	// shunned is set once the harness stops sending requests to the node.
 	shunned atomic.Bool
 
-	mu     sync.Mutex    // guards what follows
-	proc   Running       // the last one, nil before the first
-	data   string        // its data folder
-	binary string        // that of its next life
-	ahead  time.Duration // the error of the clock in its next life
+	mu     sync.Mutex    // guards the fields below
+	proc   Running       // latest process, nil before the first start
+	data   string        // current data folder
+	binary string        // binary for the next start
+	ahead  time.Duration // clock offset for the next start
 	lives  int
 	paused bool
-	// wanted is set if the harness ended the current life. excused is set if the node may exit
-	// before it is ready.
+	// wanted is set if the harness stopped the current process. excused is set if the node may exit before it is ready.
 	wanted, excused bool
 }
 
@@ -68,7 +67,7 @@ func (n *Node) URL() string { return n.scheme + "://" + n.API }
 
 func (n *Node) ip() string { return n.API[:strings.LastIndexByte(n.API, ':')] }
 
-// NewClient returns another client of the node, such as one with a token or a namespace.
+// NewClient returns an additional client for the node, for example with a different token or namespace.
 func (n *Node) NewClient(cfg client.Config) (*client.Client, error) {
 	cfg.Servers = []string{n.URL()}
 	cfg.HTTPClient = n.http
@@ -77,7 +76,7 @@ func (n *Node) NewClient(cfg client.Config) (*client.Client, error) {
 	return client.New(cfg)
 }
 
-// Shun leaves the node out of [Cluster.Live] from now on, as a load balancer does with a broken server.
+// Shun permanently excludes the node from [Cluster.Live], as a load balancer would a broken server.
 func (n *Node) Shun() { n.shunned.Store(true) }
 
 // Start starts the node and waits until it is ready.
@@ -126,7 +125,7 @@ func (n *Node) launch() error {
 	if err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
 	}
-	defer log.Close() // the process has its own
+	defer log.Close() // the child has its own descriptor
 	fmt.Fprintf(log, "life %d of %s begins\n", n.lives, n.Name)
 	setup := Setup{Binary: n.binary, Config: n.config, Env: n.env, Ahead: n.ahead}
 	setup.Config.DataDir = n.data
@@ -145,11 +144,11 @@ func (n *Node) launch() error {
 	return nil
 }
 
-// recordEnd waits for a life to end and records the end.
+// recordEnd waits for a process to exit and records the exit.
 func (n *Node) recordEnd(proc Running, life int) {
 	code, err := proc.Wait(context.Background())
 	if err != nil {
-		return // never: nothing ends the context
+		return // unreachable: the context is never canceled
 	}
 	n.mu.Lock()
 	wanted := n.proc != proc || n.wanted || n.excused
@@ -161,7 +160,7 @@ func (n *Node) recordEnd(proc Running, life int) {
 	})
 }
 
-// Binary returns the program that the node runs from its next start on.
+// Binary returns the program that the node will run on its next start.
 func (n *Node) Binary() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -182,22 +181,21 @@ func (n *Node) SetClock(ahead time.Duration) {
 	n.ahead = ahead
 }
 
-// Life returns the number of the node's current or last life, from 1.
+// Life returns the sequence number of the node's current or last process, starting at 1.
 func (n *Node) Life() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.lives
 }
 
-// want marks the current life as ended by the harness.
+// want marks the current process's exit as expected.
 func (n *Node) want() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.wanted = true
 }
 
-// AwaitReady waits until the node reports that it is ready. It fails if the process or ctx ends
-// first.
+// AwaitReady waits until the node reports that it is ready. It fails if the process exits or ctx is done first.
 func (n *Node) AwaitReady(ctx context.Context) error {
 	for {
 		if n.ready(ctx) {
@@ -213,7 +211,7 @@ func (n *Node) AwaitReady(ctx context.Context) error {
 	}
 }
 
-// glimpse limits a request that a node answers at once.
+// glimpse is the timeout for requests that a node should respond to immediately.
 const glimpse = 5 * time.Second
 
 func (n *Node) ready(ctx context.Context) bool {
@@ -231,7 +229,7 @@ func (n *Node) ready(ctx context.Context) bool {
 	return resp.StatusCode == http.StatusOK
 }
 
-// Process returns the node's current or last life, or nil before the first start.
+// Process returns the node's current or last process, or nil before the first start.
 func (n *Node) Process() Running {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -245,7 +243,7 @@ func (n *Node) Live() bool {
 	return n.proc != nil && !n.proc.Ended() && !n.paused
 }
 
-// Kill ends the node abruptly, like a power failure, and waits until it is gone.
+// Kill stops the node abruptly, like a power failure, and waits until it exits.
 func (n *Node) Kill() {
 	n.want()
 	if p := n.Process(); p != nil {
@@ -256,7 +254,7 @@ func (n *Node) Kill() {
 // Pause freezes the node's process until Continue, simulating a hung machine.
 func (n *Node) Pause() error { return n.stop(syscall.SIGSTOP, true) }
 
-// Continue ends a pause.
+// Continue resumes a paused node.
 func (n *Node) Continue() error { return n.stop(syscall.SIGCONT, false) }
 
 func (n *Node) stop(sig syscall.Signal, paused bool) error {
@@ -289,7 +287,7 @@ func (n *Node) Terminate(ctx context.Context) (int, error) {
 	return code, nil
 }
 
-// Tail is the end of its log.
+// Tail returns the last lines of the node's log.
 func (n *Node) Tail() string {
 	text, err := os.ReadFile(n.Log)
 	if err != nil {
@@ -299,7 +297,7 @@ func (n *Node) Tail() string {
 	return fmt.Sprintf("the end of %s:\n%s", n.Log, bytes.Join(lines[max(len(lines)-tailLines, 0):], nil))
 }
 
-// LastWords returns the error with which the node has ended, or "".
+// LastWords returns the error message with which the node exited, or "".
 func (n *Node) LastWords() string {
 	tail := n.Tail()
 	life := tail[strings.LastIndex(tail, "\nlife ")+1:]
@@ -323,8 +321,8 @@ func (n *Node) Memory() (int64, error) {
 	return kib << 10, err
 }
 
-// Complaints returns the log lines that no fault explains. A fault explains, for example, the
-// gossip library's messages about unresponsive nodes.
+// Complaints returns the errors and panics in the node's log. It ignores errors that faults are expected to cause,
+// namely the gossip library's messages about unresponsive nodes.
 func (n *Node) Complaints() []string {
 	text, err := os.ReadFile(n.Log)
 	if err != nil {

@@ -28,7 +28,7 @@ func Build(ctx context.Context, folder string, args ...string) (string, error) {
 	return bin, nil
 }
 
-// Process is one running godwit. Its methods are safe for concurrent use.
+// Process is a running godwit process. Its methods are safe for concurrent use.
 type Process struct {
 	cmd  *exec.Cmd
 	done chan struct{}
@@ -106,16 +106,16 @@ func (p *Process) start(env []string) error {
 	return nil
 }
 
-// Kill ends the process abruptly, like a power failure, and waits until it is gone.
+// Kill stops the process abruptly, like a power failure, and waits until it exits.
 func (p *Process) Kill() {
-	_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) // it may be gone already
+	_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) // it may have exited already
 	<-p.done
 }
 
-// Signal sends a signal to it.
+// Signal sends a signal to the process.
 func (p *Process) Signal(sig os.Signal) error { return p.cmd.Process.Signal(sig) }
 
-// Wait returns the exit code, which is -1 if a signal ended the process, or ctx's error.
+// Wait returns the exit code, which is -1 if a signal killed the process, or ctx's error.
 func (p *Process) Wait(ctx context.Context) (int, error) {
 	select {
 	case <-p.done:
@@ -125,7 +125,7 @@ func (p *Process) Wait(ctx context.Context) (int, error) {
 	}
 }
 
-// AwaitStdout waits until the process has printed want. It fails if the process or ctx ends first.
+// AwaitStdout waits until the process prints want. It fails if the process exits or ctx is done first.
 func (p *Process) AwaitStdout(ctx context.Context, want string) error {
 	return p.await(ctx, &p.stdout, want)
 }
@@ -169,10 +169,10 @@ func (p *Process) Ended() bool {
 	}
 }
 
-// Pid is its process id.
+// Pid returns the process ID.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
-// CPU returns the processor time of a process that has ended.
+// CPU returns the CPU time used by a process that has exited.
 func (p *Process) CPU() time.Duration {
 	return p.cmd.ProcessState.UserTime() + p.cmd.ProcessState.SystemTime()
 }

@@ -13,15 +13,15 @@ import (
 // LastRelease is the commit of the release that nodes are upgraded from.
 const LastRelease = "01818fe"
 
-// RefusedReleases are commits of releases that are too old for a cluster with this version. The first
-// announces no record format.
+// RefusedReleases lists the commits of releases that are too old to share a cluster with this version. The first one
+// does not advertise a record format.
 var RefusedReleases = []string{"d3c924c", "b47905e", "443f0d7", "d2ea0d0", "b4a1031", "c3b36fa"}
 
-// ErrNoHistory means that a commit is not available, as in a shallow clone or a source archive.
+// ErrNoHistory is returned if a commit is not available, as in a shallow clone or a source archive.
 var ErrNoHistory = errors.New("the git history is incomplete; run git fetch --unshallow in a clone")
 
-// BuildCommit compiles the godwit command of an earlier commit below a folder and returns the
-// binary's path. With -trimpath, the build cache serves every folder.
+// BuildCommit compiles the godwit command at an earlier commit into folder and returns the binary's path. It uses
+// -trimpath so that the build cache is shared across folders.
 func BuildCommit(ctx context.Context, folder, commit string) (string, error) {
 	root, err := exec.CommandContext(ctx, "git", "rev-parse", "--show-toplevel").Output()
 	if err == nil {

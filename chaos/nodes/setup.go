@@ -12,14 +12,14 @@ import (
 	"godwit/node/config"
 )
 
-// Setup is what one life of a node starts with.
+// Setup holds the settings for starting a node's process.
 type Setup struct {
 	Binary string
-	// Config has the node's settings. A process gets only those that args knows.
+	// Config holds the node's settings. A real process receives only those that args converts to flags.
 	Config config.Config
-	// Env has additional environment variables.
+	// Env holds additional environment variables.
 	Env []string
-	// Ahead is how far the clock of a simulated node is ahead. It needs [HasClocks].
+	// Ahead is a simulated node's clock offset. It requires [HasClocks].
 	Ahead time.Duration
 
 	// file is the configuration file, or "".
@@ -42,7 +42,7 @@ func (s *Setup) writeCommands(path string) error {
 		}
 		commands[name] = command
 	}
-	text, err := json.Marshal(map[string]any{"commands": commands}) // JSON is YAML
+	text, err := json.Marshal(map[string]any{"commands": commands}) // JSON is valid YAML
 	if err != nil {
 		return err
 	}
@@ -82,10 +82,10 @@ func (s Setup) args() []string {
 	return args
 }
 
-// Files is the file root of all nodes of a cluster.
+// Files returns the file root shared by all nodes of the cluster in folder.
 func Files(folder string) string { return filepath.Join(folder, "files") }
 
-// Idle waits, or returns ctx's error.
+// Idle waits for d, or returns ctx's error if ctx is done first.
 func Idle(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -29,11 +29,12 @@ const (
 	SimulatedS3 = "http://10.0.0.2:9000"
 	// spareDisk is the free disk space in bytes below which simulated nodes stop writing.
 	spareDisk = 1 << 20
-	// Only one in probeEvery lives probes the state store, which costs more than all else in a short life.
+	// Only one in probeEvery node starts probes the state store, because the probe dominates the cost of a short-lived
+	// node.
 	probeEvery = 16
 )
 
-// Tuning has settings of simulated nodes. Zero values select the defaults of godwit.
+// Tuning holds settings for simulated nodes. Zero values select godwit's defaults.
 type Tuning struct {
 	Slots                       int
 	ProbeInterval, ProbeTimeout time.Duration
@@ -41,21 +42,21 @@ type Tuning struct {
 	Retention                   time.Duration
 }
 
-// Simulation runs real nodes inside this process, on a network in memory. It must be made and used
-// in a testing/synctest bubble. Only files are real. Its nodes cannot be paused or upgraded.
+// Simulation runs real nodes inside this process on an in-memory network. It must be created and used in a
+// testing/synctest bubble. Only the file system is real. Its nodes cannot be paused or upgraded.
 type Simulation struct {
 	network      *clustertest.Network
 	harness      *clustertest.Host
 	tuning       Tuning
 	nodes, lives atomic.Int64
-	// peerWrites counts the writes of nodes to the connections that they have opened to each other.
+	// peerWrites counts the writes on connections that nodes dialed to each other.
 	peerWrites atomic.Int64
 
-	// misdirected has the address at which a dial arrives, by the address that was meant.
+	// misdirected maps dialed addresses to the addresses that they actually reach.
 	misdirected atomic.Pointer[map[string]string]
 
 	mu sync.Mutex // guards cuts
-	// cuts counts the faults that keep each link cut.
+	// cuts counts the active faults on each network link.
 	cuts map[[2]int]int
 }
 
@@ -105,7 +106,7 @@ func (s *Simulation) Cut(_ context.Context, from, to int) (func(context.Context)
 	}, nil
 }
 
-// Lose implements [Links]. Only gossip suffers: connections deliver their data without a delay.
+// Lose implements [Links]. It affects only gossip datagrams; connections still deliver their data without delay.
 func (s *Simulation) Lose(_ context.Context, percent, to int) (func(context.Context) error, error) {
 	s.network.DropAt(simulatedAddress(to), float64(percent)/100)
 	return func(context.Context) error {
@@ -123,7 +124,7 @@ func (s *Simulation) Unplug(_ context.Context, number int) (func(context.Context
 	}, nil
 }
 
-// Fill makes a node find its disk full, and returns a function that frees the disk.
+// Fill simulates a full disk on a node and returns a function that frees the space again.
 func (s *Simulation) Fill(number int) func(context.Context) error {
 	s.network.SetFreeSpace(simulatedAddress(number), 0)
 	return func(context.Context) error {
@@ -132,15 +133,15 @@ func (s *Simulation) Fill(number int) func(context.Context) error {
 	}
 }
 
-// Swap makes the new connections for calls to one of two nodes arrive at the other, until restore is called. That
-// happens when pods have each other's former addresses and DNS is late. Gossip uses no names.
+// Swap redirects new RPC connections for each of the two nodes to the other one, until restore is called. This
+// simulates pods that swapped addresses while DNS is stale. Gossip is unaffected because it uses no host names.
 func (s *Simulation) Swap(a, b *Node) (restore func()) {
 	s.misdirected.Store(&map[string]string{a.Remote: b.Remote, b.Remote: a.Remote})
 	return func() { s.misdirected.Store(nil) }
 }
 
-// Messages returns how many datagrams and requests the nodes have sent to each other. A request counts once for
-// each write that it needs. The pings that check idle connections do not count.
+// Messages returns the number of datagrams and requests that the nodes sent to each other. A request counts once per
+// write. Keepalive pings are not counted.
 func (s *Simulation) Messages() int64 {
 	packets, _ := s.network.Traffic()
 	return packets + s.peerWrites.Load()
@@ -162,7 +163,7 @@ func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, err
 	cfg.Host = p
 	p.commands = cfg.Commands
 	cfg.Logger = slog.New(slog.NewJSONHandler(own, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	// The probe refuses a wrong clock, as S3 would. Other state stores accept it.
+	// Skip the probe if the clock is wrong: it would reject the node, as S3 would, while other state stores accept it.
 	cfg.StoreProbed = s.lives.Add(1)%probeEvery != 1 || setup.Ahead != 0
 	cfg.MinFreeDisk = spareDisk
 	cfg.Slots = s.tuning.Slots
@@ -170,7 +171,7 @@ func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, err
 	cfg.GossipProbeInterval = s.tuning.ProbeInterval
 	cfg.GossipProbeTimeout = s.tuning.ProbeTimeout
 	cfg.GossipSuspicion = s.tuning.Suspicion
-	offsetClock(setup.Ahead) // the goroutines of the node inherit it
+	offsetClock(setup.Ahead) // inherited by the node's goroutines
 	defer offsetClock(0)
 	if p.node, err = node.New(cfg); err != nil {
 		return nil, errors.Join(err, own.Close())
@@ -181,7 +182,7 @@ func (s *Simulation) Launch(number int, log *os.File, setup Setup) (Running, err
 	return p, nil
 }
 
-// simulated is one life of a node in a simulation.
+// simulated is the in-process equivalent of a node's process.
 type simulated struct {
 	*clustertest.Host
 	simulation *Simulation
@@ -197,7 +198,7 @@ type simulated struct {
 	code      int // valid once done is closed
 }
 
-// run does what godwit serve does, and then what the system does when a process ends.
+// run runs the node as "godwit serve" does, and then releases its resources as the OS would on exit.
 func (p *simulated) run(ctx context.Context) {
 	defer close(p.done)
 	err := p.node.Run(ctx)
@@ -227,7 +228,7 @@ func (p *simulated) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	return conn, err
 }
 
-// Run stands in for a command of [Options.Sleepers]. Virtual time would stop while a real process runs.
+// Run simulates a command from [Options.Sleepers]. Virtual time would stop while a real process runs.
 func (p *simulated) Run(ctx context.Context, req subprocess.Request) subprocess.Result {
 	d, err := time.ParseDuration(p.commands[req.Name].Argv[1] + "s")
 	if err == nil {
@@ -246,18 +247,18 @@ type countedConn struct {
 }
 
 func (c countedConn) Write(p []byte) (int, error) {
-	const pingLength, pingType = 17, 6 // of a frame of HTTP/2
+	const pingLength, pingType = 17, 6 // HTTP/2 PING frame
 	if len(p) != pingLength || p[3] != pingType {
 		c.writes.Add(1)
 	}
 	return c.Conn.Write(p)
 }
 
-// Kill implements [Running]. Goroutines cannot be killed, so the node first loses its log and its
-// network, and is then told to end.
+// Kill implements [Running]. Goroutines cannot be killed, so it first closes the node's log and network, and then tells
+// the node to stop.
 func (p *simulated) Kill() {
 	p.killed.Store(true)
-	_ = p.log.Close() // the node may have ended
+	_ = p.log.Close() // the node may have exited
 	p.Host.Kill()
 	p.node.Kill()
 	<-p.done

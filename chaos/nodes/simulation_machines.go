@@ -13,7 +13,7 @@ import (
 // brokenShare is the state of a simulated node's file root during a fault.
 type brokenShare struct {
 	how ShareFault
-	// root is the share, and empty is what the node finds there if it is unmounted.
+	// root is the shared folder, and empty is the folder that replaces it while it is unmounted.
 	root, empty string
 	repaired    chan struct{}
 }
@@ -41,7 +41,7 @@ func (s *Simulation) BreakShare(_ context.Context, n *Node, how ShareFault) (Rep
 	}, nil
 }
 
-// Mount returns the folder that the node finds at the path of a root.
+// Mount resolves a file root to the folder that the node sees, applying any active share fault.
 func (p *simulated) Mount(root string, write bool) (string, error) {
 	share := p.share.Load()
 	switch {

@@ -85,14 +85,14 @@ func (c *call) whole() bool {
 	return false
 }
 
-// Describe returns what a history notes about a record that has not passed through a proxy.
+// Describe returns the history entry for a record that was not observed through the proxy.
 func Describe(key string, body []byte) *history.Store {
 	c := &call{seen: history.Store{Key: key, Record: true, Size: int64(len(body))}}
 	c.note(body)
 	return &c.seen
 }
 
-// note reads the body of a record. A body that is not a record is ignored.
+// note parses a record's body into c.seen. A body that is not a record is ignored.
 func (c *call) note(body []byte) {
 	switch key := c.seen.Key; {
 	case key == history.OwnersKey:
@@ -117,7 +117,7 @@ func (c *call) noteOwners(body []byte) {
 		}
 	}
 	for i, owner := range table.GetNodes() {
-		if slices.Contains(table.GetOwner(), uint32(i+1)) { // the others have only asked for shards
+		if slices.Contains(table.GetOwner(), uint32(i+1)) { // skip nodes that own no shards yet
 			c.seen.Owners = append(c.seen.Owners, owner.GetIncarnation())
 		}
 	}
@@ -171,7 +171,7 @@ func phaseOf(b *recordv1.Batch) string {
 	return history.BatchCopying
 }
 
-// noteUpload reads the response to a request that creates an upload.
+// noteUpload extracts the upload ID from the response that creates an upload.
 func (c *call) noteUpload(body []byte) {
 	var begun struct{ UploadId string } //nolint:revive // the name is S3's
 	if xml.Unmarshal(body, &begun) == nil {

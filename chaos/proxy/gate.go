@@ -11,23 +11,23 @@ import (
 	"time"
 )
 
-// headerTimeout bounds how long a request's header may take.
+// headerTimeout is the timeout for reading request headers.
 const headerTimeout = time.Minute
 
-// gate is the address of one node.
+// gate is the proxy's listener for one node. It can cut that node's connections.
 type gate struct {
 	addr   netip.AddrPort
 	listen Listen
 	server *http.Server
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	how   Cut
 	conns map[*conn]bool
-	// healed is closed when the gate is no longer silent.
+	// healed is closed when the gate leaves the Silent state.
 	healed chan struct{}
 	// listener is nil while connections are refused.
 	listener net.Listener
-	// incoming has the connections for server.
+	// incoming passes accepted connections to server.
 	incoming chan net.Conn
 	closed   chan struct{}
 }
@@ -35,7 +35,7 @@ type gate struct {
 // Listen opens a port. Port 0 selects one that can be opened again after it was closed.
 type Listen func(port int) (net.Listener, error)
 
-// newGate opens an address.
+// newGate starts serving on a new port.
 func newGate(listen Listen, serve http.HandlerFunc) (*gate, error) {
 	g := &gate{
 		listen:   listen,
@@ -51,11 +51,11 @@ func newGate(listen Listen, serve http.HandlerFunc) (*gate, error) {
 	}
 	g.addr = netip.MustParseAddrPort(g.listener.Addr().String())
 	go g.accept(g.listener)
-	go func() { _ = g.server.Serve(g) }() // ends with close, and says no more than that
+	go func() { _ = g.server.Serve(g) }() // returns after close
 	return g, nil
 }
 
-// accept hands over connections until the listener is closed.
+// accept passes connections to the server until the listener is closed.
 func (g *gate) accept(l net.Listener) {
 	for {
 		raw, err := l.Accept()
@@ -76,12 +76,12 @@ func (g *gate) accept(l net.Listener) {
 		select {
 		case g.incoming <- c:
 		case <-g.closed:
-			_ = c.Close() // nobody is left
+			_ = c.Close() // the gate is closed
 		}
 	}
 }
 
-// Accept implements [net.Listener] over all listeners that the address has had.
+// Accept implements [net.Listener]. It keeps working when the underlying listener is replaced.
 func (g *gate) Accept() (net.Conn, error) {
 	select {
 	case c := <-g.incoming:
@@ -136,7 +136,7 @@ func (g *gate) set(how Cut) error {
 	return nil
 }
 
-// pass blocks while the gate is silent.
+// pass blocks while the gate is in the Silent state.
 func (g *gate) pass() {
 	for {
 		g.mu.Lock()
@@ -181,7 +181,7 @@ func (c *conn) Close() error {
 // reset closes the connection so that the peer notices immediately.
 func (c *conn) reset() {
 	if tcp, ok := c.Conn.(*net.TCPConn); ok {
-		_ = tcp.SetLinger(0) // then it is closed in the usual way
+		_ = tcp.SetLinger(0) // on failure, fall back to a normal close
 	}
 	c.Conn.Close()
 }

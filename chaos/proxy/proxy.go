@@ -22,20 +22,19 @@ import (
 	"godwit/chaos/history"
 )
 
-// Options describe a proxy.
+// Options configures a proxy.
 type Options struct {
 	// Server is the "http://host:port" of the server behind the proxy.
 	Server string
-	// Transport reaches the server. It must not compress, or limit the number of connections.
+	// Transport sends requests to the server. It must not use compression or limit the number of connections.
 	Transport http.RoundTripper
-	// State is "bucket/prefix" of the state store, or "bucket"; "" where there are
-	// no records.
+	// State is the state store's "bucket/prefix" or "bucket", or "" if the server holds no state records.
 	State string
-	// Latency delays every call for a record, in addition to the rules.
+	// Latency is added to every state store call, in addition to any delay from the rules.
 	Latency Delay
 	// Seed makes the random decisions repeatable.
 	Seed uint64
-	// Clock is the time since the run began; nil counts from New.
+	// Clock returns the time since the run started. If it is nil, time is measured from the call to New.
 	Clock func() time.Duration
 	// Life returns the number of a node's current process, from 1; nil means unknown.
 	Life func(node string) int
@@ -43,23 +42,22 @@ type Options struct {
 	Record func(history.Event)
 }
 
-// Proxy stands between nodes and a server. Its methods are safe for concurrent
-// use.
+// Proxy is a fault-injecting proxy between nodes and an S3 server. Its methods are safe for concurrent use.
 type Proxy struct {
 	opts   Options
 	server *url.URL
-	ctx    context.Context // ends with Close
+	ctx    context.Context // canceled by Close
 	cancel context.CancelFunc
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	dice  *rand.Rand
 	rules []*live
 	gates map[string]*gate
-	// kept has the copies of requests that will be replayed, by key.
+	// kept holds the requests to replay, by object key.
 	kept map[string][]copied
 }
 
-// New makes a proxy that has no address yet. The caller closes it.
+// New returns a proxy that is not yet listening. The caller must close it.
 func New(opts Options) (*Proxy, error) {
 	server, err := url.Parse(opts.Server)
 	if err != nil || server.Scheme != "http" || server.Host == "" {
@@ -141,7 +139,7 @@ func (p *Proxy) Cut(node string, how Cut) error {
 	return nil
 }
 
-// Close ends all connections.
+// Close closes all listeners and connections.
 func (p *Proxy) Close() error {
 	p.cancel()
 	p.mu.Lock()
@@ -168,7 +166,7 @@ func (p *Proxy) matchRule(c *call) (_ *Rule, delay time.Duration) {
 	return &Rule{}, delay
 }
 
-// idle waits, or returns when the client has gone or the proxy is closed.
+// idle waits for d, or until the client disconnects or the proxy is closed.
 func (p *Proxy) idle(ctx context.Context, d time.Duration) {
 	if d <= 0 {
 		return

@@ -12,7 +12,7 @@ import (
 // Scope distinguishes records of the state store from all other objects.
 type Scope string
 
-// The scopes; "" is both.
+// Scopes. The empty Scope matches both.
 const (
 	State Scope = "state"
 	Data  Scope = "data"
@@ -50,7 +50,7 @@ type Rule struct {
 	Node  string
 	Ops   []string
 	Scope Scope
-	// Key is a part of the keys that match.
+	// Key restricts the rule to object keys that contain this substring.
 	Key string
 	// Nth restricts the fault to the nth matching call, counted from 1; 0 means any call. Chance is
 	// the probability of the fault for a matching call; 0 means always.
@@ -73,7 +73,7 @@ type Rule struct {
 	Then func()
 }
 
-// Delay is a time that is chosen at random between Min and Max for each call.
+// Delay is a range from which a random delay is chosen for each call.
 type Delay struct{ Min, Max time.Duration }
 
 // at returns the delay for a random number in [0, 1).
@@ -104,7 +104,7 @@ func (l *live) applies(c *call, chance float64) bool {
 	return (l.Nth == 0 || l.matched == l.Nth) && (l.Chance == 0 || chance < l.Chance)
 }
 
-// codes has S3's error code for each status, for refusals without a Code.
+// codes maps HTTP statuses to the default S3 error codes for rules without a Code.
 var codes = map[int]string{
 	409: "ConditionalRequestConflict",
 	412: "PreconditionFailed",
@@ -112,7 +112,7 @@ var codes = map[int]string{
 	503: "SlowDown",
 }
 
-// refusal returns the status and the code with which a rule responds.
+// refusal returns the HTTP status and S3 error code of a rule's error response.
 func (r *Rule) refusal() (status int, code string) {
 	status = cmp.Or(r.Status, 503)
 	return status, cmp.Or(r.Code, codes[status], "InternalError")

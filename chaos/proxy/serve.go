@@ -19,7 +19,7 @@ const (
 	maxWhole = 64 << 20
 )
 
-// answer is a server's response. Its body is in memory, or still to be read.
+// answer is a server's response, with either a buffered or a streaming body.
 type answer struct {
 	status int
 	header http.Header
@@ -27,7 +27,7 @@ type answer struct {
 	stream io.ReadCloser
 }
 
-// serve handles a call of a node.
+// serve handles a request from a node.
 func (p *Proxy) serve(node string, w http.ResponseWriter, r *http.Request) {
 	c := p.read(node, r)
 	rule, delay := p.matchRule(c)
@@ -37,12 +37,12 @@ func (p *Proxy) serve(node string, w http.ResponseWriter, r *http.Request) {
 	var a answer
 	if unasked(rule) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
-			return // the client went away
+			return // the client disconnected
 		}
 	} else {
 		var err error
 		if a, err = p.forward(c, rule); err != nil {
-			panic(http.ErrAbortHandler) // nobody knows what became of it
+			panic(http.ErrAbortHandler) // the outcome is unknown
 		}
 		c.seen.Status = a.status
 		defer a.close()
@@ -63,7 +63,7 @@ func unasked(r *Rule) bool {
 func (p *Proxy) tell(w http.ResponseWriter, c *call, rule *Rule, a answer) {
 	switch rule.Do {
 	case Lose, Drop:
-		panic(http.ErrAbortHandler) // closes the connection without an answer
+		panic(http.ErrAbortHandler) // closes the connection without a response
 	case Hang:
 		select {
 		case <-c.r.Context().Done():
@@ -91,7 +91,7 @@ func refuse(rule *Rule) answer {
 // send relays a response to the client.
 func send(w http.ResponseWriter, c *call, a answer) {
 	if c.r.Context().Err() != nil {
-		return // nobody is told
+		return // the client disconnected
 	}
 	for k, v := range a.header {
 		w.Header()[k] = v
@@ -102,11 +102,11 @@ func send(w http.ResponseWriter, c *call, a answer) {
 		return
 	}
 	if _, err := io.Copy(w, a.reader()); err != nil {
-		panic(http.ErrAbortHandler) // the length would be wrong
+		panic(http.ErrAbortHandler) // the body is incomplete
 	}
 }
 
-// truncate sends half of a body, and does not return.
+// truncate sends half of the response body and aborts the handler. It does not return.
 func truncate(w http.ResponseWriter, c *call, a answer) {
 	body, err := io.ReadAll(io.LimitReader(a.reader(), maxWhole))
 	if err == nil && len(body) > 1 && c.r.Method != http.MethodHead {
@@ -115,7 +115,7 @@ func truncate(w http.ResponseWriter, c *call, a answer) {
 		}
 		w.Header().Set("Content-Length", fmt.Sprint(len(body)))
 		w.WriteHeader(a.status)
-		_, _ = w.Write(body[:len(body)/2]) // it may have gone
+		_, _ = w.Write(body[:len(body)/2]) // the client may have disconnected
 		_ = http.NewResponseController(w).Flush()
 	}
 	panic(http.ErrAbortHandler)
@@ -183,7 +183,7 @@ func (p *Proxy) ask(r *http.Request, body io.Reader) (answer, error) {
 	}).WithContext(ctx)
 	out.Header.Del("Connection")
 	if _, named := out.Header["User-Agent"]; !named {
-		out.Header["User-Agent"] = nil // else the transport names itself
+		out.Header["User-Agent"] = nil // suppress Go's default User-Agent
 	}
 	if r.ContentLength != 0 {
 		out.Body = io.NopCloser(body)

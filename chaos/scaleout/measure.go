@@ -19,21 +19,21 @@ import (
 )
 
 const (
-	// storeLatency is how long the state store takes for a request.
+	// storeLatency is the simulated latency of a state store request.
 	storeLatency = 10 * time.Millisecond
 	// settleTime is how long new nodes get to distribute their shards.
 	settleTime   = 10 * time.Second
 	pollInterval = 100 * time.Millisecond
 	syncName     = "files"
-	// connectionsPerNode is what the default limit of a server leaves each of eight nodes.
+	// connectionsPerNode is each node's share of the default per-server connection limit in an eight-node cluster.
 	connectionsPerNode = 4
 )
 
-// Result is the measurement of a case.
+// Result holds the measurements for a Case.
 type Result struct {
-	// Ideal is the time that the links need for the files, and Took the time that the cluster needed.
+	// Ideal is the time needed at full link utilization, and Took is the time that the cluster took.
 	Ideal, Took time.Duration
-	// Sent has the bytes of content that each node has fetched.
+	// Sent holds the number of content bytes that each node fetched.
 	Sent []int64
 	// Fetched is the sum of Sent as a multiple of the size of the files.
 	Fetched float64
@@ -41,7 +41,7 @@ type Result struct {
 	StoreRequests int64
 }
 
-// Efficiency returns the share of the links' capacity that was put to use.
+// Efficiency returns the fraction of the total link capacity that was used.
 func (r Result) Efficiency() float64 { return r.Ideal.Seconds() / r.Took.Seconds() }
 
 // Stage is a cluster with the servers for one case.
@@ -55,7 +55,7 @@ type Stage struct {
 	storeRequests atomic.Int64
 }
 
-// linkedDriver makes each node use its link.
+// linkedDriver routes each node's traffic through its own rate-limited link.
 type linkedDriver struct {
 	nodes.Driver
 	proxies []string
@@ -70,8 +70,8 @@ func (d linkedDriver) Launch(number int, log *os.File, setup nodes.Setup) (nodes
 	return d.Driver.Launch(number, log, setup)
 }
 
-// Start starts the cluster of a case in an empty folder. A simulation needs no binary, but the keys of
-// package s3test in its environment. The caller must close the stage.
+// Start starts the cluster for a case in an empty folder. A simulation needs no binary, but requires the s3test
+// credentials in its environment. The caller must close the stage.
 func Start(ctx context.Context, c Case, driver nodes.Driver, binary, folder string) (*Stage, error) {
 	s := &Stage{Case: c}
 	if err := s.start(ctx, driver, binary, folder); err != nil {
@@ -128,21 +128,21 @@ func (s *Stage) serve(driver nodes.Driver, handler http.Handler) (string, error)
 	}
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: time.Minute}
 	s.servers = append(s.servers, server)
-	go func() { _ = server.Serve(l) }() // it fails after Close
+	go func() { _ = server.Serve(l) }() // returns after Close
 	return l.Addr().String(), nil
 }
 
-// Close ends the nodes and the servers.
+// Close stops the nodes and the servers.
 func (s *Stage) Close() {
 	if s.cluster != nil {
 		s.cluster.Close()
 	}
 	for _, server := range s.servers {
-		_ = server.Close() // nothing uses it any more
+		_ = server.Close() // best effort
 	}
 }
 
-// Measure does the work, and compares every result with its source. It can be called once.
+// Measure runs the workload and compares every file with its source. It may be called only once.
 func (s *Stage) Measure(ctx context.Context) (Result, error) {
 	run := s.download
 	if s.Work.Sync {
@@ -170,7 +170,7 @@ func (s *Stage) Measure(ctx context.Context) (Result, error) {
 	return r, nil
 }
 
-// transfer describes the copy of a file, or of the folder if name is "".
+// transfer returns a transfer that copies the named file, or the whole folder if name is "".
 func (s *Stage) transfer(scheme, name string) *pb.Transfer {
 	return &pb.Transfer{
 		Id:          name,
@@ -179,7 +179,8 @@ func (s *Stage) transfer(scheme, name string) *pb.Transfer {
 	}
 }
 
-// download gives the transfers ids, as a list of URLs does, so the hash places them.
+// download downloads all files and waits for them. The transfers have explicit IDs, as with a URL list, so they are
+// placed by hash.
 func (s *Stage) download(ctx context.Context, c *client.Client) error {
 	var creations errgroup.Group
 	creations.SetLimit(4 * len(s.Rates))

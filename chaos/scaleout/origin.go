@@ -16,18 +16,18 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// modified is the time of all files.
+// modified is the modification time of all files.
 var modified = time.Date(1999, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// packetSize is how many bytes pass a link at a time.
+// packetSize is the number of bytes sent over a link at a time.
 const packetSize = 16 << 10
 
-// link serves the files of some work to one node, by HTTP and WebDAV. The node uses it as its proxy, but
-// it forwards nothing.
+// link serves a workload's files to one node over HTTP and WebDAV at a limited rate. The node uses it as a proxy, but
+// it serves all requests itself.
 type link struct {
 	work    Work
 	limiter *rate.Limiter
-	// sent counts the bytes of content.
+	// sent counts the content bytes sent.
 	sent atomic.Int64
 }
 

@@ -11,11 +11,11 @@ import (
 
 const mib = 1 << 20
 
-// Work is a set of files.
+// Work is a set of files to copy.
 type Work struct {
-	// Sizes has the size of each file in bytes.
+	// Sizes holds the size of each file in bytes.
 	Sizes []int64
-	// Sync means that one sync copies the files. Otherwise each is a download.
+	// Sync copies the files with a single sync instead of individual downloads.
 	Sync bool
 }
 
@@ -26,10 +26,10 @@ func (w Work) bytes() (sum int64) {
 	return sum
 }
 
-// Case is work for a cluster.
+// Case is a workload and the cluster to run it on.
 type Case struct {
 	Name string
-	// Rates has the rate of each node's link in bytes per second.
+	// Rates holds the bandwidth of each node's link in bytes per second.
 	Rates []int64
 	Work  Work
 }
@@ -38,7 +38,7 @@ type Case struct {
 func EqualNodes(nodes int) []Case {
 	rates := repeat(nodes, mib/2)
 	mixedSizes := mixed(375*nodes, 68<<10)
-	mixedSizes[len(mixedSizes)-3] = 6 * mib // it takes 12 s, so it must not begin in the order of the paths
+	mixedSizes[len(mixedSizes)-3] = 6 * mib // takes 12 s, so starting it in path order would be too late
 	return []Case{
 		{"equal downloads", rates, Work{Sizes: repeat(25*nodes, mib)}},
 		{"sync of mixed files", rates, Work{Sizes: mixedSizes, Sync: true}},
@@ -60,7 +60,7 @@ func Uneven() []Case {
 
 func repeat(count int, n int64) []int64 { return slices.Repeat([]int64{n}, count) }
 
-// mixed returns log-normal sizes with about the given mean, from some bytes to a hundred times the mean.
+// mixed returns log-normally distributed sizes with roughly the given mean, from a few bytes to 100 times the mean.
 func mixed(count int, mean float64) []int64 {
 	const sigma = 1.6
 	dice := rand.New(rand.NewPCG(1, 1))

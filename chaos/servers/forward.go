@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// ForwardProxy is the HTTP proxy of one node. It calls the handlers of the servers, so that their faults
-// reach the node unchanged. It is not safe for concurrent use.
+// ForwardProxy is an HTTP proxy for one node. It calls the servers' handlers directly, so that injected faults reach
+// the node unchanged. It is not safe for concurrent use.
 type ForwardProxy struct {
-	// Listen opens a port, or any port for 0.
+	// Listen opens the given port, or any free port if port is 0.
 	Listen func(port int) (net.Listener, error)
-	// Servers has the handler for each host:port.
+	// Servers maps host:port to handlers.
 	Servers map[string]http.Handler
 
 	addr   net.TCPAddr
@@ -29,7 +29,7 @@ func (p *ForwardProxy) Start() error {
 	p.addr = *l.Addr().(*net.TCPAddr)
 	server := &http.Server{Handler: p, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0)}
 	p.server = server
-	go func() { _ = server.Serve(l) }() // it fails after Stop
+	go func() { _ = server.Serve(l) }() // returns after Stop
 	return nil
 }
 

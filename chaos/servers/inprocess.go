@@ -11,7 +11,7 @@ import (
 type InProcess struct {
 	Host    string
 	Handler http.Handler
-	// Others gets the requests to all other hosts.
+	// Others handles requests to all other hosts.
 	Others http.RoundTripper
 }
 

@@ -22,24 +22,24 @@ import (
 type Fault string
 
 const (
-	// Reset ends the connection in the middle of the body.
+	// Reset closes the connection in the middle of the body.
 	Reset Fault = "reset"
-	// Change begins a new generation in the middle of the body.
+	// Change switches to a new content generation and closes the connection in the middle of the body.
 	Change Fault = "change"
-	// Whole ignores Range.
+	// Whole ignores the Range header.
 	Whole Fault = "ignore range"
 	// Busy responds with 503 and Retry-After.
 	Busy Fault = "unavailable"
-	// Throttle responds with 429, and does not say for how long.
+	// Throttle responds with 429 and no Retry-After header.
 	Throttle Fault = "too many requests"
-	// Wrong declares a different range than it sends.
+	// Wrong responds with a different range than was requested.
 	Wrong Fault = "wrong range"
-	// Stall sends nothing more.
+	// Stall stops sending in the middle of the body.
 	Stall Fault = "stall"
 )
 
-// OnceOnly has the faults that an origin injects only once per content, because a transfer may give
-// up if they repeat.
+// OnceOnly is the set of faults that an origin injects at most once per file, because a transfer may give up if they
+// repeat.
 var OnceOnly = map[Fault]bool{Change: true, Whole: true, Wrong: true}
 
 // stalled is how long a stalled response is held.
@@ -51,9 +51,9 @@ type Origin struct {
 	rate   int64
 	Server *http.Server
 	addr   string
-	// slowLinks has a *rate.Limiter for the IP address of each slow client.
+	// slowLinks maps the IP address of each throttled client to its *rate.Limiter.
 	slowLinks sync.Map
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex // guards the fields below
 	contents  map[string]*served
 	// fault is injected into responses that begin while it is set. The field every selects them:
 	// with a value of n, each n-th response is affected. hits lists the affected ids.
@@ -63,7 +63,7 @@ type Origin struct {
 	hits   []string
 }
 
-// served is a content and its state.
+// served is a file that the origin serves, with its fault state.
 type served struct {
 	webtest.Content
 	whole bool
@@ -82,24 +82,24 @@ func StartOrigin(l net.Listener, rate int64, rec *history.Recorder) *Origin {
 		contents: map[string]*served{},
 	}
 	o.Server = &http.Server{Handler: o, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0)}
-	go func() { _ = o.Server.Serve(l) }() // ends with Close, and says no more than that
+	go func() { _ = o.Server.Serve(l) }() // returns after Close
 	return o
 }
 
-// URL is where an id is served.
+// URL returns the URL of the file with the given ID.
 func (o *Origin) URL(id string) string { return "http://" + o.addr + "/" + id }
 
 // Addr returns the host and port of the origin.
 func (o *Origin) Addr() string { return o.addr }
 
-// Add serves a content under an id.
+// Add serves c under the given ID. If whole is set, range requests are not supported for it.
 func (o *Origin) Add(id string, c webtest.Content, whole bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.contents[id] = &served{Content: c, whole: whole, spent: map[Fault]bool{}}
 }
 
-// Responses returns how many responses with content have begun for an id that is served.
+// Responses returns the number of content responses started for an ID, which must have been added.
 func (o *Origin) Responses(id string) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -128,7 +128,7 @@ func (o *Origin) Begin(f Fault, every int) bool {
 	return true
 }
 
-// End ends the fault and returns the affected ids.
+// End stops injecting the fault and returns the affected IDs.
 func (o *Origin) End() []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -173,7 +173,7 @@ func (o *Origin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	o.answer(w, r, s, e.Serve)
 }
 
-// answer serves a content, honouring Range and If-Range unless a fault strikes.
+// answer serves a file, honoring Range and If-Range unless a fault is injected.
 func (o *Origin) answer(w http.ResponseWriter, r *http.Request, s *served, e *history.Serve) {
 	fault := Fault(e.Fault)
 	if fault == Throttle {
@@ -232,7 +232,7 @@ func (o *Origin) answer(w http.ResponseWriter, r *http.Request, s *served, e *hi
 	o.stream(w, r, s, c, first, last, e)
 }
 
-// rangeOf understands "bytes=first-[last]".
+// rangeOf parses a Range header of the form "bytes=first-[last]".
 func rangeOf(s string, size int64) (first, last int64, ok bool) {
 	from, to, ok := strings.Cut(strings.TrimPrefix(s, "bytes="), "-")
 	first, err := strconv.ParseInt(from, 10, 64)
@@ -246,7 +246,7 @@ func rangeOf(s string, size int64) (first, last int64, ok bool) {
 	return first, min(last, size-1), err == nil && last >= first
 }
 
-// stream sends bytes at the origin's rate, with the fault in the middle.
+// stream sends bytes at the origin's rate and injects any fault halfway through.
 func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c webtest.Content, first, last int64, e *history.Serve) {
 	buf := make([]byte, min(max(o.rate/20, 4<<10), 256<<10, (last-first)/2+1))
 	middle := first + (last-first)/2
@@ -256,7 +256,7 @@ func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c webtest.Conte
 			panic(http.ErrAbortHandler)
 		}
 		if off >= middle {
-			middle = last + 1 // once
+			middle = last + 1 // inject only once
 		}
 		allowed, err := o.awaitLink(r, int(min(int64(len(buf)), last-off+1)))
 		if err != nil {

@@ -7,15 +7,15 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// SlowDown limits all responses to the client with an IP address together, until restore is called.
+// SlowDown limits the combined rate of all responses to the given IP address until restore is called.
 func (o *Origin) SlowDown(ip string, bytesPerSecond int64) (restore func()) {
 	o.slowLinks.Store(ip, rate.NewLimiter(rate.Limit(bytesPerSecond), int(bytesPerSecond/4+1)))
 	return func() { o.slowLinks.Delete(ip) }
 }
 
-// awaitLink waits until the link of a request's client can carry some of n bytes, and returns how many.
+// awaitLink waits until the client's rate limit allows sending up to n bytes, and returns the number allowed.
 func (o *Origin) awaitLink(r *http.Request, n int) (int, error) {
-	ip, _, _ := net.SplitHostPort(r.RemoteAddr) // a client without an address is not slow
+	ip, _, _ := net.SplitHostPort(r.RemoteAddr) // unknown addresses are not throttled
 	link, slow := o.slowLinks.Load(ip)
 	if !slow {
 		return n, nil

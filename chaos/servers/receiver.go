@@ -21,7 +21,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// maxEvent bounds a delivery, in bytes.
+// maxEvent is the maximum size of a webhook body, in bytes.
 const maxEvent = 8 << 20
 
 // Reply is a receiver's reaction to a delivery.
@@ -36,7 +36,7 @@ const (
 	Refused Reply = "refused"
 )
 
-// event is the part of a delivery that is looked at.
+// event holds the webhook payload fields that the receiver checks.
 type event struct {
 	ID, Subject, Namespace string
 	Data                   struct {
@@ -54,21 +54,22 @@ type event struct {
 // retrySuffix matches what a retry appends to the id of a completion group.
 var retrySuffix = regexp.MustCompile(`-r\d+$`)
 
-// isAbout reports whether the event names the completion group or the sync with a qualified id, or a retry of that group.
+// isAbout reports whether the event refers to the completion group or sync with the given qualified ID, or to a retry
+// of that group.
 func (e *event) isAbout(id string) bool {
 	original := retrySuffix.ReplaceAllString(e.Subject, "")
 	return namespace.Qualify(e.Namespace, original) == id && cmp.Or(e.Data.ID, e.Data.Name) == e.Subject
 }
 
-// Receiver is the web server that receives the webhooks of a mix's completion groups and syncs.
+// Receiver is a web server that receives the webhooks of completion groups and syncs in a chaos run.
 type Receiver struct {
 	rec    *history.Recorder
 	Server *http.Server
 	addr   string
-	// clocks has the time.Duration by which the clock at an IP address is ahead.
+	// clocks maps IP addresses to their clock offsets, as time.Duration values.
 	clocks sync.Map
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	hooks map[string]*hook
 	// fault is the current fault for deliveries. It applies to each n-th delivery, where n is the
 	// field every.
@@ -88,11 +89,11 @@ type hook struct {
 func StartReceiver(l net.Listener, rec *history.Recorder) *Receiver {
 	r := &Receiver{rec: rec, addr: l.Addr().String(), hooks: map[string]*hook{}}
 	r.Server = &http.Server{Handler: r, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0)}
-	go func() { _ = r.Server.Serve(l) }() // ends with Close, and says no more than that
+	go func() { _ = r.Server.Serve(l) }() // returns after Close
 	return r
 }
 
-// Add makes the hook of a group or a sync.
+// Add registers and returns a webhook for a group or sync.
 func (r *Receiver) Add(group string) *pb.Webhook {
 	h := &hook{secret: "whsec_" + base64.StdEncoding.EncodeToString([]byte(rand.Text() + rand.Text())[:32])}
 	r.mu.Lock()
@@ -119,14 +120,14 @@ func (r *Receiver) Set(fault Reply, every int) {
 	r.number = 0
 }
 
-// SetClock makes the receiver check the signatures from the host of an address against a clock that is ahead.
-// A real receiver would reject them, as the manual says.
+// SetClock makes the receiver apply a clock offset when it verifies signatures from addr's host. A real receiver would
+// reject those signatures, as the manual explains.
 func (r *Receiver) SetClock(addr string, ahead time.Duration) {
 	ip, _, _ := net.SplitHostPort(addr)
 	r.clocks.Store(ip, ahead)
 }
 
-// clockOf returns the time at the sender of a request.
+// clockOf returns the current time on the clock of the request's sender.
 func (r *Receiver) clockOf(req *http.Request) time.Time {
 	ip, _, _ := net.SplitHostPort(req.RemoteAddr)
 	stored, _ := r.clocks.Load(ip)
@@ -139,7 +140,7 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	e := history.Event{At: r.rec.Now()}
 	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxEvent))
 	if err != nil {
-		return // cut off; nothing was taken
+		return // incomplete request; record nothing
 	}
 	d := r.take(req, body)
 	e.End = r.rec.Now()
@@ -151,11 +152,11 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	case Refused:
 		http.Error(w, "refused on purpose", http.StatusServiceUnavailable)
 	case Dropped:
-		panic(http.ErrAbortHandler) // closes the connection without an answer
+		panic(http.ErrAbortHandler) // closes the connection without a response
 	}
 }
 
-// take decides the reply to a delivery.
+// take validates a delivery and chooses the reply.
 func (r *Receiver) take(req *http.Request, body []byte) *history.Delivery {
 	group := strings.TrimPrefix(req.URL.Path, "/")
 	r.mu.Lock()

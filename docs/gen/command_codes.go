@@ -1,6 +1,6 @@
 package main
 
-// commandCodes are the codes that only the command line has. They have no HTTP status and no class.
+// commandCodes lists the error codes that only the CLI uses. They have no HTTP status or class.
 var commandCodes = codeList{
 	{Code: "client.interrupted", Exit: 130, Advice: "The command was interrupted."},
 	{Code: "client.invalid", Exit: 2, Advice: "The server's URL or the token is unusable."},

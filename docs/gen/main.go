@@ -55,15 +55,15 @@ func render(name string, codes codeList) ([]byte, error) {
 	return page.Bytes(), err
 }
 
-// A codeList is the data of a template.
+// A codeList is the data passed to a template.
 type codeList []errcode.Info
 
-// WithCommandCodes returns the codes and those of the command line, in alphabetical order.
+// WithCommandCodes returns l plus the CLI-only codes, in alphabetical order.
 func (l codeList) WithCommandCodes() codeList {
 	return slices.Concat(l, commandCodes).sorted()
 }
 
-// ByWebStatus groups the codes by their name in Windows.
+// ByWebStatus groups the codes by their Windows WebErrorStatus name.
 func (l codeList) ByWebStatus() map[string]codeList {
 	groups := map[string]codeList{}
 	for _, c := range l.sorted() {

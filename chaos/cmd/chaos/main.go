@@ -65,7 +65,7 @@ func run(args []string) (int, error) {
 		}
 	}
 	if err := flags.Parse(args); err != nil {
-		return 2, nil // it was told already
+		return 2, nil // the flag package already printed the error
 	}
 	var err error
 	if o.Scenario, err = chaos.FindScenario(*name); err != nil {
@@ -105,7 +105,7 @@ func run(args []string) (int, error) {
 	return code, err
 }
 
-// checkFlags refuses flags that cannot take effect.
+// checkFlags rejects flag combinations that would have no effect.
 func checkFlags(flags *flag.FlagSet, simulated bool, scenario chaos.Scenario) (err error) {
 	if simulated && scenario.Upgrades() {
 		return errors.New("upgrades need whole processes: leave out -simulate")
@@ -139,7 +139,7 @@ func permanentKinds() []string {
 	return kinds
 }
 
-// mix builds godwit and runs it.
+// mix builds godwit and runs a chaos test with real processes.
 func mix(ctx context.Context, o chaos.MixOptions) (int, error) {
 	var err error
 	if o.Binary, err = nodes.Build(ctx, o.Folder); err != nil {

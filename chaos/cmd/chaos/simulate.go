@@ -16,7 +16,7 @@ import (
 // shownViolations is how many violations of a failed run are printed.
 const shownViolations = 3
 
-// simulate runs mixes in virtual time.
+// simulate runs chaos tests in virtual time.
 func simulate(ctx context.Context, opts chaos.SimulationOptions, clocks bool, flags *flag.FlagSet) (int, error) {
 	if clocks {
 		var err error

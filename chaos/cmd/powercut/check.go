@@ -11,11 +11,11 @@ import (
 	"strings"
 )
 
-// fatDebris matches what a cut can leave on FAT and godwit must not remove: the clusters that fsck has recovered, the
-// short name of a partial file whose long name was lost, and the files with the tag of an earlier boot.
+// fatDebris matches files that a power cut can leave on FAT and that godwit must not remove: clusters recovered by
+// fsck, partial files that lost their long names, and files tagged with an earlier boot ID.
 var fatDebris = regexp.MustCompile(`^/card/(FSCK\d+\.REC|.*~\d+\.GOD|.*~[0-9a-f]{8}\.godwit-(part|journal))$`)
 
-// listing has the fingerprint of each file by its path.
+// listing maps file paths to fingerprints.
 type listing map[string]string
 
 // fingerprint identifies the content of a file.
@@ -31,7 +31,7 @@ func (t tree) listing() listing {
 	return l
 }
 
-// problems compares the files that were found after a cut with what the job promises.
+// problems compares the files found after a power cut with the job's expected results.
 func (c *cut) problems(found listing) (problems []string) {
 	before := c.before.listing()
 	after := c.after.listing()
@@ -41,7 +41,7 @@ func (c *cut) problems(found listing) (problems []string) {
 			problems = append(problems, fmt.Sprintf("%d %s, such as %s (%q)", len(paths), what, paths[0], found[paths[0]]))
 		}
 	}
-	// A file that the job moves or backs up may have any name meanwhile.
+	// A file that the job moves or backs up may temporarily have any name.
 	note("lost", before, func(path string) bool { return after.has(before[path]) && !found.has(before[path]) })
 	note("incomplete", found, func(path string) bool {
 		isKnown := before[path] != "" || after[path] != ""
@@ -63,12 +63,12 @@ func (c *cut) problems(found listing) (problems []string) {
 	return problems
 }
 
-// has reports whether any file has a fingerprint.
+// has reports whether any file has the given fingerprint.
 func (l listing) has(content string) bool {
 	return slices.Contains(slices.Collect(maps.Values(l)), content)
 }
 
-// results returns how many of the files that the job must write were found, and how many there are.
+// results returns the number of expected output files that were found, and the total number expected.
 func (j *job) results(found listing) (done, all int) {
 	for path, content := range j.after.listing() {
 		if j.before[path] == j.after[path] {

@@ -9,15 +9,15 @@ import (
 	"slices"
 )
 
-// damagePartialFiles marks the first cluster of each partial file and journal in a FAT32 image as free. A cut has this
-// effect if the disk has received the file's entry but not the allocation table.
+// damagePartialFiles marks the first cluster of each partial file and journal in a FAT32 image as free. A power cut has
+// this effect if the directory entry reached the disk but the allocation table did not.
 func damagePartialFiles(image string) error {
 	f, err := os.OpenFile(image, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	start := make([]byte, 1<<20) // both tables, and the folders of a nearly empty disk
+	start := make([]byte, 1<<20) // covers both FATs and a nearly empty disk's directories
 	if _, err := f.ReadAt(start, 0); err != nil {
 		return err
 	}

@@ -23,52 +23,54 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file runs in the guest, as its first process.
+// The code in this file runs as the guest's init process.
 
 const (
 	initPath = "/init"
-	// The first two disks have the programs and the order.
+	// The first two disks hold the programs and the guest's instructions.
 	programsDevice = "/dev/vda"
 	orderDevice    = "/dev/vdb"
-	// reportPort is the serial port that leads to the standard output of QEMU.
+	// reportPort is the serial port connected to QEMU's standard output.
 	reportPort    = "/dev/ttyS1"
 	originAddress = "127.0.0.1:8000"
-	// stateFolder is the name of godwit's own folder on a disk.
+	// stateFolder is the name of the folder that holds godwit's state on a disk.
 	stateFolder = "state"
-	// markerPrefix begins the name of the file that a service keeps in its file root.
+	// markerPrefix is the name prefix of the marker file that a service keeps in its file root.
 	markerPrefix = ".godwit-hello-root-"
 	// commandTimeout is generous, because the guest is emulated and the host may be busy.
 	commandTimeout = 10 * time.Minute
 )
 
-// order tells the guest what to do in one boot.
+// order holds the guest's instructions for one boot.
 type order struct {
-	// Now and Entropy distinguish the guests that start from one snapshot.
+	// Now and Entropy make each guest that starts from the same snapshot unique.
 	Now     time.Time
 	Entropy string
-	// List has the disks whose files are listed first.
+	// List holds the disks whose files the guest lists before anything else.
 	List []disk
-	// Disks has the disks for the remaining steps. Without disks, no command runs.
+	// Disks holds the disks to run the command on. If it is empty, no command runs.
 	Disks []disk
-	// Files are created and flushed, and Origin is served.
+	// Files are created and flushed to disk, and the files in Origin are served over HTTP.
 	Files, Origin  tree
 	Setup, Command string
-	// CutAfter is the number of disk writes of Command after which the guest reports. With 0, it waits for the end.
+	// CutAfter is the number of disk writes by Command after which the guest sends its report. If it is 0, the guest
+	// waits for Command to exit.
 	CutAfter int
 }
 
-// report is a message of the guest. The host answers the first with a snapshot, and the second with a power cut.
+// report is a message from the guest to the host. The host responds to the first by taking a snapshot, and to the
+// second by cutting the power.
 type report struct {
 	Listing listing
 	Writes  int
-	// Ended means that the command has ended, and Failure has its output if it failed.
+	// Ended is set if the command exited. Failure holds its output if it failed.
 	Ended   bool
 	Failure string
-	// Error is why the guest could not follow its order.
+	// Error is set if the guest could not carry out its instructions.
 	Error string
 }
 
-// serveGuest prepares the system, follows one order, and waits for the cut.
+// serveGuest prepares the system, runs the host's instructions and waits for the power cut.
 func serveGuest() {
 	if os.Getpid() != 1 {
 		panic("the guest program must be the first process of a virtual machine")
@@ -81,7 +83,7 @@ func serveGuest() {
 	panic("no power cut")
 }
 
-// send sends a report with an error, which may be nil.
+// send writes r to the host, including failure if it is not nil.
 func send(r report, failure error) {
 	if failure != nil {
 		r.Error = failure.Error()
@@ -95,7 +97,7 @@ func send(r report, failure error) {
 	}
 }
 
-// awaitOrder polls the disk with the order, which is blank until the guest starts from its snapshot.
+// awaitOrder polls the instruction disk, which is blank until the guest resumes from its snapshot.
 func awaitOrder() (o order, err error) {
 	for {
 		text, err := os.ReadFile(orderDevice)
@@ -110,8 +112,8 @@ func awaitOrder() (o order, err error) {
 	}
 }
 
-// leaveSnapshot sets the clock and reseeds the kernel's random numbers. The kernel draws its boot id on first use, so
-// godwit sees a new boot.
+// leaveSnapshot sets the clock and reseeds the kernel's random number generator. The kernel generates its boot ID on
+// first use, so godwit sees a new boot.
 func leaveSnapshot(o order) error {
 	random, err := os.OpenFile("/dev/urandom", os.O_WRONLY, 0)
 	if err != nil {
@@ -169,7 +171,8 @@ func prepareSystem() error {
 	if err := mount(programsDevice, "/bin", "ext4", unix.MS_RDONLY, ""); err != nil {
 		return err
 	}
-	// Reading godwit puts it into the snapshot. The kernel cannot reseed its random numbers before they have been used.
+	// Read the godwit binary so that it is cached in the snapshot. Read /dev/random because the kernel cannot reseed
+	// the generator before its first use.
 	if failure := runScript("busybox ip link set lo up; cat /bin/godwit >/dev/null; busybox head -c 1 /dev/random"); failure != "" {
 		return errors.New(failure)
 	}
@@ -195,7 +198,8 @@ func mountAll(disks []disk) error {
 	return nil
 }
 
-// listDisks lists the files on disks, except godwit's state. An unreadable file has its error as its fingerprint.
+// listDisks lists the files on disks, except godwit's state. For an unreadable file, the error text replaces the
+// fingerprint.
 func listDisks(disks []disk) (listing, error) {
 	if err := mountAll(disks); err != nil {
 		return nil, err
@@ -228,7 +232,7 @@ func fingerprintOf(path string) string {
 	return fingerprint(data)
 }
 
-// createFiles writes files that are an hour old, so that an inbox need not wait for them.
+// createFiles writes files backdated by an hour, so that an inbox does not wait for them to become stable.
 func createFiles(files tree) error {
 	modified := time.Now().Add(-time.Hour)
 	for _, path := range slices.Sorted(maps.Keys(files)) {
@@ -244,7 +248,7 @@ func createFiles(files tree) error {
 	return nil
 }
 
-// serveOrigin starts a web server with ranges and entity tags.
+// serveOrigin starts a web server that supports range requests and ETags.
 func serveOrigin(files tree) error {
 	listener, err := net.Listen("tcp", originAddress)
 	if err != nil {
@@ -260,7 +264,7 @@ func serveOrigin(files tree) error {
 			http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(data))
 		})
 	}
-	go func() { _ = http.Serve(listener, mux) }() // it ends with the guest
+	go func() { _ = http.Serve(listener, mux) }() // runs until the power cut
 	return nil
 }
 
@@ -287,7 +291,7 @@ func runScript(script string) (failure string) {
 	return ""
 }
 
-// runUntilCut starts the command, and returns when it has ended or made enough writes.
+// runUntilCut starts the command and returns when it exits or has made o.CutAfter disk writes.
 func runUntilCut(o order, r *report) error {
 	start, err := countWrites(o.Disks)
 	if err != nil {

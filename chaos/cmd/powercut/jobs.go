@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// content is the content of a file. It is Text, or else Size random bytes.
+// content describes a file's content: Text if it is set, and otherwise Size pseudorandom bytes.
 type content struct {
 	Text string
 	Seed uint64
@@ -31,10 +31,10 @@ func (c content) bytes() []byte {
 	return data[:c.Size]
 }
 
-// tree has files by their paths.
+// tree maps file paths to contents.
 type tree map[string]content
 
-// under returns the tree in a folder.
+// under returns a copy of the tree with all paths prefixed by folder.
 func (t tree) under(folder string) tree {
 	moved := tree{}
 	for path, c := range t {
@@ -51,8 +51,8 @@ func merge(trees ...tree) tree {
 	return all
 }
 
-// photos returns 16 small files, and one that is written in parts. Each seed gives the same names other sizes,
-// because a first sync does not read files whose size and time are equal.
+// photos returns 16 small files and one that is large enough to be written in parts. Each seed yields the same names
+// but different sizes, because a first sync skips files whose size and modification time match.
 func photos(seed uint64) tree {
 	random := rand.New(rand.NewPCG(seed, 0))
 	t := tree{"video.mp4": {Seed: seed, Size: 1<<20 + random.IntN(200_000)}}
@@ -62,24 +62,26 @@ func photos(seed uint64) tree {
 	return t
 }
 
-// job is a command and its effect. /card is the file system under test, and /home is another disk with ext4.
+// job is a command and its expected effect. /card is the file system under test, and /home is a separate ext4 disk.
 type job struct {
 	name string
-	// control marks the job that must lose data.
+	// control marks the negative control, which must lose data.
 	control bool
-	// unattended means that the job continues by itself after a reboot, so nobody runs fsck.
+	// unattended is set if the job resumes automatically after a reboot, so fsck is not run.
 	unattended bool
-	// midway means that command returns while the job is running, and the power is cut then. Such jobs run only on FAT.
+	// midway is set if command returns while the job is still running; the power is cut at that point. Such jobs run
+	// only on FAT.
 	midway bool
-	// damage frees the first cluster of each partial file after the cut.
+	// damage frees the first cluster of each partial file after the power cut.
 	damage bool
-	// failure, if not "", is a part of the error with which the repeat must fail.
+	// failure, if not empty, is a substring of the error with which the rerun must fail.
 	failure string
-	// These are shell scripts. No cut comes during setup. repeat continues after a cut; the default is command.
+	// setup, command and repeat are shell scripts. The power is never cut during setup. repeat resumes the job after a
+	// power cut, and defaults to command.
 	setup, command, repeat string
-	// origin has the files of the web server at $ORIGIN.
+	// origin holds the files served at $ORIGIN.
 	origin tree
-	// before and after have all files on both disks, except the state of godwit.
+	// before and after list all files on both disks, except godwit's state, before and after the job.
 	before, after tree
 }
 
@@ -97,13 +99,13 @@ func control() *job {
 }
 
 const (
-	// service is the flag with which a command uses the service.
+	// service is the flag that points a command at the local service.
 	service = " --server http://127.0.0.1:7480"
-	// orShowLog follows a command that may fail because the service did.
+	// orShowLog is a shell suffix that prints the service's log and exits if the command fails.
 	orShowLog = " || { cat /tmp/service.log; exit 1; }"
 )
 
-// startService returns a script that starts a service whose record log is on a disk.
+// startService returns a script that starts a service with its state store on stateDisk.
 func startService(stateDisk, flags string) string {
 	return `mkdir -p /card/out
 godwit serve --state-store dir://` + stateDisk + "/" + stateFolder + flags + ` --file-root /card/out --egress-allow 127.0.0.1/32 >/tmp/service.log 2>&1 &
@@ -111,7 +113,7 @@ until grep -qs ^http /tmp/service.log; do kill -0 $!` + orShowLog + `; sleep 0.2
 `
 }
 
-// midDownload completes j as a job whose service loses power while a partial file of a download is on the disk.
+// midDownload fills in j as a job that cuts a service's power while a download's partial file is on disk.
 func midDownload(j job, stateDisk string, size int) *job {
 	j.unattended = true
 	j.midway = true
@@ -209,10 +211,10 @@ func jobs() []*job {
 			before:  list,
 			after:   listed,
 		},
-		// The clusters of a large file are reserved, so after the cut it has more than its size needs.
+		// A large file's clusters are preallocated, so after the power cut it has more than its size requires.
 		midDownload(job{name: "reserved"}, "/card", 5<<20),
 		midDownload(job{name: "damaged", damage: true}, "/card", 3<<20),
-		// A cut cannot free reserved clusters, but a failing disk can.
+		// A power cut cannot free preallocated clusters, but a failing disk can.
 		midDownload(job{name: "ruined", damage: true, failure: "fsck"}, "/home", 5<<20),
 	}
 }

@@ -17,10 +17,10 @@ import (
 // drivers are the kernel modules that the guest needs. A module without a file is assumed to be built in.
 var drivers = []string{"virtio_pci", "virtio_blk", "crc32c_generic", "ext4", "vfat", "nls_cp437", "nls_ascii"}
 
-// xzMagic begins a stream in the xz format.
+// xzMagic is the magic number at the start of an xz stream.
 var xzMagic = []byte("\xfd7zXZ\x00")
 
-// prepareKernel writes the kernel that is installed below root to a path, and returns an archive with its drivers.
+// prepareKernel writes the kernel installed under root to path, and returns a cpio archive of its drivers.
 func prepareKernel(ctx context.Context, root, path string) ([]byte, error) {
 	kernels, _ := filepath.Glob(filepath.Join(root, "boot", "vmlinuz-*"))
 	if len(kernels) == 0 {
@@ -60,13 +60,13 @@ func decompress(ctx context.Context, stream []byte) ([]byte, error) {
 
 // moduleSet collects kernel modules. Their names in the archive sort in the order in which they must be loaded.
 type moduleSet struct {
-	// paths has the files of the modules that were not added yet, by name.
+	// paths maps the names of the modules not yet added to their files.
 	paths   map[string]string
 	count   int
 	archive []byte
 }
 
-// find notes the modules below a folder, which need not exist.
+// find records the paths of the modules under folder, which need not exist.
 func (s *moduleSet) find(folder string) {
 	_ = filepath.WalkDir(folder, func(path string, _ fs.DirEntry, _ error) error {
 		if name, _, isModule := strings.Cut(filepath.Base(path), ".ko"); isModule {
@@ -76,7 +76,7 @@ func (s *moduleSet) find(folder string) {
 	})
 }
 
-// add adds modules after those that they depend on.
+// add appends the named modules to the archive, dependencies first.
 func (s *moduleSet) add(ctx context.Context, names []string) error {
 	for _, name := range names {
 		path, found := s.paths[name]

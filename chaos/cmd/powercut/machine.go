@@ -13,7 +13,7 @@ import (
 	"slices"
 )
 
-// fileSystem tells how to create and mount a file system.
+// fileSystem describes how to create and mount a file system.
 type fileSystem struct {
 	mkfs         []string
 	mountOptions string
@@ -36,16 +36,16 @@ type disk struct {
 	Device, Folder, System string
 }
 
-// machine starts guests, one at a time. To save the seconds of each boot, a guest starts from a snapshot of the memory
-// that was taken before any disk of a trial was attached.
+// machine starts guests, one at a time. To avoid a boot of several seconds, each guest resumes from a memory snapshot
+// taken before any test disk was attached.
 type machine struct {
-	// folder has the kernel, the snapshot, the disk images and the console's output. QEMU runs in it.
+	// folder is QEMU's working directory. It holds the kernel, the snapshot, the disk images and the console output.
 	folder string
 	// programs is the read-only disk with godwit and BusyBox.
 	programs string
 }
 
-// newMachine fills a folder with all that a guest needs. The path of godwit may be "".
+// newMachine prepares everything that a guest needs in folder. If godwit is "", the binary is built from source.
 func newMachine(ctx context.Context, folder, kernelRoot, godwit string) (*machine, error) {
 	if runtime.GOARCH != "amd64" {
 		return nil, errors.New("the guest needs an amd64 host")
@@ -122,7 +122,7 @@ func (m *machine) newImage(ctx context.Context, system string, options ...string
 	return f.Name(), call(ctx, mkfs[0], slices.Concat(mkfs[1:], options, []string{f.Name()})...)
 }
 
-// newDisks returns the empty disks of a trial.
+// newDisks creates the empty disks for one test run.
 func (m *machine) newDisks(ctx context.Context, system string) (disks []disk, err error) {
 	disks = []disk{{Folder: "/home", System: "ext4"}, {Folder: "/card", System: system}}
 	for i := range disks {

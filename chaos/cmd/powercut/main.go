@@ -73,7 +73,7 @@ func run(args []string) (int, error) {
 	return 0, nil
 }
 
-// selectTargets returns the control and the named jobs for each file system.
+// selectTargets returns the negative control and the named jobs for each file system.
 func selectTargets(systems, names []string) (targets []*target, err error) {
 	for _, name := range names {
 		if !slices.Contains(jobNames(), name) {

@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	// orderSize is the size in bytes of the disk with the order.
+	// orderSize is the size of the instruction disk, in bytes.
 	orderSize = 64 << 10
-	// trialDisks is the number of disks for trials. A snapshot needs the same devices in each guest.
+	// trialDisks is the fixed number of test disks. Resuming from a snapshot requires the same devices in every guest.
 	trialDisks = 4
 )
 
-// takeSnapshot boots a guest without an order, and saves its memory when it is ready.
+// takeSnapshot boots a guest without instructions and saves its memory when it is ready.
 func (m *machine) takeSnapshot(ctx context.Context) error {
 	save := func() error {
 		monitor, err := net.Dial("unix", m.path("monitor"))
@@ -36,14 +36,14 @@ func (m *machine) takeSnapshot(ctx context.Context) error {
 		if _, err := io.WriteString(monitor, "migrate \"exec:cat >snapshot\"\nquit\n"); err != nil {
 			return err
 		}
-		_, _ = io.Copy(io.Discard, monitor) // it ends when QEMU exits
+		_, _ = io.Copy(io.Discard, monitor) // returns when QEMU exits
 		return nil
 	}
 	_, err := m.runGuest(ctx, nil, append(driveOptions(nil), "-monitor", "unix:monitor,server,nowait"), save)
 	return err
 }
 
-// boot starts a guest with an order, and cuts its power as soon as it has reported.
+// boot starts a guest with the given instructions and cuts its power as soon as it sends a report.
 func (m *machine) boot(ctx context.Context, o order) (report, error) {
 	var images []string
 	for _, disks := range [][]disk{o.List, o.Disks} {
@@ -56,12 +56,12 @@ func (m *machine) boot(ctx context.Context, o order) (report, error) {
 	}
 	o.Now = time.Now()
 	o.Entropy = rand.Text()
-	text, _ := json.Marshal(o) // of strings and numbers
+	text, _ := json.Marshal(o) // cannot fail for these types
 	return m.runGuest(ctx, text, append(driveOptions(images), "-incoming", "exec:cat snapshot"), func() error { return nil })
 }
 
-// driveOptions attaches images, and fills the remaining places with blank disks. The host keeps running, so its page
-// cache can stand for a disk.
+// driveOptions returns the QEMU options that attach images, padded with blank disks up to trialDisks. The host keeps
+// running, so its page cache can act as durable storage.
 func driveOptions(images []string) (options []string) {
 	for i := range trialDisks {
 		drive := fmt.Sprintf("driver=null-co,read-zeroes=on,size=%d", diskSize)
@@ -73,7 +73,8 @@ func driveOptions(images []string) (options []string) {
 	return options
 }
 
-// runGuest runs QEMU with an encoded order until the guest reports, calls beforeCut, and kills QEMU.
+// runGuest runs QEMU with the encoded instructions until the guest sends a report. It then calls beforeCut and kills
+// QEMU.
 func (m *machine) runGuest(ctx context.Context, order []byte, options []string, beforeCut func() error) (r report, err error) {
 	if err := os.WriteFile(m.path("order"), append(order, make([]byte, orderSize-len(order))...), 0o600); err != nil {
 		return r, err
@@ -109,7 +110,7 @@ func (m *machine) runGuest(ctx context.Context, order []byte, options []string, 
 		err = beforeCut()
 	}
 	_ = qemu.Process.Kill()
-	_ = qemu.Wait() // it reports the kill
+	_ = qemu.Wait() // the error only reports the kill
 	if err != nil {
 		console, _ := os.ReadFile(m.path("console"))
 		return r, fmt.Errorf("guest: %w\n%s%s", err, &stderr, console)

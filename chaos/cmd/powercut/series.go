@@ -17,25 +17,25 @@ type target struct {
 	writes int
 }
 
-// cut is a run of a job that a power cut has ended.
+// cut is a run of a job that ended in a power cut.
 type cut struct {
 	*target
 	disks []disk
-	// repeated means that the run continued after an earlier cut.
+	// repeated is set if the run resumed the job after an earlier power cut.
 	repeated bool
 	report   report
 }
 
-// series runs trials one after another.
+// series runs power cut tests one after another.
 type series struct {
 	machine *machine
-	// last is the cut whose disks the next boot lists, or nil.
+	// last is the power cut whose disks the next guest checks, or nil.
 	last *cut
-	// These count the cuts, except those of the control.
+	// Power cut counts, excluding the negative control.
 	cuts, during, early, failed int
 }
 
-// run goes through the targets at least once, and until there have been enough cuts.
+// run cycles through the targets until each was tested and the requested number of power cuts is reached.
 func (s *series) run(ctx context.Context, targets []*target, cuts int, seed uint64) error {
 	random := rand.New(rand.NewPCG(seed, 0))
 	for i := 0; i < len(targets) || s.cuts < cuts; i++ {
@@ -60,8 +60,8 @@ func (s *series) run(ctx context.Context, targets []*target, cuts int, seed uint
 	return s.boot(ctx, nil, order{})
 }
 
-// trial runs a job on new disks, and cuts the power after a number of writes, or with 0 after the job's end. An
-// interrupted job is then repeated.
+// trial runs a job on new disks and cuts the power after the given number of writes, or after the job finishes if
+// writes is 0. An interrupted job is then rerun.
 func (s *series) trial(ctx context.Context, t *target, writes int) error {
 	disks, err := s.machine.newDisks(ctx, t.system)
 	if err != nil {
@@ -79,7 +79,7 @@ func (s *series) trial(ctx context.Context, t *target, writes int) error {
 	switch {
 	case t.system != "vfat":
 	case t.unattended:
-		// Linux frees the surplus clusters of the files that it has read, so the cut is judged on a copy.
+		// Linux frees the excess clusters of the files that it reads, so check a copy of the disk.
 		card := disks[1]
 		card.image = s.machine.path("copy.img")
 		if err := call(ctx, "cp", "--sparse=always", disks[1].image, card.image); err != nil {
@@ -87,7 +87,7 @@ func (s *series) trial(ctx context.Context, t *target, writes int) error {
 		}
 		s.last.disks = []disk{disks[0], card}
 	default:
-		if err := s.boot(ctx, nil, order{}); err != nil { // judge the disks as the cut left them
+		if err := s.boot(ctx, nil, order{}); err != nil { // check the disks before fsck repairs them
 			return err
 		}
 		if err := repairFAT(ctx, disks[1].image); err != nil {
@@ -97,7 +97,7 @@ func (s *series) trial(ctx context.Context, t *target, writes int) error {
 	return s.boot(ctx, &cut{target: t, disks: disks, repeated: true}, order{Origin: t.origin, Command: t.repeatCommand()})
 }
 
-// boot judges the last cut, and runs the order for the next cut, which may be nil.
+// boot starts a guest that checks the disks from the previous power cut and runs o for the next one. next may be nil.
 func (s *series) boot(ctx context.Context, next *cut, o order) error {
 	last := s.last
 	if last != nil {
@@ -129,7 +129,7 @@ func (s *series) boot(ctx context.Context, next *cut, o order) error {
 	return s.judge(last, r.Listing)
 }
 
-// judge prints the result of a cut. It fails if the control has lost nothing.
+// judge prints the result of a power cut. It returns an error if the negative control lost no data.
 func (s *series) judge(c *cut, found listing) error {
 	problems := c.problems(found)
 	result := strings.Join(problems, "; ")
