@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/internal/base/entity"
 	"godwit/actors/internal/base/message"
+	"godwit/actors/internal/base/owner"
 	"godwit/actors/internal/sharding/index"
 	"godwit/actors/internal/sharding/ownership"
 	"godwit/actors/record"
@@ -80,6 +81,9 @@ func (r *registry) receiveSets(ctx actor.Context) {
 		ctx.Respond(r.summaries)
 	case *interrupted:
 		r.onInterrupted(msg)
+	case *actor.Restarting, *actor.Stopped, *actor.DeadLetterResponse: // nothing to do
+	default:
+		owner.ReportUnknown(ctx, msg)
 	}
 }
 
