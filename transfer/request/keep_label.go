@@ -2,7 +2,7 @@ package request
 
 import "time"
 
-// KeepLabel, when set to "true", marks jobs created by an application that may be offline for longer than the retention
+// KeepLabel is set to "true" on jobs created by an application that may be offline for longer than the retention
 // period. Such a transfer is kept until it is acknowledged, and such a completion group is kept if it has a failed
 // member to retry. See [Spec.OfApplication] for other effects.
 const KeepLabel = "godwit/keep"

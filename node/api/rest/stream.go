@@ -18,7 +18,7 @@ const (
 	// KeepAliveInterval is how often an idle stream sends a keep-alive, because proxies and browsers close idle
 	// connections.
 	KeepAliveInterval = 15 * time.Second
-	// BufferingHeader, when set to "no", stops nginx from buffering a stream's messages.
+	// BufferingHeader is set to "no" to stop nginx from buffering a stream's messages.
 	BufferingHeader = "X-Accel-Buffering"
 	// writeTimeout is how long a client may go without reading.
 	writeTimeout = time.Minute
