@@ -464,6 +464,11 @@ func (m *machine) onPartsFound(ev PartsFound) {
 	}
 	m.Gen.Ledger = found
 	m.Gen.Found = found.Bytes() > 0
+	if m.Traits.ReadBack && m.Gen.Discarded == 0 {
+		// Hash the file again from the start, because it may have been damaged or changed since the last attempt.
+		m.Gen.Hashed = nil
+		m.Gen.HashedBytes = 0
+	}
 	if m.Spec.IfExists == request.IfExistsOverwrite || m.Gen.Source == sourceReplaced {
 		m.Gen.Validator.Revision = "" // unpin the commit: it stays readable, but the URL may point to a newer one
 	}

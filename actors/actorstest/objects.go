@@ -98,6 +98,15 @@ func (o *Objects) Uploads() []string {
 	return slices.Sorted(maps.Keys(o.uploads))
 }
 
+// Damage changes the first byte of a part in every unfinished object, without changing the part's recorded checksum.
+func (o *Objects) Damage(number int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, u := range o.uploads {
+		u.parts[number].data[0]++
+	}
+}
+
 // Commits returns the number of complete parts stored so far, including parts that were stored
 // again.
 func (o *Objects) Commits() int {

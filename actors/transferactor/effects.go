@@ -317,9 +317,9 @@ func (t *transferActor) listParts(ctx actor.Context, e transfer.ListParts) {
 func (t *transferActor) digest(ctx actor.Context, e transfer.Digest) {
 	store := t.store()
 	size := t.state.Gen.Plan.Size
-	prefix := newHashedPrefix(&t.state)
+	prefix := fetch.NewHasher(t.state.Digests(), &t.state.Gen)
 	t.runWork(ctx, func(c context.Context) transfer.Event {
-		if err := prefix.extend(c, store, e.Upload, size); err != nil {
+		if err := prefix.Extend(c, store, e.Upload, size); err != nil {
 			return storeFailed(err)
 		}
 		sum, other := prefix.Sums()

@@ -36,7 +36,7 @@ func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
 	store := t.store()
 	gen := t.state.Gen
 	report := t.Reporter(ctx)
-	prefix := newHashedPrefix(&t.state)
+	prefix := fetch.NewHasher(t.state.Digests(), &gen)
 	hashes := len(t.state.Digests()) > 0
 	step := min(size/8, maxDiscardStep) &^ (minDiscardStep - 1)
 	window := fetch.NewWindow(gen.Discarded, size)
@@ -51,14 +51,14 @@ func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
 			}
 			window.Limit(position + max(share-gen.Plan.PartSize, 0))
 			end := (position - keptBehindReader) / step * step
-			if share < 2*step || end < prefix.size {
+			if share < 2*step || end < prefix.Size {
 				end = (position - keptBehindReader) / minDiscardStep * minDiscardStep
 			}
-			if end <= window.Start() || end < prefix.size {
+			if end <= window.Start() || end < prefix.Size {
 				continue
 			}
-			if hashes && end > prefix.size {
-				if err := prefix.extend(run.Context(), store, gen.Upload, end); err != nil {
+			if hashes && end > prefix.Size {
+				if err := prefix.Extend(run.Context(), store, gen.Upload, end); err != nil {
 					return &eventReported{run: run, event: storeFailed(err)}
 				}
 			}

@@ -124,6 +124,12 @@ func (l *Ledger) FirstMissing(p Plan) (n int, ok bool) {
 	return n, p.Size == content.UnknownSize || n <= p.Count()
 }
 
+// PrefixSize returns the number of bytes in complete parts that are stored without a gap from the start.
+func (l *Ledger) PrefixSize() int64 {
+	last, _ := l.Get(l.prefix())
+	return last.Offset + last.Size
+}
+
 // prefix returns the number of parts stored without a gap from number 1.
 func (l *Ledger) prefix() int {
 	return sort.Search(len(l.parts), func(i int) bool { return l.parts[i].Number != i+1 })

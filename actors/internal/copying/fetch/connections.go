@@ -69,7 +69,7 @@ func (f *fetcher) assign(first, last int) assignment {
 func (f *fetcher) startNext() bool {
 	id := f.lastWorker + 1
 	if f.Window != nil && f.Gen.Resumable {
-		return f.startInWindow(id)
+		return f.startInOrder(id)
 	}
 	if part, ok := f.nextReadAhead(); ok && f.dispatcher.TakeFrom(id, part) {
 		f.start(id, part, f.dispatcher.Last(id), nil)
@@ -77,6 +77,9 @@ func (f *fetcher) startNext() bool {
 	}
 	if part, ok := f.takeOffered(id); ok {
 		f.start(id, part, f.dispatcher.Last(id), nil)
+		return true
+	}
+	if f.keepsNearHash() && f.startInOrder(id) {
 		return true
 	}
 	first, last, ok := f.dispatcher.Next(id, func(other int) int {

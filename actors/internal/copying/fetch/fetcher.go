@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -53,7 +54,8 @@ type Config struct {
 	PartRetryFor time.Duration
 	// Hash enables computing digests as the bytes arrive, over a single connection.
 	Hash bool
-	// Digests lists the algorithms for Hash.
+	// Digests lists the hash algorithms to compute. Unless Hash or Window is set, the stored bytes are read back and hashed
+	// in the background.
 	Digests []string
 	// Report receives events, in order for each part. It must not block for long.
 	Report func(transfer.Event)
@@ -112,7 +114,9 @@ type fetcher struct {
 	total, reported int64
 	warning         *errcode.Error
 	coolUntil       time.Time
-	hash            *hasher
+	// hash hashes parts from memory, and background reads them back from the store. At most one of them is set.
+	hash       *Hasher
+	background *backgroundHasher
 	// buffered is true if the store accepts only complete parts.
 	buffered bool
 	// appends orders the commits if the store accepts parts only in order, and is nil otherwise.
@@ -221,8 +225,11 @@ func Fetch(run *Run, cfg Config) {
 	if f.needsOrder() || !cfg.Gen.Resumable {
 		most = 1
 	}
-	if cfg.Hash {
-		f.hash = newHasher(cfg.Digests, cfg.Gen.Hashed, cfg.Gen.HashedBytes)
+	switch {
+	case cfg.Hash:
+		f.hash = NewHasher(cfg.Digests, &cfg.Gen)
+	case len(cfg.Digests) > 0 && cfg.Window == nil && cfg.Gen.Plan.Count() != 1:
+		defer f.startHashing()()
 	}
 	f.inOrder = !f.Gen.Ledger.Has(f.Gen.Plan.Count())
 	f.connectionLimit = min(most, held)
@@ -339,6 +346,12 @@ func (f *fetcher) onCommitted(m committed) {
 		f.Report(transfer.PartGrown{Part: parts.Part(m.part)})
 	default:
 		f.Gen.Ledger.Add(parts.Part(m.part))
+		if f.background != nil {
+			progress := f.background.progress.Load()
+			m.hashed = progress.state
+			m.hashedSize = progress.size
+			f.background.follow(&f.Gen)
+		}
 		f.Report(transfer.PartStored{
 			Part:        parts.Part(m.part),
 			Hashed:      m.hashed,
@@ -383,6 +396,15 @@ func (f *fetcher) onFinished(m finished) {
 	case m.err != nil:
 		f.fail(transfer.FetchFailed{Err: m.err})
 	}
+}
+
+// asError converts a source error to an *errcode.Error.
+func asError(err error) *errcode.Error {
+	panics.Raise(err) // a panic is not a lost connection
+	if te, ok := errors.AsType[*errcode.Error](err); ok {
+		return te
+	}
+	return &errcode.Error{Code: errcode.Reset, Message: "connection lost", Err: err}
 }
 
 // concernsContent reports whether an error on one connection invalidates the data from all connections.

@@ -1,44 +1,52 @@
 package fetch
 
 import (
-	"errors"
+	"context"
+	"io"
 
-	"godwit/internal/panics"
+	"godwit/storage/backend"
+	"godwit/transfer"
 	"godwit/transfer/content"
-	"godwit/transfer/errcode"
 )
 
-// hasher computes the digests of content that arrives in order. It also provides their state after
-// each part, so that another process can resume hashing.
-type hasher struct {
-	h    *content.Digester
-	done int64
+// Hasher computes the digests of the first Size bytes of a download.
+type Hasher struct {
+	*content.Digester
+	Size int64
+	buf  []byte
 }
 
-func newHasher(digests []string, state []byte, done int64) *hasher {
-	h := &hasher{h: content.NewDigester(digests...)}
-	if h.h.Restore(state) {
-		h.done = done
-	} else {
-		h.h = content.NewDigester(digests...)
+// NewHasher returns a Hasher that resumes from the generation's hash state, or starts at byte 0 if there is none.
+func NewHasher(digests []string, gen *transfer.Generation) *Hasher {
+	if d := content.NewDigester(digests...); gen.HashedBytes > 0 && d.Restore(gen.Hashed) {
+		return &Hasher{Digester: d, Size: gen.HashedBytes}
 	}
-	return h
+	return &Hasher{Digester: content.NewDigester(digests...)}
 }
 
-// add hashes a part, unless it was hashed before.
-func (h *hasher) add(offset int64, data []byte) (state []byte, done int64) {
-	if offset == h.done {
-		_, _ = h.h.Write(data) // never fails
-		h.done += int64(len(data))
+// add hashes a part from memory, unless it was hashed before.
+func (h *Hasher) add(offset int64, data []byte) (state []byte, size int64) {
+	if offset == h.Size {
+		_, _ = h.Write(data) // never fails
+		h.Size += int64(len(data))
 	}
-	return h.h.State(), h.done
+	return h.State(), h.Size
 }
 
-// asError converts a source error to an *errcode.Error.
-func asError(err error) *errcode.Error {
-	panics.Raise(err) // a panic is not a lost connection
-	if te, ok := errors.AsType[*errcode.Error](err); ok {
-		return te
+// Extend reads back and hashes the stored bytes up to end.
+func (h *Hasher) Extend(ctx context.Context, store backend.PartWriter, up transfer.UploadRef, end int64) error {
+	body, err := store.ReadBack(ctx, backend.Upload(up), end)
+	if err != nil {
+		return err
 	}
-	return &errcode.Error{Code: errcode.Reset, Message: "connection lost", Err: err}
+	defer func() { _ = body.Close() }()
+	if err := backend.Skip(body, h.Size); err != nil {
+		return err
+	}
+	if h.buf == nil {
+		h.buf = make([]byte, backend.StreamBuffer)
+	}
+	n, err := io.CopyBuffer(h.Digester, struct{ io.Reader }{body}, h.buf) // hide WriteTo, which would ignore the buffer
+	h.Size += n
+	return err
 }

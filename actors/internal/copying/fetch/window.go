@@ -52,21 +52,30 @@ func (f *fetcher) isBeyondWindow(part int) bool {
 	return offset-start >= f.Window.size || offset > max(start, f.Window.limit.Load())
 }
 
-// shortenRun releases the tail of a worker's run of parts, so that all connections fit in the window.
+// shortenRun releases the tail of a worker's run of parts, so that all connections fit in the window or stay near the
+// hashed prefix.
 func (f *fetcher) shortenRun(id int) {
 	const noWorker = -1
-	if f.Window == nil || f.connectionLimit == 1 {
+	var size int64
+	switch {
+	case f.connectionLimit == 1:
+		return
+	case f.Window != nil:
+		size = f.Window.size / int64(f.connectionLimit)
+	case f.keepsNearHash():
+		size = f.hashSpan() / int64(f.tuner.Target())
+	default:
 		return
 	}
 	first, last := f.dispatcher.Run(id)
-	end := first + int(max(f.Window.size/int64(f.connectionLimit)/f.Gen.Plan.PartSize, 1))
+	end := first + int(max(size/f.Gen.Plan.PartSize, 1))
 	if end <= last && f.dispatcher.TakeFrom(noWorker, end) {
 		f.dispatcher.Release(noWorker)
 	}
 }
 
-// startInWindow starts a worker at the first free part.
-func (f *fetcher) startInWindow(id int) bool {
+// startInOrder starts a worker at the first free part, unless that part is beyond the window.
+func (f *fetcher) startInOrder(id int) bool {
 	part, ok := f.dispatcher.Missing(1, f.Gen.Plan.Count())
 	if !ok || (f.isBeyondWindow(part) && len(f.workers) > 0) || !f.dispatcher.Take(id, part) {
 		return false

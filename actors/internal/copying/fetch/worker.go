@@ -178,6 +178,9 @@ func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 	if ended {
 		return false, nil, nil
 	}
+	if w.background != nil {
+		w.background.throttle(ctx, size)
+	}
 	w.messages <- advance{worker: w, part: w.part, more: w.resp != nil && w.left != 0}
 	w.run.AwaitSource(1) // may block on another connection's response
 	w.assignment = <-w.next
