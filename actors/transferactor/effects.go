@@ -404,6 +404,7 @@ func (t *transferActor) fetch(ctx actor.Context) {
 		Store:       t.store(),
 		Connections: state.MaxConnections(),
 		MayOpenOnce: state.SourceScheme().ReadsUnchecked(),
+		MayExpire:   mayLoseAccess(&req),
 		Hash:        state.HashesOnTheFly(),
 		Digests:     state.Digests(),
 		Report:      func(ev transfer.Event) { report(&eventReported{run: run, event: ev}) },

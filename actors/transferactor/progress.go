@@ -11,7 +11,9 @@ import (
 
 	"godwit/actors/internal/copying/fetch"
 	"godwit/actors/internal/scheduling/admission"
+	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/place"
 	"godwit/transfer/request"
 )
 
@@ -127,6 +129,15 @@ func mayExpire(url string) bool {
 	return slices.ContainsFunc([]string{"expires=", "signature=", "sig=", "token="}, func(parameter string) bool {
 		return strings.Contains(query, parameter)
 	})
+}
+
+// mayLoseAccess reports whether a request carries anything that could be a temporary credential. It matches
+// more URLs than mayExpire, so use it only where a false positive costs little.
+func mayLoseAccess(req *backend.Request) bool {
+	const shortestSignature = 20
+	_, query, _ := strings.Cut(req.URL, "?")
+	hasCredential := slices.ContainsFunc(req.Headers, func(h place.Header) bool { return place.IsCredential(h.Name) })
+	return hasCredential || mayExpire(req.URL) || (place.SchemeOf(req.URL).TakesHTTPOptions() && len(query) >= shortestSignature)
 }
 
 // onPreempt requeues a resumable transfer, keeping its progress.

@@ -48,6 +48,9 @@ type Config struct {
 	// MayOpenOnce is set if the server might serve the file only once. A response then stays open until the server
 	// accepts the next request.
 	MayOpenOnce bool
+	// MayExpire is set if the server might reject later requests while it keeps sending on open connections. Each
+	// connection then requests as much as it can, even if that delays hashing.
+	MayExpire bool
 	// PartRetries and PartRetryFor set how many times and for how long storing a buffered part is retried from memory.
 	// They are set if the source cannot deliver the part again on a later attempt.
 	PartRetries  int
@@ -117,6 +120,8 @@ type fetcher struct {
 	// hash hashes parts from memory, and background reads them back from the store. At most one of them is set.
 	hash       *Hasher
 	background *backgroundHasher
+	// bestLatency is the shortest response time that hashSpan has seen.
+	bestLatency time.Duration
 	// buffered is true if the store accepts only complete parts.
 	buffered bool
 	// appends orders the commits if the store accepts parts only in order, and is nil otherwise.

@@ -64,6 +64,7 @@ func (f *fetcher) startHashing() (stop func()) {
 	}
 	h.progress.Store(&hashProgress{})
 	f.background = h
+	f.bestLatency = time.Duration(f.run.latency.Load())
 	ctx, cancel := context.WithCancel(f.run.ctx)
 	var running sync.WaitGroup
 	running.Go(panics.Guard(ctx, func() {
@@ -118,13 +119,16 @@ func (h *backgroundHasher) throttle(ctx context.Context, size int64) {
 }
 
 // keepsNearHash reports whether parts are assigned in order for the background hasher. Readers take precedence.
-func (f *fetcher) keepsNearHash() bool { return f.background != nil && f.Readers == nil }
+func (f *fetcher) keepsNearHash() bool {
+	return f.background != nil && f.Readers == nil && !f.MayExpire
+}
 
 // hashSpan returns how many bytes to divide among the connections at a time. The span shrinks toward the end of the
 // download, so that little remains to be hashed. Each span costs every connection a request, so it is never shorter than
 // what can be hashed during one.
 func (f *fetcher) hashSpan() int64 {
 	remaining := f.Gen.Plan.Size - f.Gen.Ledger.Bytes()
-	perRequest := int64(time.Duration(f.run.latency.Load()).Seconds() * typicalHashRate)
-	return max(min(remaining/4, maxHashLag), minHashLag, perRequest)
+	f.bestLatency = min(f.bestLatency, time.Duration(f.run.latency.Load()))
+	perRequest := int64(f.bestLatency.Seconds() * typicalHashRate)
+	return min(max(remaining/4, perRequest, minHashLag), maxHashLag)
 }
