@@ -28,7 +28,7 @@ func (r *released) writeFields() {
 	address, stop := r.startNode("--data-dir", "fields", "--api-token-file", "root.token", "--config", "sso.yaml")
 	defer stop(syscall.SIGKILL)
 	r.writeUserNames(address)
-	r.writeMixedGroup(r.rootClient(address))
+	r.writeMixedGroup(r.clientWith(address, "root.token"))
 }
 
 func (r *released) finishFields() {
@@ -36,12 +36,12 @@ func (r *released) finishFields() {
 	address, stop := r.startNode("--data-dir", "fields", "--api-token-file", "root.token", "--config", "sso.yaml")
 	defer stop(syscall.SIGTERM)
 	r.finishUserNames(address)
-	r.finishMixedGroup(r.rootClient(address))
+	r.finishMixedGroup(r.clientWith(address, "root.token"))
 }
 
-// rootClient returns a client with the token that writeTeams has written.
-func (r *released) rootClient(address string) *client.Client {
-	token, err := os.ReadFile(r.path("root.token"))
+// clientWith returns a client with the token in a file of the state.
+func (r *released) clientWith(address, tokenFile string) *client.Client {
+	token, err := os.ReadFile(r.path(tokenFile))
 	if err != nil {
 		r.Fatal(err)
 	}

@@ -83,6 +83,9 @@ func TestReleasedState(t *testing.T) {
 		if r.has("fields") {
 			r.finishFields()
 		}
+		if r.has("fields10") {
+			r.finishFields10()
+		}
 		r.server.mu.Lock()
 		defer r.server.mu.Unlock()
 		if form := string(r.server.uploads["form"]); !strings.Contains(form, releasedText) {
@@ -212,6 +215,7 @@ func TestWriteReleasedState(t *testing.T) {
 	r.writeFormat13()
 	r.writeFormat14()
 	r.writeFields()
+	r.writeFields10()
 	address, stop := r.startNode("--data-dir", "inbox")
 	r.createInbox(address)
 	r.fillInbox(address)

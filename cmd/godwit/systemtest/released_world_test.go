@@ -104,6 +104,7 @@ func startReleasedServer(t *testing.T, state string, half bool) *releasedServer 
 	mux.HandleFunc("GET /files/{$}", f.index)
 	mux.HandleFunc("GET /files/{name}", f.file)
 	mux.HandleFunc("GET /away/{name}", f.away)
+	mux.HandleFunc("GET /stale/", serveStale)
 	mux.HandleFunc("OPTIONS /tus/", f.tusOptions)
 	mux.HandleFunc("POST /tus/{$}", f.tusCreate)
 	mux.HandleFunc("HEAD /tus/{id}", f.tusOffset)
