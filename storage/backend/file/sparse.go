@@ -20,13 +20,14 @@ func makeSparse(f *os.File, size int64) bool {
 	return disk.PunchHole(f, 0, size) == nil && f.Truncate(size) == nil
 }
 
-// writeAt writes data to a file. If sparse is set, the range must lie within the file's size, and blocks of zeros become
-// holes. They are punched instead of skipped, because an earlier attempt may have left other bytes there.
+// writeAt writes data to a file, in pieces of at most maxWrite bytes. If sparse is set, the range must lie within the
+// file's size, and blocks of zeros become holes. They are punched instead of skipped, because an earlier attempt may
+// have left other bytes there.
 func writeAt(f *os.File, data []byte, offset int64, sparse bool) error {
 	isZero := func(at int) bool { return sparse && bytes.HasPrefix(data[at:], zeroBlock[:]) }
 	for start, end := 0, 0; start < len(data); start = end {
 		zero := isZero(start)
-		for end < len(data) && isZero(end) == zero {
+		for end < len(data) && end-start < maxWrite && isZero(end) == zero {
 			end = min(end+holeSize, len(data))
 		}
 		if zero && disk.PunchHole(f, offset+int64(start), int64(end-start)) == nil {

@@ -143,10 +143,7 @@ func (w *partWriter) flush(op string) (err error) {
 	defer w.o.convert(w.up.Name, &err)
 	w.writing.Lock()
 	defer w.writing.Unlock()
-	at := w.offset + w.length - int64(w.buffered)
-	for done := 0; done < w.buffered && err == nil; done += maxWrite {
-		err = writeAt(w.file, w.buf[done:min(done+maxWrite, w.buffered)], at+int64(done), w.sparse)
-	}
+	err = writeAt(w.file, w.buf[:w.buffered], w.offset+w.length-int64(w.buffered), w.sparse)
 	if errors.Is(err, syscall.EPERM) {
 		return disk.Invalid(op, w.up.Name, "file system supports only sequential writes; for an rclone mount, use --vfs-cache-mode writes")
 	}
