@@ -72,6 +72,22 @@ func fileRows() []row {
 			tools: fileTools(),
 		},
 		{
+			name:  "checksum",
+			title: "One file with and without a checksum",
+			files: oneFile(gib),
+			from:  web,
+			to:    local,
+			tools: checksumTools(),
+		},
+		{
+			name:  "checksum-capped",
+			title: "One file with and without a checksum, limited to 200 MiB/s in total",
+			files: oneFile(gib),
+			from:  web,
+			to:    local,
+			tools: checksumTools("--limit-rate", "200M"),
+		},
+		{
 			name:  "rtt",
 			title: "One file from a distant origin",
 			files: oneFile(256 * mib),
@@ -160,6 +176,14 @@ func batchRows() []row {
 			tools: append(batchTools(16), apiTool("CreateTransfers", 1000), apiTool("single calls", 1)),
 		},
 		{
+			name:  "medium",
+			title: "Files of 1 MiB in one batch",
+			files: manyFiles(1000, mib),
+			from:  web,
+			to:    local,
+			tools: batchTools(16)[:3],
+		},
+		{
 			name:  "many-hosts",
 			title: "A list of small files on many distant hosts, some of them dead",
 			files: manyFiles(9000, 16*kib),
@@ -198,6 +222,14 @@ func treeRows() []row {
 			to:        local,
 			tools:     []tool{godwitSync, synced(rcloneSync), synced(rsync)},
 			unchanged: true,
+		},
+		{
+			name:  "local-medium",
+			title: "Files of 4 MiB between local folders",
+			files: manyFiles(256, 4*mib),
+			from:  local,
+			to:    local,
+			tools: []tool{godwitSync, synced(rsync)},
 		},
 		{
 			name:  "sync",

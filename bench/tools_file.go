@@ -1,6 +1,11 @@
 package main
 
-import "strconv"
+import (
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"strconv"
+)
 
 var (
 	godwitGet = tool{"godwit get", []string{"godwit"}, func(p programs, work workload) []string {
@@ -25,6 +30,19 @@ func fileTools() []tool {
 		}},
 		{"rclone copy --multi-thread-streams 4", []string{"rclone"}, rcloneCopy},
 	}
+}
+
+// checksumTools returns godwit with and without a checksum for the content of [oneFile]. Both get the given flags.
+func checksumTools(flags ...string) []tool {
+	plain := tool{godwitGet.name, godwitGet.needs, func(p programs, work workload) []string {
+		return append(godwitGet.command(p, work), flags...)
+	}}
+	checked := tool{plain.name + " --checksum sha256", plain.needs, func(p programs, work workload) []string {
+		sum := sha256.New()
+		_, _ = io.Copy(sum, generated(1, work.source.bytes)) // never fails
+		return append(plain.command(p, work), "--checksum", fmt.Sprintf("sha256:%x", sum.Sum(nil)))
+	}}
+	return []tool{checked, plain}
 }
 
 // aria2 returns aria2 with the given number of connections, for files of any size.
