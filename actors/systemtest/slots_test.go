@@ -101,15 +101,21 @@ func TestUpdateOfAWaiting(t *testing.T) {
 }
 
 // Small files that wait for the disk release their slots, up to a limit. They keep their slots if
-// the number of slots was reduced, and while they are being sent to S3.
+// the number of slots was reduced, and while they are being sent to S3. Files of several parts always keep them.
 func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
 	speedtest.Slow(t)
 	t.Parallel()
+	onePart := fileLimits()
+	onePart.MaxPut = 0
+	manyParts := onePart
+	manyParts.Preferred = PartSize / 4
 	for name, c := range map[string]struct {
 		slots, want int
 		limits      backend.Limits
 	}{
 		"files":         {32, 128, fileLimits()},
+		"one part":      {32, 128, onePart},
+		"many parts":    {32, 32, manyParts},
 		"reduced slots": {4, 4, fileLimits()},
 		"s3":            {32, 32, S3Limits()},
 	} {
@@ -120,7 +126,7 @@ func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
 				disk := make(chan struct{})
 				b.Objects = actorstest.NewObjects(c.limits)
 				b.Hook = func(call storagetest.Call) storagetest.Fault {
-					if call.Op == storagetest.OpPut && puts.Add(1) > earlier {
+					if (call.Op == storagetest.OpPut || call.Op == storagetest.OpComplete) && puts.Add(1) > earlier {
 						return storagetest.Fault{Until: disk}
 					}
 					return storagetest.Fault{}

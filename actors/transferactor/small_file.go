@@ -99,7 +99,9 @@ func (t *transferActor) receive(ctx actor.Context) {
 // releaseSlotEarly lets the next transfer start while a fully received small file waits for the disk. The more files
 // wait together, the fewer disk flushes they need.
 func (t *transferActor) releaseSlotEarly(ctx actor.Context) {
-	if t.buffer.flushing || !t.putting() || !t.state.Traits.ReadBack || t.state.Spec.RemoveSource {
+	s := &t.state
+	small := s.Traits.ReadBack && s.Gen.Plan.Size <= s.Traits.PreferredPart
+	if t.buffer.flushing || !small || s.Phase != transfer.PhaseCompleting || s.Delivered || s.Spec.RemoveSource {
 		return
 	}
 	select {

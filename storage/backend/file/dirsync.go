@@ -99,7 +99,7 @@ type syncRound struct {
 
 // newFile is a file that was written under a temporary name.
 type newFile interface {
-	// content returns the open file and its size.
+	// content returns the open file and the number of its bytes that are not on the disk yet.
 	content() (*os.File, int64)
 	// endWrite closes the file. It is called with the result of syncing it.
 	endWrite(error)
@@ -232,8 +232,8 @@ func (s *dirSync) syncFiles(ctx context.Context, r *syncRound, anyDir string) {
 		return
 	}
 	for _, f := range r.files {
-		file, size := f.content()
-		startWriteback(file, 0, size)
+		file, _ := f.content()
+		startWriteback(file, 0, 0) // the whole file
 	}
 	together(ctx, r.files, func(_ int, f newFile) {
 		file, _ := f.content()

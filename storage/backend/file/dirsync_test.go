@@ -76,6 +76,9 @@ func (d *slowDisk) flush(covers func(path string, info fs.FileInfo) (name, conte
 	defer d.mu.Unlock()
 	d.flushes++
 	return filepath.Walk(d.top, func(path string, info fs.FileInfo, err error) error {
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // large files are renamed outside of rounds
+		}
 		if err != nil {
 			return err
 		}

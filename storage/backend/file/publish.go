@@ -1,6 +1,7 @@
 package file
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -18,7 +19,7 @@ import (
 // The steps are ordered so that the process may crash at any point and any process may repeat them. First the partial
 // file is verified, labeled with the token, synced and closed. Then it is renamed to the object's name. If the system
 // has no non-replacing rename, the partial file is hard-linked to that name and then unlinked; while both names exist,
-// they refer to the same file. Finally the journal is removed and the folder is synced.
+// they refer to the same file. Finally the journal is removed and the folder is synced. Small files share both syncs.
 //
 // Afterwards an object is considered ours if its token, size and CRC-64 match opts. A file system without extended
 // attributes stores no token, but a matching object is still exactly what Complete would have produced.
@@ -47,7 +48,11 @@ func (o *Backend) Complete(ctx context.Context, up backend.Upload, parts []backe
 	case err != nil:
 		err = noUpload(op, up, err)
 	default:
-		if err = c.prepare(ctx, parts); err == nil {
+		err = c.prepare(ctx, parts)
+		if err == nil && c.sharesSync() {
+			return c.finishInRound(ctx)
+		}
+		if err == nil {
 			err = o.syncs.Change(p, func() error { return c.publish(ctx) })
 		}
 	}
@@ -131,8 +136,8 @@ func (c *publisher) isOurs(ctx context.Context) (bool, error) {
 	return sum == (contentSum{c.opts.Size, c.opts.CRC64}), err
 }
 
-// prepare verifies the partial file, sets its final size, times and mode, syncs and closes it, and reopens it for the
-// steps after the rename.
+// prepare verifies the partial file and sets its final size, times and mode. It also syncs the file, unless a round
+// does that.
 func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
 	partial, err := c.file.Stat()
 	if err != nil {
@@ -169,7 +174,21 @@ func (c *publisher) prepare(ctx context.Context, parts []backend.Part) error {
 		return c.o.fail(c.op, c.up.Name, err)
 	}
 	c.setMetadata()
-	if err := errors.Join(c.file.Sync(), c.closeWritten()); err != nil {
+	if c.sharesSync() {
+		return nil
+	}
+	return c.reopen(c.o.syncs.syncFile(c.file))
+}
+
+// sharesSync reports whether the prepared file is synced in a round, together with other files on its disk. Only files
+// without a journal are, because they are small: a large file would delay the whole round.
+func (c *publisher) sharesSync() bool { return c.noJournal && c.o.syncs.volumeOf(c.info) != 0 }
+
+// reopen closes the partial file and opens it again for the steps after the rename. It is called with the result of
+// syncing the file.
+func (c *publisher) reopen(syncErr error) error {
+	err := errors.Join(syncErr, c.closeWritten())
+	if err != nil {
 		return c.o.discardParts(c.objectFolder, c.op, c.up, err)
 	}
 	if c.file != nil {
@@ -296,6 +315,43 @@ func (c *publisher) finish() (backend.Info, error) {
 		return backend.Info{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
 	}
 	return c.describe()
+}
+
+// finishInRound syncs and publishes the prepared file in a round, which also syncs the folder.
+func (c *publisher) finishInRound(ctx context.Context) (backend.Info, error) {
+	f := &partialFile{publisher: c, ctx: ctx}
+	folderErr := c.o.syncs.Commit(c.o.syncs.volumeOf(c.info), c.path, f)
+	if err := cmp.Or(f.err, c.outcome(folderErr)); err != nil {
+		return backend.Info{}, err
+	}
+	if err := c.seal(); err != nil {
+		return backend.Info{}, disk.Error(c.op, c.up.Name, storage.ErrUnknown, err)
+	}
+	return c.describe()
+}
+
+// partialFile implements [newFile] for Complete. err records why the file was not renamed.
+type partialFile struct {
+	*publisher
+	ctx context.Context
+	err error
+}
+
+// content does not count bytes whose writeback has started. They may be on the disk already, and a sync of the volume
+// would then flush as many bytes of other programs without charging them to its budget.
+func (f *partialFile) content() (*os.File, int64) {
+	if f.opts.Size >= minWriteback {
+		return f.file, 0
+	}
+	return f.file, f.opts.Size
+}
+
+func (f *partialFile) endWrite(err error) { f.err = f.reopen(err) }
+
+func (f *partialFile) rename() {
+	if f.err == nil {
+		f.err = f.publish(f.ctx)
+	}
 }
 
 // seal removes the upload's extended attributes from the published file, then drops any owner permissions that were
