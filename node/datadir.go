@@ -23,13 +23,13 @@ func CommandDataDir(lookup func(string) (string, bool)) (string, error) {
 		return "", err
 	}
 	// Unlike $TMPDIR, /var/tmp is the same in all sessions, and survives a reboot.
-	return dataDirChoice{local: "/var/tmp", fileSystemOf: recordlog.FileSystemOf, lock: disk.TryLock}.choose(usual)
+	return dataDirChoice{local: "/var/tmp", fileSystemOf: disk.FileSystemOf, lock: disk.TryLock}.choose(usual)
 }
 
 // dataDirChoice holds the dependencies of CommandDataDir that tests replace.
 type dataDirChoice struct {
 	local        string
-	fileSystemOf func(string) recordlog.FileSystem
+	fileSystemOf func(string) disk.FileSystem
 	lock         func(*os.File) (bool, error)
 }
 

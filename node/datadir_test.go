@@ -10,14 +10,15 @@ import (
 	"testing"
 
 	"godwit/node/config"
+	"godwit/storage/disk"
 	"godwit/storage/state/recordlog"
 )
 
 func TestDataDirOfCommands(t *testing.T) {
-	nfs := recordlog.FileSystem{Name: "NFS", POSIX: true}
-	lustre := recordlog.FileSystem{Name: "Lustre", POSIX: true, Coherent: true}
+	nfs := disk.FileSystem{Name: "NFS", POSIX: true}
+	lustre := disk.FileSystem{Name: "Lustre", POSIX: true, Coherent: true}
 	for name, c := range map[string]struct {
-		system        recordlog.FileSystem
+		system        disk.FileSystem
 		noLocks, used bool
 		fixedModes    bool
 		want          string
@@ -31,7 +32,7 @@ func TestDataDirOfCommands(t *testing.T) {
 		"NFS without locks":           {system: nfs, noLocks: true, want: "local"},
 		"unknown share without locks": {noLocks: true, want: "local"},
 		"share with fixed modes":      {fixedModes: true, want: "local"},
-		"SMB":                         {system: recordlog.FileSystem{Name: "SMB"}, want: "local"},
+		"SMB":                         {system: disk.FileSystem{Name: "SMB"}, want: "local"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			home := t.TempDir()
@@ -41,7 +42,7 @@ func TestDataDirOfCommands(t *testing.T) {
 			}
 			choice := dataDirChoice{
 				local:        t.TempDir(),
-				fileSystemOf: func(string) recordlog.FileSystem { return c.system },
+				fileSystemOf: func(string) disk.FileSystem { return c.system },
 				lock: func(f *os.File) (bool, error) {
 					if c.fixedModes {
 						return true, f.Chmod(0o666)

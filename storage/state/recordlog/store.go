@@ -107,7 +107,7 @@ func (l *Log) open(own bool) error {
 	if err := os.MkdirAll(l.root, 0o700); err != nil {
 		return err
 	}
-	if system := FileSystemOf(l.root); system.Refused() && !own {
+	if system := disk.FileSystemOf(l.root); system.Refused() && !own {
 		return &storage.Error{
 			Op:   "lock",
 			Name: l.root,
@@ -307,4 +307,10 @@ func check(ctx context.Context, op, key string) error {
 		return disk.Invalid(op, key, "invalid key")
 	}
 	return nil
+}
+
+// Exists reports whether the folder root contains a log.
+func Exists(root string) bool {
+	_, err := os.Lstat(filepath.Join(root, logName))
+	return err == nil
 }

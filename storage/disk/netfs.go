@@ -1,9 +1,4 @@
-package recordlog
-
-import (
-	"os"
-	"path/filepath"
-)
+package disk
 
 // FileSystem describes a file system that several machines may have mounted. Its zero value is a local one.
 type FileSystem struct {
@@ -14,11 +9,5 @@ type FileSystem struct {
 	Coherent bool
 }
 
-// Refused reports whether [Open] rejects the file system.
+// Refused reports whether the file system is unsafe for a record log.
 func (f FileSystem) Refused() bool { return f.Name != "" && !f.Coherent }
-
-// Exists reports whether the folder root contains a log.
-func Exists(root string) bool {
-	_, err := os.Lstat(filepath.Join(root, logName))
-	return err == nil
-}

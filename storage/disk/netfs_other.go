@@ -1,6 +1,6 @@
 //go:build !linux
 
-package recordlog
+package disk
 
 // FileSystemOf returns the zero value, because this platform has no such check.
 func FileSystemOf(string) FileSystem { return FileSystem{} }
