@@ -52,6 +52,8 @@ type Backend struct {
 	noXattr bool
 	// bootTag is currentBootTag, except in tests.
 	bootTag func() string
+	// isRemote is the function of that name, except in tests.
+	isRemote func(path string) bool
 }
 
 var _ backend.FileSystem = (*Backend)(nil)
@@ -92,6 +94,7 @@ func New(cfg Config) (*Backend, error) {
 		ownUmask:  mask,
 		group:     OwnGroup,
 		bootTag:   currentBootTag,
+		isRemote:  isRemote,
 	}, nil
 }
 

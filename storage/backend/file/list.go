@@ -13,9 +13,13 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
+	"godwit/storage/disk"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
+
+// remoteListings is how many folders of a network or FUSE file system are read at a time.
+const remoteListings = 8
 
 // List implements [backend.Lister].
 func (o *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
@@ -26,12 +30,11 @@ func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.Li
 	top := at.Name()
 	return walk.Tree{
 		ReportsLinks: true,
+		Concurrency:  o.listedAtATime(ctx, top),
 		Links:        o.linksBelow(top),
 		ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
-			if o.mounts != nil {
-				if err := o.mounts.Await(ctx, filepath.Join(top, below), false); err != nil {
-					return backend.AsError(err)
-				}
+			if err := o.awaitReadable(ctx, filepath.Join(top, below)); err != nil {
+				return backend.AsError(err)
 			}
 			base := top
 			folder := below
@@ -57,6 +60,25 @@ func (o *Backend) list(ctx context.Context, at backend.Location, opts backend.Li
 			return backend.AsError(err)
 		},
 	}.List(ctx, opts)
+}
+
+// listedAtATime returns how many folders below top are read at a time. That hides the latency of a server, but on a
+// local disk it only costs CPU time.
+func (o *Backend) listedAtATime(ctx context.Context, top string) int {
+	if o.awaitReadable(ctx, top) == nil && o.isRemote(top) { // isRemote would hang on an unresponsive mount
+		return remoteListings
+	}
+	return 1
+}
+
+func isRemote(path string) bool { return disk.FileSystemOf(path).Name != "" || disk.IsFUSEView(path) }
+
+// awaitReadable calls [Mounts.Await] for a read, if there are mounts.
+func (o *Backend) awaitReadable(ctx context.Context, path string) error {
+	if o.mounts == nil {
+		return nil
+	}
+	return o.mounts.Await(ctx, path, false)
 }
 
 // linksBelow returns a resolver for the symlinks under top. A symlink that points outside top's root is treated as
