@@ -57,7 +57,7 @@ func newSystem(cfg Config) *System {
 		cfg.Records = s.recovery.Detector
 	}
 
-	// The guard blocks writes while the lease is expired. Only leases and restored checkpoints bypass it.
+	// The guard blocks writes while the node's lease is expired. Only lease updates and checkpoint restores bypass it.
 	guard := &ownership.Guard{Limit: cfg.LeaseTimeout}
 	s.lease = s.leaseConfig(&cfg, guard)
 	s.leases = &ownership.Nodes{

@@ -13,8 +13,8 @@ import (
 // records.
 func WithoutCalm(ctx context.Context) context.Context { return entity.WithoutHealthy(ctx) }
 
-// TroubledHere counts this node's transfers, completion groups and tasks that need attention, except those held back by
-// a user.
+// TroubledHere counts this node's transfers, completion groups and tasks that need attention, except those that are
+// only waiting for a user to let them run.
 func (s *System) TroubledHere(ctx context.Context) (map[record.Kind]int, error) {
 	return message.Ask[map[record.Kind]int](ctx, s.actors.Registry, &shardactor.CountUnhealthy{})
 }

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Batches and warm sets need to create, watch and compare transfers. The packages that do so import shardactor, so
-// these adapters avoid an import cycle.
+// Batches and warm sets need to create, watch and compare transfers, but the packages that implement these operations
+// import shardactor. These adapters break the import cycle.
 
 // childEngine implements [children.Engine].
 type childEngine struct{ *System }

@@ -72,7 +72,7 @@ type Config struct {
 	Callers ends.Callers
 	// lease is set by Start.
 	lease backend.Lease
-	// memory shares Buffers among the jobs that copy small files.
+	// memory divides the buffer pool among the jobs that copy small files.
 	memory *admission.Memory
 	// Resolver calls the external resolver of a paused transfer, which may supply a new URL. It may
 	// be nil.
@@ -87,22 +87,23 @@ type Config struct {
 	Tracer trace.Tracer
 	// Slots is the maximum number of concurrent transfers. The default is 32.
 	Slots int
-	// SlotsOf, if not nil, returns the command that is running a job, and that command's concurrency limit.
+	// SlotsOf, if not nil, returns the CLI command that is running a job, and that command's concurrency limit.
 	SlotsOf func(id, group string) (command string, slots int)
-	// FixedSlots makes small files require a slot too. It is implied if Slots is less than 32.
+	// FixedSlots makes Slots a strict limit. By default, small files may be copied in addition to that many transfers.
+	// FixedSlots is implied if Slots is less than 32.
 	FixedSlots bool
 	// Links holds the network link limits that transfers share. It may be nil.
 	Links *admission.Links
-	// Shortage returns the resource that a transfer needs and this node is low on, or "". It may be nil. Links must be
-	// notified of changes.
+	// Shortage returns the name of a resource that the transfer needs but this node is low on, or "" if there is none.
+	// It may be nil. Links must be notified when the result changes.
 	Shortage func(spec *request.Spec) string
 	// Warnings returns the node's warning messages, keyed by name. It may be nil.
 	Warnings func() map[string]string
-	// Constrained reports whether Shortage is blocking any transfers. It may be nil. Nodes without a shortage take over
-	// a constrained node's shards.
+	// Constrained reports whether any transfers are blocked because this node is low on a resource (see Shortage). If
+	// so, other nodes that have enough take over its shards. It may be nil.
 	Constrained func() bool
-	// Congested reports whether the state store is throttling requests. It may be nil. No jobs migrate during
-	// congestion, because the new owner's claims would be delayed too.
+	// Congested reports whether the state store is throttling requests. It may be nil. Jobs do not migrate during
+	// congestion, because the new owner's writes to claim them would be throttled too.
 	Congested func() bool
 	// Gossip exchanges load reports with other nodes. If it is nil, transfers are placed by hash alone.
 	Gossip admission.Gossip
@@ -116,7 +117,7 @@ type Config struct {
 	// identity and role at startup and after each change; it must not block.
 	Peers         Peers
 	OnSelfChanged func(ownership.Self)
-	// MinEpoch is the lowest epoch that the first lease may have.
+	// MinEpoch is the minimum epoch number for the first lease that this process acquires.
 	MinEpoch uint64
 	// RolledBack indicates that the state store lost writes made by this node's previous process.
 	RolledBack bool
@@ -134,7 +135,8 @@ type Config struct {
 	// RebalanceGrace applies instead if the old node keeps running. It defaults to 6 s, which is shorter than the time
 	// that requests wait for a migrating transfer (RouteTimeout).
 	HandoverGrace, RebalanceGrace time.Duration
-	// Frozen reports whether workers may be blocked on an unresponsive file root. It may be nil.
+	// Frozen reports whether a directory that the node serves files from has stopped responding, in which case
+	// goroutines may be stuck in file system calls. It may be nil.
 	Frozen func() bool
 	// RouteTimeout is how long a request waits for a migrating transfer (default 10 s). CallTimeout is the timeout for
 	// one call to another node (default 3 s).
@@ -147,8 +149,8 @@ type Config struct {
 	TaskActions TaskActions
 	// Reached is a test hook, called at each step between a transfer finishing and its group's task being delivered.
 	Reached func(point string)
-	// SpoolURL is the folder for spooled content: "file:///spool/" or "s3://bucket/spool/"; "" if
-	// this node stores none.
+	// SpoolURL is the folder for spooled content, such as "file:///spool/" or "s3://bucket/spool/". It is empty if this
+	// node does not spool content.
 	SpoolURL string
 	// Retention is how long finished transfers are kept. The default is 7 days.
 	Retention time.Duration
@@ -161,13 +163,14 @@ type Config struct {
 	// problem is resolved.
 	OnUnreadable func(record.Address, record.Reason)
 	// Brief is set for a node that runs for only a few minutes. Such a node immediately deletes records that are
-	// already expired at startup. Other nodes keep those records for a few hours, because the clock may be wrong.
+	// already expired at startup. Long-running nodes keep those records for a few hours in case the clock is wrong.
 	Brief bool
-	// OnDemand is set for a node that runs only while command-line invocations use it. Such a node keeps an earlier
-	// process's transfers paused until a command resumes them. Other nodes do so only for jobs left behind by an
+	// OnDemand is set for a node that runs only while CLI commands are using it. Such a node keeps transfers from an
+	// earlier process paused until a command resumes them. Regular nodes do this only for jobs left behind by an
 	// OnDemand node.
 	OnDemand bool
-	// Crashed is the last incarnation of an OnDemand node that is known to have crashed, or "".
+	// Crashed is the ID of this node's last incarnation that is known to have crashed, or "". It lets an OnDemand node
+	// tell a real crash from a command that the user killed.
 	Crashed string
 	// Random returns a uniform value in [0,1) for jitter. The default uses math/rand/v2.
 	Random func() float64
@@ -301,8 +304,8 @@ func (c *Config) stores() ends.Stores {
 	return stores
 }
 
-// retention returns how long records are kept. A brief node deletes expired records immediately, because it would exit
-// before a grace period elapsed.
+// retention returns how long records are kept. A short-lived node (see Config.Brief) deletes expired records
+// immediately, because it would exit before the grace period elapsed.
 func (c *Config) retention() record.Retention {
 	if c.Brief {
 		return record.Retention{Period: c.Retention, Overdue: 0}
@@ -337,12 +340,12 @@ func (c *Config) gateLimit(t *request.Spec) string {
 	return ""
 }
 
-// elastic reports whether small files may run without a slot. They may not if the slot count was lowered, since the
-// user then wants to limit the load.
+// elastic reports whether the node may exceed its limit on concurrent transfers to copy small files. It may not if
+// FixedSlots is set, or if Slots is below the default, which suggests that the user wants to limit the load.
 func (c *Config) elastic() bool { return !c.FixedSlots && c.Slots >= defaultSlots }
 
-// maxSyncing returns how many small files may wait for a disk flush without a slot. It returns 0 if the slot count was
-// lowered, since the user then wants to limit the load.
+// maxSyncing returns how many small files may wait for a disk flush without holding a slot. It returns 0 if Slots is
+// below the default, which suggests that the user wants to limit the load.
 func (c *Config) maxSyncing() int {
 	if c.Slots < defaultSlots {
 		return 0

@@ -7,7 +7,7 @@ import (
 	"godwit/actors/internal/sharding/router"
 )
 
-// Internals exposes the parts of a [System] that package systemtest inspects or crashes.
+// Internals exposes the parts of a [System] that package systemtest needs to inspect or deliberately crash.
 type Internals struct {
 	Actors *local.Actors
 	Router *router.Router

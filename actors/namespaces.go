@@ -7,8 +7,8 @@ import (
 	"godwit/internal/caller"
 )
 
-// Owned returns the kinds of records that exist in a namespace, such as "transfers". Finished records are included. It
-// also deletes drafts left by dry runs, since they appear in no list.
+// Owned returns the kinds of records that exist in a namespace, such as "transfers". Finished records are included. As
+// a side effect, it deletes the draft syncs left by dry runs, since they do not appear in any list.
 func (s *System) Owned(ctx context.Context, ns string) (kinds []string, _ error) {
 	ctx = caller.WithNamespace(ctx, ns)
 	if err := s.syncs.RemoveDrafts(ctx); err != nil {

@@ -46,8 +46,8 @@ func (s *System) SetImpaired(i placement.Impairment, cause string) {
 // Stuck describes a job that is waiting for a server that only another node can reach.
 type Stuck = admission.Stuck
 
-// Reroute moves the shards of stuck jobs to the given nodes, except for shards whose other jobs would have to start
-// over. It must be called repeatedly while the jobs are stuck. It does not block.
+// Reroute moves the shards of stuck jobs to the given nodes, unless that would force other jobs in a shard to start
+// over. It must be called repeatedly for as long as the jobs are stuck. It does not block.
 func (s *System) Reroute(work []Stuck) { s.actors.Slots.Send(admission.Reroute(work)) }
 
 // announce sends a topology to the components that keep their own copy.
@@ -57,7 +57,8 @@ func (s *System) announce(t *Topology) {
 	s.hub.SetNodes(t.Others(s.cfg.Node))
 }
 
-// wakePaused notifies transfers that are waiting for a network link or for this node that they may be able to run.
+// wakePaused tells the transfers that are waiting for a network link or a node resource that they may now be able to
+// run.
 func (s *System) wakePaused() { s.actors.Registry.Send(&message.LinksChanged{}) }
 
 // Alive returns once this node's actors respond, whether or not the node can reach the state store or other nodes.
@@ -87,12 +88,12 @@ func (s *System) RemoveNode(ctx context.Context, name string) error { return s.n
 // Hosts returns a sorted list of the hosts that the cluster uses. Unresponsive nodes are omitted.
 func (s *System) Hosts(ctx context.Context) ([]hostlimit.Status, error) { return s.hosts.List(ctx) }
 
-// HostsHere is like [System.Hosts], but reports only this node's share and usage of each host.
+// HostsHere is like [System.Hosts], but reports only this node's connection allowance and usage for each host.
 func (s *System) HostsHere(ctx context.Context) ([]hostlimit.Status, error) { return s.hosts.Here(ctx) }
 
-// FitRetention reports whether the number of finished transfers on this node is close to the limit most, and which
-// retention period would stay within it. If so, the node also deletes expired transfers without the usual delay after
-// startup.
+// FitRetention checks whether this node is retaining close to most finished transfers and, if so, suggests a shorter
+// retention period. In that case the node also deletes expired transfers right away, skipping the usual grace period
+// after startup.
 func (s *System) FitRetention(ctx context.Context, most int) (shardactor.Crowding, error) {
 	return message.Ask[shardactor.Crowding](ctx, s.actors.Registry, &shardactor.FitRetention{Most: most})
 }
@@ -100,7 +101,8 @@ func (s *System) FitRetention(ctx context.Context, most int) (shardactor.Crowdin
 // Links returns this node's network links.
 func (s *System) Links() []LinkStatus { return s.cfg.Links.List() }
 
-// OpenLink opens a network link on all nodes for the duration d. A duration of 0 closes it.
+// OpenLink manually allows transfers over a network link on all nodes for the duration d. A duration of 0 cancels the
+// override.
 func (s *System) OpenLink(ctx context.Context, name string, d time.Duration, by string) (LinkStatus, error) {
 	return s.links.Open(ctx, name, d, by)
 }

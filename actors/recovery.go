@@ -28,7 +28,8 @@ type CheckpointFiles = rollback.Files
 // recovery implements [ownership.Recovery].
 type recovery struct {
 	*rollback.Detector
-	// journal and checkpoints are nil if the state store is a folder. report may be nil.
+	// journal and checkpoints are nil if the state store is a local folder. report, if not nil, is called when a
+	// rollback is detected.
 	journal     *rollback.Journal
 	checkpoints *rollback.Checkpoints
 	report      func(key string)
@@ -82,7 +83,8 @@ func (r *recovery) isRecent() bool {
 	return began != nil && time.Since(*began) < recoveryTime
 }
 
-// reportLostPage notifies the other nodes of a missing page, because its writer may not have detected the rollback.
+// reportLostPage tells the other nodes that a page of a sync's file list is missing, because the node that wrote it may
+// not have detected the state store rollback.
 func (s *System) reportLostPage(ctx context.Context, key string) {
 	topology := s.router.Topology()
 	if topology == nil {
@@ -100,7 +102,8 @@ func (r *recovery) serveLostPage(ctx context.Context, c *clusterpb.GetCall) (*cl
 	return &clusterpb.Empty{}, nil
 }
 
-// pagesOfRuns returns the page store for syncs and batches.
+// pagesOfRuns returns the store for the file lists of syncs and batches. If the state store can be rolled back, it is
+// wrapped in a journal that can restore lost pages.
 func (s *System) pagesOfRuns() pages.Objects {
 	if s.recovery.journal == nil {
 		return s.cfg.Pages
@@ -108,8 +111,8 @@ func (s *System) pagesOfRuns() pages.Objects {
 	return s.recovery.journal
 }
 
-// onRenewed is called after each lease renewal. It also refreshes the owner table, so that an idle node wakes up only
-// once for both.
+// onRenewed is called after each lease renewal. It also refreshes the table of shard owners, so that an idle node needs
+// no separate timer for that.
 func (s *System) onRenewed(lease LeasePosition) {
 	s.owners.Refresh()
 	if s.cfg.OnRenewed != nil {

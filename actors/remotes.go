@@ -14,8 +14,8 @@ const usersPage = 500
 
 const unreadableUser = " (possibly: its record is unreadable)"
 
-// UsersOfRemote returns the syncs, the warm sets and some of the unfinished transfers in ctx's namespace that use a
-// remote. Each result has the form "sync nightly".
+// UsersOfRemote lists the jobs in ctx's namespace that use a remote: all syncs and warm sets, and a sample of the
+// unfinished transfers. Each is given by kind and name, as in "sync nightly".
 func (s *System) UsersOfRemote(ctx context.Context, remote string) (users []string, _ error) {
 	syncs, unreadable, err := s.syncs.UsersOf(ctx, remote)
 	if err != nil {

@@ -79,7 +79,7 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 	return nil, fmt.Errorf("request kind %q is not supported by this version", kind)
 }
 
-// serve decodes a request, calls answer, and encodes the result.
+// serve decodes a request, passes it to the handler answer, and encodes the response.
 func serve[Req, Res any, PReq interface {
 	*Req
 	proto.Message

@@ -145,8 +145,8 @@ func (s *System) KeysChanged() {
 	s.actors.Registry.Send(&message.KeysChanged{})
 }
 
-// IsWork reports whether ctx belongs to a shard's background job, and is thus canceled when the shard moves. All other
-// contexts belong to requests.
+// IsWork reports whether ctx belongs to a shard's background job rather than to a request. Such a context is canceled
+// when the shard moves to another node.
 func IsWork(ctx context.Context) bool { return ownership.HasIncarnation(ctx) }
 
 // WorkOf returns a context that is canceled when the actor that ctx belongs to stops, and the ID of that actor's
@@ -201,8 +201,8 @@ func (s *System) Abandon() {
 // flushTimeout limits how long shutdown waits for a slow store while writing summaries.
 const flushTimeout = time.Second
 
-// flushSummaries writes summaries if many records finished recently, so that the next owners need not read those
-// records. Only the first call has any effect, because shards are released after it.
+// flushSummaries writes summaries if many jobs finished recently, so that the nodes that take over the shards need not
+// read each record. Only the first call has any effect, because the shards are released afterward.
 func (s *System) flushSummaries(ctx context.Context) {
 	if s.flushed.Swap(true) {
 		return

@@ -81,7 +81,7 @@ type (
 	ReadOptions = watch.ReadOptions
 	// Self is this node's identity and role.
 	Self = ownership.Self
-	// LeasePosition orders the successive versions of a node's lease.
+	// LeasePosition is an ordered value that identifies one version of a node's lease.
 	LeasePosition = ownership.Position
 	// SpanIDs generates span IDs.
 	SpanIDs = tracing.IDs
@@ -141,12 +141,11 @@ func LeaseIsHeld(ctx context.Context, store storage.RecordStore, lease *recordpb
 	return ownership.IsHeld(ctx, store, lease)
 }
 
-// WokenLease returns a copy of an idle lease that prompts a live node to renew the lease.
+// WokenLease returns a copy of an idle lease with the idle flag cleared, so that it expires unless its node renews it.
 func WokenLease(lease *recordpb.Lease) *recordpb.Lease { return ownership.Woken(lease) }
 
 // NormalizeTraceparent returns the canonical form of a traceparent header, or "" if it is invalid.
 func NormalizeTraceparent(header string) string { return tracing.Normalize(header) }
 
-// Uses reports whether has returns true for the scheme of a URL that the transfer reads from or
-// writes to.
+// Uses reports whether any URL that the transfer reads from or writes to has a scheme that satisfies the predicate has.
 func Uses(spec *request.Spec, has func(place.Scheme) bool) bool { return ends.Uses(spec, has) }

@@ -9,7 +9,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Backends returns a resolver with a backend for HTTP, which may be nil, and stores by URL scheme.
+// Backends returns a resolver that uses web for server URLs, unless web is nil, and the given stores, which are keyed
+// by URL scheme.
 func Backends(web backend.Backend, stores map[string]backend.PartWriter) *backend.Resolver {
 	r := &backend.Resolver{}
 	if web != nil {
@@ -21,15 +22,15 @@ func Backends(web backend.Backend, stores map[string]backend.PartWriter) *backen
 	return r
 }
 
-// serverSchemes are the schemes for which tests use fake servers.
+// serverSchemes lists the URL schemes that tests serve with fake servers.
 var serverSchemes = []string{"http", "https", "sftp", "ftp", "ftps"}
 
-// UseSource registers a backend for all URLs of servers.
+// UseSource registers source as the backend for all HTTP, SFTP and FTP URLs.
 func UseSource(r *backend.Resolver, source backend.Backend) {
 	r.Register(backendtest.Unguarded(source), serverSchemes...)
 }
 
-// UseUploads adds a writer to the backend for all URLs of servers.
+// UseUploads makes w handle uploads to all HTTP, SFTP and FTP URLs.
 func UseUploads(r *backend.Resolver, w backend.StreamWriter) {
 	source, _ := r.Resolve(backend.At("https://origin.example/")) // nil if the test only uploads
 	r.Register(func(_ backend.Location, guard backend.Guard) (backend.Backend, error) {
@@ -37,8 +38,8 @@ func UseUploads(r *backend.Resolver, w backend.StreamWriter) {
 	}, serverSchemes...)
 }
 
-// UseStore registers a store for a URL scheme. If the store has a method At, that method chooses the
-// store for the site of a location.
+// UseStore registers a store for a URL scheme. If the store has an At method, it is called to select the store for each
+// location's Site.
 func UseStore(r *backend.Resolver, scheme string, store backend.PartWriter) {
 	r.Register(func(at backend.Location, guard backend.Guard) (backend.Backend, error) {
 		sites, ok := store.(interface {
@@ -51,7 +52,7 @@ func UseStore(r *backend.Resolver, scheme string, store backend.PartWriter) {
 	}, scheme)
 }
 
-// boundServer asks the guard for a fake server, as a real backend does.
+// boundServer wraps a fake server so that, like a real backend, it asks the guard for permission before it acts.
 type boundServer struct {
 	backend.Backend
 	backend.StreamWriter
@@ -70,7 +71,7 @@ func (s boundServer) Discard(ctx context.Context, u *upload.Upload, session stri
 	return s.guard.Discard(ctx, u, session, s.StreamWriter.Discard)
 }
 
-// boundStore asks the guard for a fake store, as a real backend does.
+// boundStore wraps a fake store so that its operations are checked by a guard, as in a real backend.
 type boundStore struct {
 	backend.PartWriter
 	scheme string

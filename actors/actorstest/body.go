@@ -11,16 +11,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// readSize is the maximum number of bytes that one read of a body returns.
+// readSize is the maximum number of bytes returned by a single read of a response body.
 const readSize = 16 << 10
 
-// body is the body of one response.
+// body is a fake response body.
 type body struct {
 	ctx     context.Context
 	source  *Source
 	answer  Answer
 	content webtest.Content
-	// at and end are offsets in the content; sent is the number of bytes delivered.
+	// at and end are the current and final offsets in the content. sent is the number of bytes delivered so far.
 	at, end, sent int64
 	closing       sync.Once
 }
@@ -58,8 +58,8 @@ func (b *body) Read(p []byte) (int, error) {
 	return int(n), nil
 }
 
-// broken returns the error for a body that has delivered Answer.Cut bytes. If Answer.Stall is set,
-// broken waits for that long first.
+// broken returns the error to report once Answer.Cut bytes have been delivered. If Answer.Stall is set, it first sleeps
+// for that duration.
 func (b *body) broken() error {
 	if b.answer.Stall == 0 {
 		return errcode.Errorf(errcode.Reset, "the connection was reset")

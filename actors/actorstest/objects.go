@@ -19,8 +19,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// Objects is an object store in memory. It is safe for use by several
-// goroutines.
+// Objects is an in-memory object store. It is safe for concurrent use.
 type Objects struct {
 	limits backend.Limits
 
@@ -34,7 +33,7 @@ type Objects struct {
 type objectUpload struct {
 	name, token string
 	parts       map[int]part
-	// flushed holds the written bytes that belong to no part, by offset.
+	// flushed holds data that was written but not committed as a part, keyed by offset.
 	flushed map[int64][]byte
 }
 
@@ -50,19 +49,19 @@ type object struct {
 
 var _ backend.PartWriter = (*Objects)(nil)
 
-// NewObjects returns an empty store with the given limits for parts.
+// NewObjects returns an empty store with the given part limits.
 func NewObjects(limits backend.Limits) *Objects {
 	return &Objects{limits: limits, uploads: map[string]*objectUpload{}, published: map[string]object{}}
 }
 
-// Result is the published content of a name, nil if there is none.
+// Result returns the content of the named published object, or nil if it does not exist.
 func (o *Objects) Result(name string) []byte {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.published[name].data
 }
 
-// Publish stores an object that no transfer has created.
+// Publish stores an object directly, without going through a transfer.
 func (o *Objects) Publish(name string, data []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -91,14 +90,15 @@ func (o *Objects) Unpublish(name string) {
 	delete(o.published, name)
 }
 
-// Uploads returns the ids of unfinished objects.
+// Uploads returns the IDs of the unfinished uploads.
 func (o *Objects) Uploads() []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Sorted(maps.Keys(o.uploads))
 }
 
-// Damage changes the first byte of a part in every unfinished object, without changing the part's recorded checksum.
+// Damage simulates silent data corruption. In every unfinished object, it changes the first byte of the part with the
+// given number, but leaves the part's recorded checksum as it was.
 func (o *Objects) Damage(number int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -107,8 +107,7 @@ func (o *Objects) Damage(number int) {
 	}
 }
 
-// Commits returns the number of complete parts stored so far, including parts that were stored
-// again.
+// Commits returns the number of complete parts stored so far. A part that is stored twice counts twice.
 func (o *Objects) Commits() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -135,8 +134,8 @@ func (o *Objects) Stat(_ context.Context, at backend.Location) (backend.Info, er
 	return info, nil
 }
 
-// Begin implements [backend.PartWriter]. A fenced store gives each upload a unique id; other
-// stores derive the id from the token.
+// Begin implements [backend.PartWriter]. If the store's limits have Fenced set, each upload gets a unique ID. Otherwise
+// the ID is the caller's token, so two unfinished uploads cannot use the same token.
 func (o *Objects) Begin(_ context.Context, at backend.Location, opts backend.BeginOptions) (backend.Upload, error) {
 	name := at.Name()
 	o.mu.Lock()
@@ -211,8 +210,8 @@ func (s sparse) ReadAt(p []byte, offset int64) (int, error) {
 	return len(p), nil
 }
 
-// copyOverlap copies the overlapping bytes from data to p. In the content, data begins at from and p
-// begins at offset.
+// copyOverlap copies the bytes that data and p have in common into p. Both are ranges of the same file: data starts at
+// position from, and p at position offset.
 func copyOverlap(p []byte, offset int64, data []byte, from int64) {
 	if skip := offset - from; skip >= int64(len(data)) || -skip >= int64(len(p)) {
 		return

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Sealer does not encrypt. Secrecy is tested in the package that implements sealing.
+// Sealer is a fake record.Sealer that does not encrypt. Encryption is tested in the package that implements it.
 type Sealer struct{}
 
 // Seal implements record.Sealer.
@@ -28,7 +28,7 @@ type uncounted struct{}
 func (uncounted) Fenced()                                  {}
 func (uncounted) StateWrite(string, string, time.Duration) {}
 
-// Records returns an empty store of records in memory.
+// Records returns an empty in-memory record store.
 func Records() *record.Store {
 	return &record.Store{
 		Records: storagetest.NewMemory(),

@@ -21,7 +21,7 @@ import (
 // ServerOp is a kind of request to an upload server.
 type ServerOp string
 
-// The kinds of requests. Each chunk, part and completion is a separate OpSend.
+// Request kinds. Sending a chunk, sending a part and completing an upload each count as a separate OpSend.
 const (
 	OpProbe   ServerOp = "probe"
 	OpOpen    ServerOp = "open session"
@@ -30,7 +30,8 @@ const (
 	OpDiscard ServerOp = "discard"
 )
 
-// ServerCall is a request that is about to be made. Index counts requests from 1.
+// ServerCall describes a request that the server is about to handle. Index is the request's sequence number, starting
+// at 1.
 type ServerCall struct {
 	Index int
 	Op    ServerOp
@@ -39,21 +40,22 @@ type ServerCall struct {
 	URL        string
 }
 
-// ServerFault is how a request fails. The zero value is success.
+// ServerFault describes a failure to inject into a request. The zero value lets the request succeed.
 type ServerFault struct {
-	// Err is the error of the request.
+	// Err is the error that the request fails with.
 	Err *errcode.Error
-	// Panic is a value to panic with, "" for none.
+	// Panic makes the request panic with this value, unless it is empty.
 	Panic string
-	// Cut is the number of bytes of content after which the connection breaks, 0 for never.
+	// Cut breaks the connection after this many bytes of content. Zero means never.
 	Cut int64
-	// LostReply executes the request but drops its response.
+	// LostReply makes the server execute the request but drop the response.
 	LostReply bool
 	// Forget makes the server delete the upload's session before it handles the request.
 	Forget bool
-	// Lie is subtracted from the number of bytes that the server reports to have.
+	// Lie makes the server understate the number of bytes it has received by this amount.
 	Lie int64
-	// Delay is the time before the request; Rate is in bytes per second, 0 for no limit.
+	// Delay is how long to wait before handling the request. Rate limits its speed in bytes per second; 0 means no
+	// limit.
 	Delay time.Duration
 	Rate  int64
 	// Never, if not nil, blocks the request until the channel is closed.
@@ -62,11 +64,11 @@ type ServerFault struct {
 
 // UploadServer is an in-memory server for uploads. It is safe for concurrent use.
 type UploadServer struct {
-	// Script returns the fault of each request; nil for none. It must not be changed during
-	// requests.
+	// Script returns the fault to inject into each request. It may be nil, and must not be changed while requests are
+	// in progress.
 	Script func(ServerCall) ServerFault
-	// Speaks is the protocol that Probe returns, Chunk is the chunk size in bytes, and Answer is
-	// the body of responses.
+	// Speaks is the protocol reported by Probe. Chunk is the chunk size in bytes. Answer is the response body that the
+	// server sends.
 	Speaks outgoing.Protocol
 	Chunk  int64
 	Answer string
@@ -90,8 +92,8 @@ type serverSession struct {
 	done   bool
 }
 
-// NewUploadServer returns a server for a protocol and a chunk size in bytes. The test fails if a Script never returns
-// a fault.
+// NewUploadServer returns a server with the given protocol and chunk size in bytes. If the server's Script is set but
+// never injects a fault, the test fails.
 func NewUploadServer(t testing.TB, speaks outgoing.Protocol, chunk int64) *UploadServer {
 	f := &UploadServer{
 		Speaks:   speaks,
@@ -105,14 +107,14 @@ func NewUploadServer(t testing.TB, speaks outgoing.Protocol, chunk int64) *Uploa
 	return f
 }
 
-// Calls returns all requests so far.
+// Calls returns the requests that the server has received so far.
 func (f *UploadServer) Calls() []ServerCall {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.Clone(f.calls)
 }
 
-// Count returns the number of requests of a kind.
+// Count returns the number of requests of the given kind.
 func (f *UploadServer) Count(op ServerOp) (n int) {
 	for _, c := range f.Calls() {
 		if c.Op == op {
@@ -122,8 +124,8 @@ func (f *UploadServer) Count(op ServerOp) (n int) {
 	return n
 }
 
-// Arrived returns all complete contents of a URL, in order. Requests with the same idempotency key
-// count once.
+// Arrived returns the content of each completed upload to url, in order. Requests with the same idempotency key count
+// as one upload.
 func (f *UploadServer) Arrived(url string) [][]byte {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -143,7 +145,7 @@ func (f *UploadServer) Sessions() []string {
 	return out
 }
 
-// Read returns the total number of received bytes.
+// Read returns the total number of bytes received.
 func (f *UploadServer) Read() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()

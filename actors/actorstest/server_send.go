@@ -26,8 +26,8 @@ func (f *UploadServer) Send(ctx context.Context, u *upload.Upload, from int64, p
 	return f.sendChunks(ctx, u, from, p)
 }
 
-// take reads size bytes of the upload's content, starting at offset from, and passes them to the
-// callback got. It returns the failure of the request, or nil.
+// take reads size bytes of the upload's content at the given offset and passes them to a callback. It returns a non-nil
+// failure if the request fails.
 func (f *UploadServer) take(ctx context.Context, u *upload.Upload, fault ServerFault, from, size int64, got func([]byte)) (failure *upload.Failure) {
 	flow := outflow.Begin(ctx, size)
 	defer func() { flow.End(failure == nil) }()
@@ -95,8 +95,8 @@ func (f *UploadServer) sendWhole(ctx context.Context, u *upload.Upload) (*upload
 	return f.answer(u), nil
 }
 
-// session returns the session of u. If the protocol has no sessions, the upload starts at its first
-// byte.
+// session returns the server's state for the upload u, or nil if its session no longer exists. For protocols that do
+// not open a session first, it creates an empty one on first use.
 func (f *UploadServer) session(u *upload.Upload) *serverSession {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -155,7 +155,7 @@ func (f *UploadServer) complete(u *upload.Upload, s *serverSession, content []by
 	f.arrive(u, content)
 }
 
-// sendParts sends the parts that the session lacks, one by one, and completes the upload.
+// sendParts sends the session's missing parts one at a time and then completes the upload.
 func (f *UploadServer) sendParts(ctx context.Context, u *upload.Upload, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	s := f.session(u)
 	if len(s.parts) == 0 && len(u.Session.Parts) > 0 {

@@ -25,27 +25,26 @@ type Answer struct {
 	Panic, PanicBody string
 	// Delay is the time before the response.
 	Delay time.Duration
-	// Cut is the number of bytes after which the body fails with net.reset, 0
-	// for never.
+	// Cut makes the body fail with net.reset after this many bytes. Zero means never.
 	Cut int64
-	// Stall is how long the body blocks at Cut. The body then fails with net.stall instead of
-	// net.reset.
+	// Stall is how long the body blocks after delivering Cut bytes. If it is set, the body then fails with net.stall
+	// instead of net.reset.
 	Stall time.Duration
-	// Length limits the bytes of the response; 0 delivers all requested bytes.
+	// Length limits the size of the response body. If it is 0, all requested bytes are delivered.
 	Length int64
-	// Whole ignores the range: the body begins at byte 0.
+	// Whole makes the response ignore the requested range and start at byte 0.
 	Whole bool
-	// NoRanges announces that ranges are not supported. NoSize omits the length of the content.
+	// NoRanges makes the response indicate that range requests are not supported. NoSize makes it omit the content
+	// length.
 	NoRanges, NoSize bool
 	// Rate is in bytes per second, 0 for no limit.
 	Rate int64
 }
 
-// Source serves one content under every URL. It is safe for use by several
-// goroutines.
+// Source is a fake download source that serves the same content for every URL. It is safe for concurrent use.
 type Source struct {
-	// Script returns the Answer for each request; index counts requests from 1. If Script is nil,
-	// all requests are treated alike. Script must not be changed after the first request.
+	// Script returns the Answer for each request; index is the request's sequence number, starting at 1. Script may be
+	// nil, and must not be changed after the first request.
 	Script func(index int, req backend.Request) Answer
 
 	hits         *faulttest.Counter
@@ -56,28 +55,29 @@ type Source struct {
 	served       int64
 }
 
-// NewSource returns a source of size bytes. The test fails if a Script returns only zero values.
+// NewSource returns a source that serves size bytes. If its Script is set but only ever returns the zero Answer, the
+// test fails.
 func NewSource(t testing.TB, size int64) *Source {
 	s := &Source{content: webtest.Content{Seed: 1, Generation: 1, Size: size}}
 	s.hits = faulttest.ExpectField(t, &s.Script)
 	return s
 }
 
-// Content is what the source serves at present.
+// Content returns the content that the source currently serves.
 func (s *Source) Content() webtest.Content {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.content
 }
 
-// Change replaces the content with different content of the same size and with a different tag.
+// Change replaces the content with different data of the same size and a new ETag.
 func (s *Source) Change() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.content.Generation++
 }
 
-// Requests are all requests so far, in order.
+// Requests returns all requests received so far, in order.
 func (s *Source) Requests() []backend.Request {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -166,7 +166,7 @@ func canceled(err error) *errcode.Error {
 	return &errcode.Error{Code: errcode.Reset, Message: "the request was canceled", Err: err}
 }
 
-// pause waits for d or until ctx ends.
+// pause sleeps for d or until ctx is done.
 func pause(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()

@@ -40,7 +40,7 @@ func (o *Objects) ContinuePart(_ context.Context, up backend.Upload, beginning b
 	return &writer{objects: o, up: up, number: beginning.Number, offset: beginning.Offset, size: size, data: data}, nil
 }
 
-// growSize is how many bytes a writer allocates at first, at most.
+// growSize is the maximum size of a writer's initial allocation.
 const growSize = 4 * readSize
 
 // writer receives the bytes of one part.
@@ -72,8 +72,8 @@ func (w *writer) ReadFrom(r io.Reader) (int64, error) {
 	return int64(len(w.data) - before), nil
 }
 
-// Flush makes the bytes readable at their offset, as in a file, without adding a part to the list
-// of parts.
+// Flush makes the data written so far readable even though the part is not committed yet, as a local file would. It
+// does nothing if the store buffers whole parts.
 func (w *writer) Flush() error {
 	w.objects.mu.Lock()
 	defer w.objects.mu.Unlock()

@@ -24,8 +24,8 @@ type batchActor struct {
 	*entity.Shell
 	cfg   *Config
 	state batch.State
-	// body is the persisted form of the state. It includes fields that only the actor needs, and fields written by
-	// newer versions.
+	// body is the batch's record as it is persisted. It is kept alongside state because it also holds fields that the
+	// state machine does not use, including any written by newer versions.
 	body *recordpb.Batch
 	// deleters are the senders of pending delete requests.
 	deleters []*actor.PID
@@ -33,14 +33,14 @@ type batchActor struct {
 	explainers []*actor.PID
 
 	timer *time.Timer
-	// interrupt cancels the most recently started step.
+	// interrupt cancels the most recently started background operation.
 	interrupt context.CancelFunc
 	// slot is nil unless a slot was requested.
 	slot *slot
 	// stopLarge maps each large file's index to the function that stops its copy.
 	stopLarge map[int]context.CancelFunc
-	// hold is set to block new small files while the batch is about to migrate. The channel is closed if the migration
-	// is called off.
+	// hold, if set, keeps new small-file copies from starting because the batch is about to migrate to another node.
+	// The channel is closed if the migration is canceled.
 	hold atomic.Pointer[chan struct{}]
 }
 
@@ -92,7 +92,8 @@ func (a *batchActor) Receive(ctx actor.Context) {
 		} else if hold := a.hold.Swap(nil); hold != nil {
 			close(*hold)
 		}
-		// New files keep starting until the shard is closed, so there is no point in waiting before then.
+		// Ask to delay the migration for running copies only after the shard has stopped accepting new work. Before
+		// that, new copies keep starting, so the wait might never end.
 		msg.Respond(ctx, msg.Closed && a.slot.copies())
 	case *message.StopAll:
 		a.leave(ctx)
@@ -128,7 +129,8 @@ func (a *batchActor) Load(ctx actor.Context, body []byte) error {
 	}
 	inherited := a.Record.Envelope.GetOwner().GetIncarnation() != a.cfg.Self.Incarnation
 	byCommand := record.LeftByCommand(a.Record.Envelope, a.cfg.Self.Node, true) // a running sync resumes its own batches
-	// After a rollback, the sync may have recorded a result that the batch's record lost.
+	// Do not resume the batch on its own after a state store rollback. Its record may be out of date and lack a result
+	// that the parent sync has already recorded.
 	held := a.cfg.RolledBack() || (inherited && (a.cfg.OnDemand || byCommand))
 	a.report(batch.Recovered{Record: rec, Held: held})
 	return nil

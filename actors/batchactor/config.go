@@ -29,7 +29,7 @@ type Config struct {
 	Cluster    entity.Requester
 	// OnDemand makes syncs and batches from an earlier incarnation wait until a user resumes them.
 	OnDemand bool
-	// Stores provides the backends for syncs. Pages stores their plan and result pages.
+	// Stores provides the backends for syncs. Pages stores sync plans and results, which are split into pages.
 	Stores ends.Stores
 	Pages  pages.Objects
 	// Admission is the actor that grants slots.
@@ -78,7 +78,8 @@ func (c *Config) Guard(ctx context.Context) error {
 	return nil
 }
 
-// UsePages retries use until it succeeds or fails permanently, or ctx is done.
+// UsePages calls the given function, which accesses a sync's stored plan or results. It retries until the call succeeds
+// or fails permanently, or ctx is done.
 func (c *Config) UsePages(ctx context.Context, use func() error) *errcode.Error {
 	transient := func(err error) bool {
 		return !pages.IsLost(err) && backend.StoreError(err).Code.Class() == errcode.Transient

@@ -92,7 +92,7 @@ func (a *batchActor) start(ctx actor.Context, work func(context.Context) batch.E
 	return cancel
 }
 
-// syncRequest returns a function that sends op, with the batch's ID, to the parent sync.
+// syncRequest returns a function that sends the parent sync a request of type op containing the batch's ID.
 func (a *batchActor) syncRequest(op string) func(context.Context) error {
 	to := record.Address{Kind: record.KindSync, ID: a.body.GetSync()}
 	return func(ctx context.Context) error {
@@ -112,7 +112,7 @@ func (a *batchActor) askSync(ctx actor.Context) {
 	})
 }
 
-// release tells the shard that it may stop the actor.
+// release tells the shard that the batch is ready to migrate to another node, so its actor can be stopped.
 func (a *batchActor) release(ctx actor.Context) { ctx.Send(a.Reports, &entity.Released{At: a.At}) }
 
 func (a *batchActor) readPlan(ctx actor.Context) {
@@ -161,8 +161,9 @@ func (a *batchActor) syncerOpener() func() (*syncio.Syncer, error) {
 	return func() (*syncio.Syncer, error) { return a.cfg.NewSyncer(spec, spec.Rules(run, started)) }
 }
 
-// boundOpener is like syncerOpener, but for specific entries. If the run is bound to a preview, the syncer is also
-// given the previewed state of those entries.
+// boundOpener is like syncerOpener, but supports runs that must carry out exactly what an earlier preview showed. For
+// such a run, the returned function also loads what the preview recorded about the given entries and passes it to the
+// Syncer.
 func (a *batchActor) boundOpener(entries ...plan.Entry) func(context.Context) (*syncio.Syncer, error) {
 	open := a.syncerOpener()
 	binding := a.state.Spec.Binding

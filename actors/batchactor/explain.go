@@ -18,8 +18,9 @@ func (a *batchActor) onExplanation(why *admission.Explanation) {
 	a.explainers = nil
 }
 
-// limits describes what is slowing down the small files. whyNoSlot is the admission actor's reason for not granting a
-// slot. The sync's own settings and anything already in the batch status are omitted.
+// limits describes the limits that are slowing down the batch's small-file copies. whyNoSlot is the admission actor's
+// reason for not granting a slot. The result omits the sync's own settings and anything that the batch status already
+// shows.
 func (a *batchActor) limits(whyNoSlot string) (limits []string) {
 	s := a.slot
 	switch {

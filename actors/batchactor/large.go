@@ -48,11 +48,13 @@ type largeCopy struct {
 	cfg    *Config
 	spec   *plan.Spec
 	report func(any)
-	// since is the batch's creation time if the transfer may already have been started, or zero otherwise.
+	// since is the batch's creation time if an earlier attempt to copy this file may already have started a transfer
+	// for it. It is zero on the first attempt.
 	since time.Time
 	// exhausted is set if the transfer failed after using all its retries.
 	exhausted bool
-	// internal is set if the transfer is unreachable even though the source and destination both respond.
+	// internal is set if the copy failed because of a problem inside the cluster, such as an unreachable node, rather
+	// than a problem with the source or the destination.
 	internal bool
 }
 
@@ -74,7 +76,8 @@ func (c *largeCopy) run(scope, ctx context.Context, syncer *syncio.Syncer) error
 	}
 }
 
-// errOvertaken indicates that the destination is not the version that the transfer expected to replace.
+// errOvertaken indicates that another writer modified the destination, so it is no longer the version that the transfer
+// expected to replace.
 var errOvertaken = errors.New("destination was modified by another writer")
 
 // attempt is like run, but may return errOvertaken.
@@ -98,7 +101,7 @@ func (c *largeCopy) attempt(scope, ctx context.Context, syncer *syncio.Syncer) e
 	var outage *errcode.Error
 	var opened bool
 	earlier := math.MaxInt // outage count from earlier runs
-	// Validate the new transfer with the backends of the command that is running the sync.
+	// Validate the new transfer using the backends of the CLI command that is running the sync.
 	end, err := c.cfg.Transfers.Run(ends.OnBehalfOf(scope, &spec), watching, &spec, c.since, func(view *record.View) {
 		s := &view.State
 		c.report(batch.LargeProgress{

@@ -18,7 +18,7 @@ type RunLimit struct {
 	template *request.Spec
 	now      func() time.Time
 	limiter  *rate.Limiter
-	// review limits how often the schedule is consulted.
+	// review throttles lookups in the rate schedule, so that the current limit is not recomputed on every read.
 	review rate.Sometimes
 }
 

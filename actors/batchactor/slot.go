@@ -17,18 +17,21 @@ import (
 // maxConnections caps a batch's connections, even if the admission actor allows more.
 const maxConnections = hostlimit.BucketConnections
 
-// slot tracks the node slot and the connections that the admission actor granted for copying small files.
+// slot tracks the concurrency slot and the connections that the admission actor granted for copying small files.
 type slot struct {
 	// stop and path are nil until copying starts.
 	stop context.CancelFunc
 	path *admission.Path
 	// read counts the bytes read. blocked counts the files waiting for a connection.
 	read, blocked atomic.Int64
-	// outflow holds a meter for each unfinished entry, by index. It is nil unless local files are being sent.
+	// outflow holds a sent-bytes meter for each unfinished entry, keyed by entry index. It is nil unless local files
+	// are being uploaded.
 	outflow map[int]*outflow.Meter
-	// unshared is set if each file needs its own session because the SFTP server is not recognized.
+	// unshared is set if files cannot share an SFTP session because the server software is not recognized. It is used
+	// to explain to the user why the sync is slow.
 	unshared atomic.Bool
-	// hold points to batchActor.hold. open counts the connections in use, and used is set whenever a file releases one.
+	// hold points to batchActor.hold, which blocks new copies before a migration. open is the number of connections in
+	// use. used is set whenever a copy releases its connection, so that recent activity can be detected.
 	hold *atomic.Pointer[chan struct{}]
 	open atomic.Int64
 	used atomic.Bool
@@ -39,15 +42,16 @@ type slot struct {
 	allowed     int
 	// granted is set once the admission actor grants the slot.
 	granted bool
-	// change is the latest connection limit that is not applied yet. reducing is set while a goroutine waits for
-	// connections to close so that a lower limit is met.
+	// change is the latest connection limit that has not been applied yet. reducing is set while a goroutine is waiting
+	// for enough connections to close to satisfy a lower limit.
 	change   *admission.ConnectionsChanged
 	reducing bool
-	// excess counts the open connections above the limit. The file that closes the last of them signals reduced.
+	// excess is the number of open connections above the limit. The reduced channel is signaled when the last of them
+	// is closed.
 	excess  atomic.Int64
 	reduced chan struct{}
-	// unfinished counts the files remaining in this attempt. usable is the number of connections that the admission
-	// actor assumes they can use.
+	// unfinished is the number of files left in this attempt. usable is how many connections the batch last told the
+	// admission actor it could use for them.
 	unfinished, usable int
 }
 
@@ -98,8 +102,9 @@ func (s *slot) endFile() {
 	s.disconnect()
 }
 
-// copies reports whether any small files, which cannot resume, were in flight since the last call. A file that just
-// closed its connection may still be waiting for the disk. s may be nil.
+// copies reports whether small files are being copied, or were since the last call. Such copies cannot be resumed, so a
+// migration waits for them. A copy that recently closed its connection still counts, because it may be waiting for the
+// disk. s may be nil.
 func (s *slot) copies() bool { return s != nil && (s.open.Load() > 0 || s.used.Swap(false)) }
 
 // disconnect releases a connection. If the limit was lowered, the connection is retired instead of being passed to a
@@ -138,7 +143,7 @@ func (a *batchActor) requestSlot(ctx actor.Context, e batch.RequestSlot) {
 }
 
 // onSmallDone releases connections that the remaining files cannot use, so that other jobs can have them. It notifies
-// the admission actor each time the number drops by an eighth.
+// the admission actor each time the number of usable connections drops by an eighth.
 func (a *batchActor) onSmallDone(ctx actor.Context, index int) {
 	s := a.slot
 	if s == nil {
@@ -152,7 +157,8 @@ func (a *batchActor) onSmallDone(ctx actor.Context, index int) {
 	}
 }
 
-// releaseSlot releases the slot or withdraws the pending request.
+// releaseSlot gives the batch's concurrency slot back to the admission actor, or cancels the request for one if it has
+// not been granted yet.
 func (a *batchActor) releaseSlot(ctx actor.Context) {
 	if a.slot != nil {
 		a.slot = nil

@@ -21,7 +21,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// copySmall executes the entries that need no transfer.
+// copySmall processes the plan entries that do not need a transfer of their own, such as small files.
 func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
 	report := a.Reporter(ctx)
 	grace, endGrace := context.WithCancel(a.Scope)
@@ -71,7 +71,7 @@ func (a *batchActor) copySmall(ctx actor.Context, e batch.CopySmall) {
 	}
 }
 
-// measureOutflow returns a meter for each entry, or nil if progress is measured in received bytes.
+// measureOutflow returns a sent-bytes meter for each entry, or nil if progress is measured in bytes received instead.
 func (a *batchActor) measureOutflow(indexes []int) []outflow.Meter {
 	if !a.state.Spec.Template.SendsLocalFiles() {
 		return nil

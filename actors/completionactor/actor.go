@@ -62,7 +62,8 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 // Load decodes the group's record. body is nil if the group does not exist.
 func (a *aggregator) Load(ctx actor.Context, body []byte) error {
 	entity.StopTimers(a.timer, a.checkTimer)
-	// A restart discards the result of any check in progress. If these flags stayed set, no further check would ever start.
+	// If the actor restarted during a member check or while moving members, the result will never arrive. Clear the
+	// in-progress flags, or neither could ever start again.
 	a.checking = false
 	a.adopting = false
 	a.body = &recordpb.CompletionGroup{}

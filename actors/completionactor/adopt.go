@@ -16,8 +16,8 @@ import (
 // parallelAdoptions is the number of members moved concurrently. Each move reads and writes the member's record.
 const parallelAdoptions = 64
 
-// adopt moves members into this group from the group being retried. Completed members move last, so that they do not
-// delay the retry of the others.
+// adopt is used when this group was created to retry another one. It moves the given members from that group into this
+// one. Members that already completed move last, so that they do not delay those that must be retried.
 func (a *aggregator) adopt(ctx actor.Context, ids []string) {
 	if a.adopting {
 		return
@@ -38,8 +38,8 @@ func (a *aggregator) adopt(ctx actor.Context, ids []string) {
 	})
 }
 
-// adoptMember moves one member and reports the result to the actor. A transfer that cannot be moved still becomes a
-// member, and the next check determines its state.
+// adoptMember moves one member into this group and reports the result to the actor. A transfer that cannot be moved
+// still becomes a member, and the next member check determines its state.
 func (a *aggregator) adoptMember(ctx context.Context, parent, id string, report func(any)) {
 	var phase transfer.Phase
 	err := retryTransient(ctx, func() error {

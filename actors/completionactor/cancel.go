@@ -24,8 +24,9 @@ func (a *aggregator) cancel(to *actor.PID) {
 	a.Queue(c, owner.Reply{To: to, Make: func() *message.Result { return &message.Result{Err: c.err} }})
 }
 
-// findTask reads the record of the group's task, which a previous owner may have created. It blocks pending responses,
-// so a task created after this read cannot see the group before it is canceled.
+// findTask is the first step in canceling a group. It checks whether the group's task already exists, since a node that
+// owned the group earlier may have created it. Queued responses wait for the read, so that a task created later cannot
+// observe the group before the cancellation takes effect.
 func (a *aggregator) findTask(ctx actor.Context, c *cancellation) {
 	at := record.Address{Kind: record.KindTask, ID: completion.TaskID(a.At.ID, a.state.Run)}
 	a.Await(ctx, func(ctx context.Context) any {
@@ -36,7 +37,8 @@ func (a *aggregator) findTask(ctx actor.Context, c *cancellation) {
 	})
 }
 
-// finishCancellation cancels the group and queues the write ahead of the pending responses.
+// finishCancellation cancels the group once it is known whether its task exists. It puts the resulting write at the
+// front of the queue, so that the cancellation is persisted before any waiting response is sent.
 func (a *aggregator) finishCancellation(c *cancellation) {
 	if !a.exists {
 		c.err = completionNotFound(a.At.ID)

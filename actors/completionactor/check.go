@@ -31,8 +31,9 @@ type membersFound struct {
 	incomplete bool     // some shards were migrating, or some records could not be read
 }
 
-// checkMembers reads the phases of members that may be unfinished or may have been retried. A node's response does not
-// prove that a member finished; only the record is authoritative. If startIdle is set, idle members are started.
+// checkMembers polls the group's members in case a report was lost, looking for members that have finished or were
+// retried. A member counts as finished only if its stored record says so; a node's response is not enough. If startIdle
+// is set, idle members are started.
 func (a *aggregator) checkMembers(ctx actor.Context, startIdle bool) {
 	if a.checking || !a.exists || !a.state.Phase.Undecided() {
 		return

@@ -61,8 +61,9 @@ func (a *aggregator) startMembers(ctx actor.Context, ids []string) {
 			if err == nil && ok && phase != transfer.PhaseIdle {
 				return
 			}
-			// A node embedded in a command does not track finished transfers. Read the record directly, since sending a
-			// request to each member would load all of them.
+			// An unlisted member may already be finished, because a node that runs inside a CLI command does not track
+			// finished transfers. Check its record first, since sending Start to every such member would load all of
+			// them into memory.
 			if !ok {
 				if rec, err := a.cfg.Records.Read(c, id); err == nil && transfer.Phase(rec.Body.GetPhase()).Terminal() {
 					return

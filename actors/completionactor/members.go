@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/completion"
 )
 
-// pageMembers is the number of members that an open group's record holds before they are moved to a separate record,
-// called a page.
+// pageMembers is the number of members that accumulate in an open group's record before they are moved to a separate
+// record, called a page.
 const pageMembers = 1000
 
 // joinedMembers tracks where an open group's members are stored.
@@ -19,33 +19,33 @@ type joinedMembers struct {
 	pages []string
 	// recent lists the members that are not in a page yet, in join order.
 	recent []string
-	// inMarkers is set if the group's record was written by an older version and lists no members. Each member has a
-	// separate marker record instead.
+	// inMarkers is set for a group created by an older version, which stored each member in a small record of its own
+	// (a marker) instead of listing the members in the group's record.
 	inMarkers bool
 }
 
 type (
 	// savePage writes a page if there are enough members to fill it.
 	savePage struct{}
-	// pageSaved reports that the oldest members in recent were saved to a page.
+	// pageSaved reports that the oldest members in joinedMembers.recent were saved to a page record.
 	pageSaved struct {
 		joined  *joinedMembers
 		name    string
 		members int
 	}
-	// pageWritten reports that a page was written but could be lost in a rollback. It is then queued as the effect that
-	// verifies the page.
+	// pageWritten reports that a page of members was written but could still be lost in a state store rollback. The
+	// message is then queued as an effect, which verifies that the page exists.
 	pageWritten struct{ page *pageSaved }
-	// pageLost reports that a page could not be read back. Its members stay in the group's record until the next member
-	// joins.
+	// pageLost reports that a page of members could not be read back after it was written. Those members stay in the
+	// group's record until another member joins.
 	pageLost    struct{}
 	membersRead struct{ ids []string }
-	// removePages deletes all pages and markers.
+	// removePages deletes the group's separately stored member pages and per-member marker records.
 	removePages  struct{}
 	pagesRemoved struct{}
 )
 
-// savePage writes the recent members to a page. Pending effects wait for the write.
+// savePage writes the most recently joined members to a separate page record. Pending effects wait for the write.
 func (a *aggregator) savePage(ctx actor.Context) {
 	joined := a.joined
 	ids := a.joined.recent
@@ -65,7 +65,8 @@ func (a *aggregator) savePage(ctx actor.Context) {
 	})
 }
 
-// confirmPage reads a page back after the group's record is written, as groups.TaskCreator does for a task.
+// confirmPage reads a page of members back after the group's record is written, to detect a state store rollback that
+// lost the page. groups.TaskCreator protects tasks in the same way.
 func (a *aggregator) confirmPage(ctx actor.Context, page *pageSaved) {
 	a.Await(ctx, func(c context.Context) any {
 		if _, err := a.cfg.Records.ReadPages(c, a.At.ID, []string{page.name}); err != nil {
@@ -108,7 +109,8 @@ func (a *aggregator) onMembersRead(msg *membersRead) {
 	a.report(completion.MembersRead{IDs: msg.ids})
 }
 
-// removePages deletes all pages and markers, retrying until it succeeds. Pending effects wait for it.
+// removePages deletes the group's member pages and per-member marker records, retrying until it succeeds. Pending
+// effects wait for the deletion.
 func (a *aggregator) removePages(ctx actor.Context) {
 	a.Await(ctx, func(c context.Context) any {
 		remove := func() error { return a.cfg.Records.RemoveMembers(c, a.At.ID) }

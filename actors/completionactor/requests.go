@@ -80,8 +80,8 @@ func decodeRequest(r *message.EntityRequest) (any, *errcode.Error) {
 	return nil, entity.Unreadable(r.Op)
 }
 
-// answerPhase responds with the phase and whether the given transfer is a member. Every member sends this request, so
-// the response omits the full member list.
+// answerPhase responds with the group's phase and whether the given transfer is a member. It leaves out the other
+// members to keep the response small, since every member sends this request.
 func (a *aggregator) answerPhase(c getPhase, to *actor.PID) *errcode.Error {
 	if c.member != "" && a.state.MembersUnread {
 		return errcode.Errorf(errcode.Overloaded, "completion group %s is still loading its members; try again", a.At.ID)
@@ -141,8 +141,9 @@ func (a *aggregator) create(c createGroup, to *actor.PID) *errcode.Error {
 	return nil
 }
 
-// repeatCreate returns the existing group if the specs match. If again is set, the open group adopts the new deadline, since a
-// relative one such as "24h" differs on each run. An open group is never replaced: a script may still be adding members.
+// repeatCreate handles a request to create a group that already exists. It succeeds if the specs match. If again is
+// set, the deadlines may differ and the new one is used, because rerunning a command with a relative deadline such as
+// "24h" yields a different time. An open group is never replaced, because a script may still be adding members.
 func (a *aggregator) repeatCreate(spec completion.Spec, again bool, to *actor.PID) *errcode.Error {
 	existing := a.state.Spec
 	if again {

@@ -43,7 +43,8 @@ type groupActor struct {
 	// members holds the unfinished members. complete is set once all members are known.
 	members  *group.Members
 	complete bool
-	// reports holds each member's last report. step is a sequence number that increases with each report.
+	// reports holds each member's last report. step increases with every report, which lets a recount of the members
+	// tell which reports arrived after it began.
 	reports map[string]memberReport
 	step    uint64
 	// revoking holds the members that were asked to give up their permit and have not responded yet.
@@ -76,7 +77,7 @@ type memberReport struct {
 	// granted is set if the member was granted a permit but has not reported it yet. confirmed is set once the member's
 	// owner acknowledges the grant.
 	granted, confirmed bool
-	// finished is set if a count found that the member finished or left the group.
+	// finished is set if a recount of the group's members found that this member finished or left the group.
 	finished bool
 }
 
@@ -88,14 +89,15 @@ type countedReply struct {
 	// move is a request to move a member within the group's order, which depends on the other
 	// members. It is nil for other requests.
 	move *message.EntityRequest
-	// early is set if the request arrived during a count, which may have missed some members.
+	// early is set if the request arrived while the group was already counting its members. That count may miss
+	// recently added members, so a request to reorder them has to wait for the next one.
 	early bool
 }
 
 type (
 	counted struct {
 		members []message.Member
-		// step is the value of groupActor.step when the count began.
+		// step is the group's report sequence number at the time the count began.
 		step uint64
 		err  *errcode.Error
 	}
@@ -221,14 +223,15 @@ func (g *groupActor) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 	now.granted = last.granted && !m.GetTurn()
 	g.put(message.DecodeMember(m), now)
 	if _, member := g.members.Get(m.GetId()); member && now.granted && last.source != m.GetSource() {
-		// The member has a new owner, and the permit may have been granted to the previous owner.
+		// The member has moved to another node. Send the permit again, since it may have gone to the previous owner.
 		g.sendPermits(ctx, []string{m.GetId()}, true)
 	}
 	g.updatePermitsSoon(ctx)
 	return nil
 }
 
-// newReport returns a member's last report, updated with the next sequence number.
+// newReport returns a copy of a member's last report with a new sequence number, so that a member count that began
+// earlier does not overwrite it.
 func (g *groupActor) newReport(id string) memberReport {
 	g.step++
 	h := g.reports[id]
@@ -241,8 +244,8 @@ func (g *groupActor) isMember(m *message.Member) bool {
 	return !m.Phase.Terminal() && m.Group == g.At.ID
 }
 
-// put updates a member's state. If the member finished or left, its report is kept until the next count, since older
-// reports may still arrive.
+// put updates a member's state. If the member finished or left the group, its report is kept until the next recount,
+// because older reports may still arrive out of order.
 func (g *groupActor) put(m message.Member, h memberReport) {
 	if !g.isMember(&m) {
 		g.members.Remove(m.ID)
@@ -293,8 +296,8 @@ func (g *groupActor) change(ctx actor.Context, r *message.EntityRequest, to *act
 		return staleGroup(g.At.ID)
 	}
 	if c.GetMove() != nil && !counted {
-		// A transfer is accepted before it is reported to its group, so the group may not know all
-		// its members yet. Count them before moving one.
+		// A transfer is accepted before it is reported to its group, so the group may not know all its members yet.
+		// Recount them before changing their order.
 		g.answerCountedLater(ctx, countedReply{to: to, move: r})
 		return nil
 	}
@@ -329,7 +332,7 @@ func (g *groupActor) OnResult(ctx actor.Context, msg any) {
 		delete(g.revoking, msg.id)
 	case *permitRejected:
 		delete(g.revoking, msg.id)
-		// The next count shows whether the member has its permit.
+		// The next recount of the members will show whether this member received its permit.
 		if h, ok := g.reports[msg.id]; ok {
 			h.granted = false
 			g.reports[msg.id] = h

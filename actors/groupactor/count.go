@@ -74,7 +74,8 @@ func (g *groupActor) onCounted(ctx actor.Context, msg *counted) {
 		if h.step > msg.step {
 			continue
 		}
-		// If a member confirmed its permit but does not have it, the permit was lost with the member's previous owner.
+		// Keep treating the permit as granted only while it is still on its way. If the member confirmed it earlier but
+		// no longer has it, the permit was lost when the member moved to another node.
 		h.granted = h.granted && !h.confirmed && !m.HasPermit
 		h.finished = !g.isMember(m)
 		g.put(*m, h)

@@ -16,18 +16,18 @@ import (
 
 // This file grants and revokes a transfer group's permits.
 
-// Planning the permits examines every member that has a permit or is paused, and each of those members
-// sends reports. To avoid planning once per report, each plan is followed by a pause of
-// planPauseFactor times its duration, and the reports that arrive meanwhile share the next plan.
+// Reassigning permits examines every member that has a permit or is paused, and each of those members sends reports. To
+// avoid a reassignment per report, each one is followed by a pause of planPauseFactor times its duration. Reports that
+// arrive during the pause are handled together afterward.
 const (
 	planPauseFactor = 10
 	maxPlanPause    = time.Second
 )
 
-// planDue is sent when the pause after a plan expires.
+// planDue is sent when the pause between permit reassignments expires.
 type planDue struct{}
 
-// updatePermitsSoon updates the permits as soon as the pause after the last plan is over.
+// updatePermitsSoon reassigns permits as soon as enough time has passed since the last reassignment.
 func (g *groupActor) updatePermitsSoon(ctx actor.Context) {
 	switch wait := time.Until(g.nextPlan); {
 	case g.planScheduled:
@@ -66,13 +66,14 @@ func (g *groupActor) updatePermits(ctx actor.Context) {
 		h.confirmed = false
 		g.reports[id] = h
 	}
-	// Skip members that were already asked. Otherwise each member's response would repeat the
-	// request to all the others.
+	// Skip members that were already asked to give up their permit. Otherwise each response would cause the request to
+	// be sent to all the other members again.
 	revoke = slices.DeleteFunc(revoke, func(id string) bool { return g.revoking[id] })
 	for _, id := range revoke {
 		g.revoking[id] = true
 	}
-	// Revoke in reverse order. Otherwise members waiting for a slot would start as soon as the running members stop.
+	// Revoke permits in reverse order. Otherwise the running members would stop first, and members waiting for a slot
+	// would start in their place.
 	slices.Reverse(revoke)
 	g.sendPermits(ctx, grant, true)
 	g.sendPermits(ctx, revoke, false)

@@ -38,7 +38,8 @@ func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer S
 	return err
 }
 
-// retriedIDs returns the member IDs that correspond to the entries of the Inherited field.
+// retriedIDs returns the IDs of the members that a retry group took over from the original group, in the same order as
+// the record's Inherited field.
 func retriedIDs(b *recordpb.CompletionGroup) []string {
 	if len(b.GetAdopting()) > 0 {
 		return b.GetAdopting()
@@ -73,8 +74,9 @@ func EncodeMembers(b *recordpb.CompletionGroup, s *completion.State) {
 	}
 }
 
-// memberPhase returns the phase of the i-th member. If an older version decided the group's outcome, the phase is
-// derived from the counts, which cannot distinguish canceled members from failed ones when there are both.
+// memberPhase returns the phase of a completion group's i-th member. Older versions did not store the phases, so for
+// their records it is inferred from the group's counts. If such a group has both failed and canceled members, all of
+// them are reported as failed.
 func memberPhase(b *recordpb.CompletionGroup, i int) transfer.Phase {
 	phases := b.GetMemberPhases()
 	_, unsuccessful := slices.BinarySearch(b.GetUnsuccessful(), uint32(i))
@@ -193,7 +195,7 @@ func sameTask(a, b *task.Spec) bool {
 	return proto.Equal(encodeTaskSpec(a), encodeTaskSpec(b))
 }
 
-// openTaskSpec returns the public part of a task's spec.
+// openTaskSpec builds a task spec from the fields that are stored unencrypted: the task's kind and its target.
 func openTaskSpec(kind, target string) *task.Spec {
 	t := &task.Spec{Kind: task.Kind(kind)}
 	switch t.Kind {

@@ -11,21 +11,20 @@ import (
 	"godwit/storage"
 )
 
-// EndedPrefix is the key prefix for pages that summarize finished records. Each page covers PageShards consecutive
-// shards, and is written by all their owners. A shard may have its own page instead.
+// EndedPrefix is the key prefix for the pages that store summaries of finished records. Each page covers PageShards
+// consecutive shards and is shared by the owners of those shards. A shard may also have a dedicated page instead.
 const (
 	EndedPrefix = "ended/"
 	PageShards  = 64
 )
 
-// EndedPageKey returns the key of a page shared by several shards.
+// EndedPageKey returns the key of a summary page that is shared by several shards.
 func EndedPageKey(page int) string { return fmt.Sprintf("%s%x", EndedPrefix, page) }
 
-// EndedShardKey returns the key of a shard's own page.
+// EndedShardKey returns the key of a shard's dedicated summary page.
 func EndedShardKey(shard int) string { return fmt.Sprintf("%ss%03x", EndedPrefix, shard) }
 
-// SummariesName returns the name under which a shard's summaries are sealed, which binds them to that
-// shard.
+// SummariesName returns the name used when encrypting a shard's summaries, which binds the ciphertext to that shard.
 func SummariesName(shard int) string { return EndedPrefix + ShardFolder(shard) }
 
 // ReadEnded returns a page's encoded summaries, keyed by shard. It returns nil if the page is missing or unreadable, or
@@ -79,7 +78,7 @@ func (w *Store) updateEnded(ctx context.Context, key string, shards map[uint32][
 	if err != nil {
 		return fmt.Errorf("encode record %s: %w", key, err)
 	}
-	// An unknown outcome need not be resolved, because the next attempt reads the page again.
+	// There is no need to find out whether a failed write took effect, because the next attempt rereads the page.
 	if version == "" {
 		_, err = w.Records.Create(ctx, key, body)
 	} else {

@@ -13,15 +13,16 @@ import (
 )
 
 const (
-	// formatTimeout is the timeout for one read or update of the cluster record.
+	// formatTimeout is the timeout for a single read or update of the cluster record.
 	formatTimeout = 3 * time.Second
-	// formatMaxAge is how stale the cached format may be when a record is created. The limit is needed because the
-	// cluster's format may be lowered.
+	// formatMaxAge is the maximum age of the cached format version when a record is created. The cache must expire
+	// because the cluster's format version can be lowered.
 	formatMaxAge = time.Second
 )
 
-// Formats keeps the format in the cluster record at least as new as that of any other record. A node that is too old
-// for some records can thus be detected without reading them all. Formats is safe for concurrent use.
+// Formats ensures that the format version in the cluster record is at least as new as that of every other record. This
+// makes it possible to detect a node that is too old for some records without reading them all. Formats is safe for
+// concurrent use.
 type Formats struct {
 	records storage.RecordStore
 	changed func()
@@ -36,13 +37,15 @@ func NewFormats(records storage.RecordStore, changed func()) *Formats {
 	return &Formats{records: records, changed: changed, mutex: make(chan struct{}, 1)}
 }
 
-// Known returns the cluster's format as last read or written, or 0 if all versions support the records.
+// Known returns the cluster's record format version as last read or written. It returns 0 if every release supports all
+// of the records.
 func (f *Formats) Known() uint32 { return f.known.Load() }
 
 // Refresh rereads the cluster's format.
 func (f *Formats) Refresh(ctx context.Context) error { return f.raise(ctx, 0, 0) }
 
-// cover raises the cluster's format, if needed, to the one that a record requires. f may be nil.
+// cover ensures that the format version in the cluster record is at least as new as that of the given record, so that
+// nodes too old to read the record can be detected. f may be nil.
 func (f *Formats) cover(ctx context.Context, key string, body []byte, isNew bool) error {
 	if f == nil {
 		return nil
@@ -52,14 +55,15 @@ func (f *Formats) cover(ctx context.Context, key string, body []byte, isNew bool
 		return nil
 	}
 	if err := f.raise(ctx, format, formatMaxAge); err != nil {
-		// Wrap err, so that it is not mistaken for the outcome of the record's own write.
+		// Wrap err so that the caller does not mistake it for the result of writing the record itself.
 		return &storage.Error{Kind: storage.ErrUnavailable, Op: "raise the record format", Name: ClusterKey, Err: err}
 	}
 	return nil
 }
 
-// found calls cover for a record that was just read, since an older version may have written it. Errors are ignored;
-// the next access tries again.
+// found is called for each record that is read. It raises the cluster's format version if the record requires it, since
+// an older release may have written the record without doing so. Errors are ignored because the next access tries
+// again.
 func (f *Formats) found(ctx context.Context, rec storage.Record) {
 	_ = f.cover(ctx, rec.Key, rec.Body, false)
 }
@@ -128,7 +132,8 @@ func FormatNeeded(key string, body []byte) uint32 {
 	return 0
 }
 
-// restrictive returns format if this version supports it but some older version does not, and 0 otherwise.
+// restrictive returns format if records in that format would exclude some older release from the cluster. It returns 0
+// if every release can read them, or if this one cannot.
 func restrictive(format uint32) uint32 {
 	if format > OldestFormat && format <= NewestFormat {
 		return format

@@ -32,9 +32,10 @@ const (
 	KindTask       Kind = "k"
 	KindSync       Kind = "s"
 	KindBatch      Kind = "b"
-	// KindWarm records are assigned to a shard by name, but are stored outside the shard's folder and have no envelope.
+	// KindWarm records are assigned to a shard by name, but are stored outside the shard's key prefix and are not
+	// wrapped in an envelope.
 	KindWarm Kind = "warm"
-	// KindRemote records belong to no shard and have no envelope.
+	// KindRemote records do not belong to any shard and are not wrapped in an envelope.
 	KindRemote Kind = "remotes"
 )
 

@@ -15,7 +15,7 @@ import (
 // LinkPrefix is the key prefix for network link records.
 const LinkPrefix = "links/"
 
-// linkConflicts is the maximum number of attempts for a write that keeps conflicting.
+// linkConflicts is the maximum number of attempts to update a network link's record when writes keep conflicting.
 const linkConflicts = 20
 
 // ChangeLink applies change to a network link's shared state, and returns the new state. change may be called several

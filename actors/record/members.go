@@ -18,10 +18,12 @@ import (
 //
 // Older versions instead store one marker per member, named after the member.
 
-// memberFolder returns the key prefix for a completion group's pages and markers.
+// memberFolder returns the key prefix for the records that list a completion group's members: pages of IDs and
+// per-member markers.
 func memberFolder(completion string) string { return MemberPrefix + completion + "/" }
 
-// AddPage writes a page and returns its name. It retries until it succeeds or ctx is done.
+// AddPage writes a record that lists some of a completion group's members, and returns its name. It retries until it
+// succeeds or ctx is done.
 func (w *Store) AddPage(ctx context.Context, completion string, members []string) (string, error) {
 	name := NewNonce()
 	_, err := w.Write(ctx, memberFolder(completion)+name, "", []byte(strings.Join(members, "\n")))
@@ -51,7 +53,8 @@ func (w *Store) ReadPages(ctx context.Context, completion string, names []string
 	return members, nil
 }
 
-// ReadMarkers returns the members that have markers. It fails only when ctx is done.
+// ReadMarkers returns the members of a completion group that are stored as individual marker records. It fails only
+// when ctx is done.
 func (w *Store) ReadMarkers(ctx context.Context, completion string) ([]string, error) {
 	var members []string
 	for after := ""; ; {
@@ -114,7 +117,8 @@ func (w *Store) CopyRemovedMember(ctx context.Context, parent, retry, id string)
 	return w.SaveRemovedMember(ctx, retry, member)
 }
 
-// RemoveMembers deletes a completion group's pages, markers and saved member views.
+// RemoveMembers deletes all of a completion group's separate member records: pages of IDs, per-member markers and saved
+// views.
 func (w *Store) RemoveMembers(ctx context.Context, completion string) error {
 	for {
 		keys, err := w.Records.List(ctx, memberFolder(completion), "", ListPage)

@@ -17,8 +17,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// RemotePrefix is the key prefix for remote records. The Store methods for remotes take namespace-qualified names. A
-// [remote.Remote] and an account use the plain name, because they are used within one namespace.
+// RemotePrefix is the key prefix for the records of remotes. The Store methods for remotes take namespace-qualified
+// names, whereas [remote.Remote] values and accounts use unqualified names, because they are used within a single
+// namespace.
 const RemotePrefix = "remotes/"
 
 // Remote reads a remote. It fails with remote.not_found if there is none. A secret that cannot be
@@ -39,9 +40,8 @@ func (w *Store) Remotes(ctx context.Context, ns, after string, limit int) ([]str
 	return w.namesIn(ctx, RemotePrefix, ns, after, limit)
 }
 
-// ChangeRemote applies change to a remote and returns the result. If the remote does not exist,
-// change receives a remote without a name. change may be called several times; its errors are
-// returned.
+// ChangeRemote applies change to a remote and returns the result. If the remote does not exist, change receives one
+// with an empty name. change may be called more than once, and any error from it is returned.
 func (w *Store) ChangeRemote(ctx context.Context, name string, change func(*remote.Remote) error) (remote.Remote, error) {
 	var err error
 	for range linkConflicts {
@@ -164,27 +164,29 @@ func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) 
 	return proto.Marshal(m)
 }
 
-// hasAccount reports whether a spec has an account. Older versions would use their own server and
-// credentials instead.
+// hasAccount reports whether a spec has a source or destination account. Older versions would ignore it and use their
+// own server and credentials.
 func hasAccount(m *recordpb.Spec) bool {
 	return m.GetSourceAccount() != nil || m.GetDestinationAccount() != nil
 }
 
-// hasNewOption reports whether a spec has an option that older versions must not ignore.
+// hasNewOption reports whether a spec uses an option that older versions do not know and that would be unsafe for them
+// to ignore.
 func hasNewOption(m *recordpb.Spec) bool {
 	return hasAccount(m) || m.GetLimitRateSchedule() != "" || m.GetTotalRate() != "" || m.GetIgnoreSize() ||
 		m.GetMinFormat() != 0
 }
 
-// accountMark is a prefix for an encoded message whose transfer template has an option that must
-// not be ignored (see hasNewOption). No valid message begins with this byte, so older versions
-// reject the message instead of ignoring the option.
+// accountMark is prepended to an encoded message if its transfer template has an option that must not be ignored (see
+// hasNewOption). No valid message begins with this byte, so older versions reject the message instead of ignoring the
+// option.
 const accountMark = "\x00"
 
-// formatMark replaces accountMark when format 4 readers must reject the message too. They strip only its first byte.
+// formatMark is a prefix that makes a message undecodable even for versions that support format 4. It is accountMark
+// twice: those versions strip one mark and then fail on the second.
 const formatMark = accountMark + accountMark
 
-// marshalTemplate encodes a message that contains templates, which may be nil.
+// marshalTemplate encodes a message that contains the given transfer templates, any of which may be nil.
 func marshalTemplate(m proto.Message, templates ...*recordpb.Spec) ([]byte, error) {
 	var mark []byte
 	switch {

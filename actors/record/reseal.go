@@ -27,9 +27,9 @@ import (
 
 // Resealer is a [Sealer] that supports key rotation.
 type Resealer interface {
-	// Rotated reports whether the sealer ever had more than one key.
+	// Rotated reports whether the sealer has ever had more than one key.
 	Rotated() bool
-	// Reseal re-encrypts a secret with the first key. It returns nil if the secret already uses that key.
+	// Reseal re-encrypts a secret with the primary (first) key. It returns nil if the secret already uses that key.
 	Reseal(name string, sealed []byte) ([]byte, error)
 }
 
@@ -130,8 +130,8 @@ func eachSealedField(m protoreflect.Message, visit func(sealed []byte) []byte) {
 	}
 }
 
-// Reseal re-encrypts all secrets with the first key, and reports whether any changed. A secret that cannot be decrypted
-// is left as is, and its error is returned.
+// Reseal re-encrypts all secrets with the primary (first) key, and reports whether any changed. A secret that cannot be
+// decrypted is left as is, and its error is returned.
 func (d *Decoded) Reseal(sealer Resealer) (changed bool, failure error) {
 	d.EachSecret(func(name string, sealed []byte) []byte {
 		fresh, err := sealer.Reseal(name, sealed)
@@ -144,7 +144,9 @@ func (d *Decoded) Reseal(sealer Resealer) (changed bool, failure error) {
 	return changed, failure
 }
 
-// EncodeInPlaceOf encodes the record so that it can replace the given version without fencing its owner.
+// EncodeInPlaceOf encodes a record that was re-encrypted during key rotation, tagging it with the version that it
+// replaces. The tag tells the record's owner that only the encryption changed; otherwise it would assume that another
+// node had taken over.
 func (d *Decoded) EncodeInPlaceOf(replaced storage.Version) ([]byte, error) {
 	if id := d.ownersWriteID(); id != nil {
 		*id = append(*id, markOf(replaced)...)
@@ -165,8 +167,8 @@ func (d *Decoded) encode() ([]byte, error) {
 	return body, nil
 }
 
-// ownersWriteID returns the write ID of a record that has an owner, or nil. Other records need no mark, because their
-// writers reread them before each write.
+// ownersWriteID returns a pointer to the record's write ID if the record has an owner, and nil otherwise. Records
+// without an owner need no re-encryption marker, because their writers reread them before each write.
 func (d *Decoded) ownersWriteID() *[]byte {
 	if set, ok := d.Body.(*recordpb.WarmSet); ok {
 		return &set.WriteId
@@ -182,21 +184,21 @@ func markOf(v storage.Version) []byte {
 	return sum[:writeIDSize]
 }
 
-// rotated returns the sealer, and whether any secrets may be encrypted with a key other than its first.
+// rotated returns the sealer, and reports whether any secrets may be encrypted with a key other than its primary one.
 func (w *Store) rotated() (Resealer, bool) {
 	sealer, ok := w.Sealer.(Resealer)
 	return sealer, ok && sealer.Rotated()
 }
 
-// Reseal re-encrypts the secrets in m, a message about the record at key, with the first encryption key. Other nodes
-// may have dropped the key that was used originally.
+// Reseal re-encrypts the secrets in m with the primary encryption key, since other nodes may no longer have the key
+// that was originally used. key is the store key of the record that m describes.
 func (w *Store) Reseal(key string, m proto.Message) {
 	if sealer, ok := w.rotated(); ok {
 		_, _ = (&Decoded{Key: key, Body: m}).Reseal(sealer) // the receiver reports decryption errors
 	}
 }
 
-// resealed returns the encoded record with all secrets encrypted with the first key.
+// resealed returns the encoded record with all secrets encrypted with the primary key.
 func (w *Store) resealed(key string, raw []byte) []byte {
 	sealer, ok := w.rotated()
 	if !ok {
@@ -216,8 +218,8 @@ func (w *Store) resealed(key string, raw []byte) []byte {
 	return fresh
 }
 
-// successor is called after a write is rejected. It returns the record's current version if the only change since old
-// was re-encryption, and "" otherwise.
+// successor finds out whether a conditional write on version old was rejected only because key rotation re-encrypted
+// the record. If so, it returns the current version to retry with. Otherwise it returns "".
 func (w *Store) successor(ctx context.Context, key string, old storage.Version) (storage.Version, error) {
 	if _, ok := w.rotated(); !ok || old == "" {
 		return "", nil

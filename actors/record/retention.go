@@ -14,7 +14,7 @@ const (
 	// it. The clock may be wrong, and the delay gives users time to correct it. The delay is less
 	// than a day, so that nodes that restart daily still delete their records.
 	OverdueGrace = 12 * time.Hour
-	// maxWait is longer than any backoff of a transfer or task.
+	// maxWait is an upper bound on the backoff of any transfer or task.
 	maxWait = 25 * time.Hour
 	// clockTolerance is the maximum time that another node's clock skew may add to a backoff.
 	clockTolerance = 10 * time.Second
@@ -42,7 +42,7 @@ func (e *Expiry) At(finished, now time.Time, k Retention) time.Time {
 // ExpiryAt returns an Expiry with a previously computed deletion time.
 func ExpiryAt(finished, due time.Time) *Expiry { return &Expiry{finished: finished, due: due} }
 
-// Finished returns the finish time that was last passed to At.
+// Finished returns the finish time from which the expiry was computed.
 func (e *Expiry) Finished() time.Time { return e.finished }
 
 // expiryFrom computes the expiry time for a record that is seen for the first time. A finish time in the future is
@@ -55,8 +55,8 @@ func expiryFrom(finished, now time.Time, k Retention) time.Time {
 	return now.Add(min(left, k.Period))
 }
 
-// monotonic converts a future time from a record to this process's monotonic clock. Other times do
-// not change.
+// monotonic converts a future time read from a record to this process's monotonic clock. Past times are returned
+// unchanged.
 func monotonic(at, now time.Time) time.Time {
 	if !at.After(now) {
 		return at
@@ -64,13 +64,14 @@ func monotonic(at, now time.Time) time.Time {
 	return now.Add(at.Sub(now))
 }
 
-// MonotonicWait is like monotonic, but for a backoff deadline in a record that was saved at time written. A deadline
-// beyond the longest possible backoff comes from a wrong clock, and is treated as past.
+// MonotonicWait is like monotonic, but for a backoff deadline in a record that was saved at the given time. A deadline
+// beyond the longest possible backoff must come from an incorrect clock, and is treated as having passed.
 func MonotonicWait(at, written, now time.Time) time.Time {
 	if at.Sub(now) > maxWait {
 		return time.Time{}
 	}
-	// If the previous owner's clock is an hour ahead, its one-second backoff would last an hour here.
+	// Allow for clock skew: if the previous owner's clock is an hour ahead, its one-second backoff would otherwise last
+	// an hour here.
 	if at.After(now) && written.Sub(now) > clockTolerance {
 		return now
 	}

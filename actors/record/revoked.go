@@ -9,7 +9,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// maxRevoked is the maximum number of revocations kept in the teams record.
+// maxRevoked is the maximum number of revoked tokens and bindings that are remembered in the state store.
 const maxRevoked = 2000
 
 // Fingerprint identifies a token or a binding, distinguishing it from later ones with the same name. Zero means none.
@@ -36,7 +36,7 @@ func fingerprints(m *recordpb.Teams) (all []Fingerprint) {
 	return all
 }
 
-// noteRevoked records the tokens and bindings that a change removed as revoked.
+// noteRevoked marks as revoked the tokens and bindings that are present in before but not in after.
 func noteRevoked(before, after *recordpb.Teams) {
 	kept := fingerprints(after)
 	slices.Sort(kept)

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// rollbackShownFor is how long a rollback appears in the status.
+	// rollbackShownFor is how long a rollback is shown in the status output.
 	rollbackShownFor = 24 * time.Hour
 	// maxLostWrites limits the number of lost-write timestamps in the cluster record. Each node that detects a rollback
 	// adds one.
@@ -31,7 +31,7 @@ type Rollbacks struct {
 }
 
 // Add records a rollback that discarded a write made at the given time. It retries until ctx is done, because the store
-// just failed and a rollback is detected only once.
+// has just failed and each rollback is detected only once.
 func (r *Rollbacks) Add(ctx context.Context, lost time.Time) error {
 	policy := retry.Policy{Retries: retry.Forever, Backoff: retry.Jitter(50*time.Millisecond, time.Second)}
 	return retry.Do(ctx, policy, func() error {
@@ -60,7 +60,7 @@ func (r *Rollbacks) Refresh(ctx context.Context) (err error) {
 	return err
 }
 
-// Recent returns when the last rollback was detected, and whether the status still shows it.
+// Recent returns when the last rollback was detected, and whether it is recent enough to be shown in the status output.
 func (r *Rollbacks) Recent() (time.Time, bool) {
 	if r == nil {
 		return time.Time{}, false

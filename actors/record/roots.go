@@ -8,7 +8,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// RootIdentity distinguishes a file root from a different folder at the same path.
+// RootIdentity identifies a directory that nodes are configured to store files in. It lets a node notice when a
+// different directory appears at the same path.
 type RootIdentity struct {
 	ID string
 }
@@ -28,8 +29,8 @@ func ReadRoots(ctx context.Context, store storage.RecordStore) (_ map[string]Roo
 	return roots, err
 }
 
-// SwapRoot sets a file root's identity to next if it is currently unset or equal to old. It returns the resulting
-// identity. Its errors are *errcode.Error.
+// SwapRoot sets a file root's identity to next, provided that it is currently unset or equal to old. It returns the
+// resulting identity. Errors are of type *errcode.Error.
 func SwapRoot(ctx context.Context, store storage.RecordStore, path string, old, next RootIdentity) (_ RootIdentity, err error) {
 	defer backend.Convert(&err)
 	for {

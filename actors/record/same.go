@@ -42,8 +42,7 @@ func Difference(a, b *request.Spec) string {
 	there.Listed = a.Listed     // a list may join a download from another command or version
 	there.ListID = a.ListID
 	if !usesFileServer(a) {
-		// Ignore these proxies: commands add them from the environment, but commands of earlier
-		// versions did not.
+		// Ignore the FTP and SFTP proxies. The CLI fills them in from the environment, but earlier versions did not.
 		there.Server().Network.FTPProxy = a.Server().Network.FTPProxy
 		there.Server().Network.SFTPProxy = a.Server().Network.SFTPProxy
 	}
@@ -77,7 +76,8 @@ var settingNames = map[string]string{
 	"outgoing":          "upload",
 }
 
-// differingField returns the name of the first field in which two messages of one type differ, or "".
+// differingField returns the name of the first field that differs between two messages of the same type, or "" if there
+// is none.
 func differingField(a, b proto.Message) string {
 	x := a.ProtoReflect()
 	y := b.ProtoReflect()
@@ -101,8 +101,8 @@ func usesFileServer(s *request.Spec) bool {
 	return hasOwnProxy(s.Server().Place) || slices.ContainsFunc(s.Mirrors, hasOwnProxy)
 }
 
-// needsAnyPair reports whether an upload needs record format 4, because earlier versions do not
-// support its source, destination or checksum for uploads.
+// needsAnyPair reports whether an upload requires record format 4 because it uses a source, destination or checksum
+// that earlier versions do not support for uploads.
 func needsAnyPair(s *request.Spec) bool {
 	to := s.Destination.Scheme()
 	return s.Direction == request.Upload && (s.BetweenServers() || (to.ServesFiles() && !to.SSH) || s.Declared.Algorithm != "")
@@ -118,8 +118,8 @@ func needsSSHSettings(n *place.Network) bool {
 	return n.Certificate == "" && n.Key != "" && (key == nil || len(bytes.TrimSpace(rest)) > 0)
 }
 
-// needsFileServerProxy reports whether a transfer has a proxy that versions before format 3 would
-// ignore: they would connect directly.
+// needsFileServerProxy reports whether a transfer uses a proxy that versions before format 3 would ignore by connecting
+// directly.
 func needsFileServerProxy(s *request.Spec) bool {
 	return s.Server().Network.FTPProxy+s.Server().Network.SFTPProxy != "" && usesFileServer(s)
 }

@@ -11,7 +11,7 @@ import (
 	"godwit/storage"
 )
 
-// parallelLists is the number of concurrent list requests if there is more than one page.
+// parallelLists is the number of concurrent list requests used when the keys do not fit in a single page.
 const parallelLists = 32
 
 // EachShard lists the keys of the given shards, which must be sorted, and calls visit for each page of results. Usually

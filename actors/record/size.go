@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// recordReserve is the number of bytes reserved in a record for data that is unknown at its
-// creation: history, errors, responses and URLs. Each part needs another partRecord bytes.
+// recordReserve is the number of bytes reserved in a record for data that is not known at creation time: history,
+// errors, responses and URLs. Each upload part needs an additional partRecord bytes.
 const (
 	recordReserve = 1<<20 + 512<<10
 	partRecord    = 40

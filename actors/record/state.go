@@ -69,7 +69,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	return b
 }
 
-// redactedURL returns a URL in the form that may be displayed, or "" if there is no URL.
+// redactedURL returns a URL in a form that is safe to display, or "" if there is no URL.
 func redactedURL(url string) string {
 	if url == "" {
 		return ""
@@ -149,14 +149,14 @@ func EncodeError(e *errcode.Error) *recordpb.Error {
 	}
 }
 
-// decodeState is the inverse of encodeState, except for Traits.
+// decodeState is the inverse of encodeState, except that it does not set Traits.
 func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State {
 	s := &transfer.State{}
 	decodeStateInto(s, b, secret)
 	return s
 }
 
-// decodeStateInto is like decodeState, but fills in an empty state to avoid copying 3 KiB.
+// decodeStateInto is like decodeState, but fills in an existing empty state, which avoids a 3 KiB copy.
 func decodeStateInto(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Secret) {
 	s.Response = content.Response{
 		ActualURL:  b.GetResponse().GetActualUrl(),
@@ -196,7 +196,7 @@ func decodeEnds(b *recordpb.Spec, secret *recordpb.Secret) (source, destination 
 	source = place.EndAt(decodeURL(secret.GetSource()))
 	server := &source
 	if request.Direction(b.GetDirection()) == request.Upload {
-		// Without the secret, use the redacted destination.
+		// Fall back to the redacted destination if the secret part of the record is not available.
 		destination = place.EndAt(cmp.Or(secret.GetDestination(), b.GetShownDestination()))
 		source.Headers = decodeHeaders(secret.GetSourceHeaders())
 		source.Network = networkFields.Value(secret.GetSourceNetwork())

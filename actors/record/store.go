@@ -20,8 +20,8 @@ var ErrFenced = errors.New("record is owned by another node")
 type Meter interface {
 	// Fenced counts a write that was rejected because another process owns the record.
 	Fenced()
-	// StateWrite counts record writes (op: "create", "update", ...; result:
-	// "ok", "lost", "unknown", "error"), and how long each took.
+	// StateWrite counts a record write and measures its duration. op is "create", "update" and so on, and result is
+	// "ok", "lost", "unknown" or "error".
 	StateWrite(op, result string, took time.Duration)
 }
 
@@ -38,7 +38,7 @@ type Store struct {
 	Meter   Meter
 	Random  func() float64
 	Logger  *slog.Logger
-	// Formats is notified of each record that is read or written. It may be nil.
+	// Formats keeps the cluster's format version up to date as records are read and written. It may be nil.
 	Formats *Formats
 	// Rollbacks may be nil.
 	Rollbacks *Rollbacks
@@ -72,8 +72,8 @@ func (w *Store) Write(ctx context.Context, key string, old storage.Version, body
 	return version, nil
 }
 
-// Delete deletes a record, retrying as Write does. The record is already marked for deletion, so only its owner writes
-// it.
+// Delete deletes a record, retrying as Write does. The record must already be marked for deletion, which means that
+// only its owner writes it.
 func (w *Store) Delete(ctx context.Context, key string, version storage.Version) error {
 	return w.retryWrite(ctx, func() error {
 		began := time.Now()
@@ -96,8 +96,9 @@ func (w *Store) retryWrite(ctx context.Context, write func() error) error {
 	return err
 }
 
-// afterRefusal handles a write that was rejected because the record's version was not old. If the record may merely
-// have been re-encrypted, it returns the version to retry with and the original error. Otherwise it returns ErrFenced.
+// afterRefusal handles a write that was rejected because the record's version has changed. Normally another node has
+// taken over, and it returns ErrFenced. If the record may only have been re-encrypted with a new key, it returns the
+// version to retry with, along with the original error.
 func (w *Store) afterRefusal(ctx context.Context, key string, old storage.Version, refusal error) (storage.Version, error) {
 	next, err := w.successor(ctx, key, old)
 	switch {
@@ -188,9 +189,9 @@ func (w *Store) Read(ctx context.Context, id string) (*Transfer, *errcode.Error)
 	return r, nil
 }
 
-// readError converts a state store error that is unrelated to the record itself. Such an error is
-// temporary for the record, even if the store denies access or rejects the request: an operator can
-// repair the store, and the transfer has not failed.
+// readError converts a state store error that is unrelated to the record itself. The result is a temporary error even
+// if the store denied access or rejected the request, because an operator can repair the store and the transfer itself
+// has not failed.
 func readError(key string, err error) *errcode.Error {
 	e := backend.StoreError(err)
 	if storage.KindOf(err) != "" && storage.ValidKey(key) {

@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// SealSync encrypts a sync's settings, binding the ciphertext to the record's key. An older node that would ignore one
-// of the settings cannot decode the result, even when it is sent in a request.
+// SealSync encrypts a sync's settings, binding the ciphertext to the record's key. The encoding ensures that an older
+// node that would ignore one of the settings fails to decode the result, even when it is sent in a request.
 func SealSync(s *plan.Spec, key string, sealer Sealer) ([]byte, error) {
 	var mark []byte
 	if SyncFormat(s) != 0 {
@@ -41,8 +41,8 @@ func OpenSync(sealed []byte, key string, sealer Sealer) (*plan.Spec, error) {
 	return decodeSyncSpec(b), nil
 }
 
-// SyncWorkID returns the placeholder ID that represents a sync when a node tracks which command is running which
-// transfer. It never matches a real transfer's ID.
+// SyncWorkID returns a pseudo transfer ID that stands for a whole sync. Nodes track by transfer ID which CLI command is
+// running which job, and this lets them track syncs the same way. It never matches a real transfer's ID.
 func SyncWorkID(name string) string {
 	return namespace.Derive(name, func(name string) string { return syncPrefix + name })
 }
@@ -142,8 +142,9 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*syncs.State, error) {
 	return s, nil
 }
 
-// hidesIndex reports whether the sync's index holds file versions from a different source. The index is then stored in
-// a field that older releases ignore.
+// hidesIndex reports whether the sync's file index must be hidden from older releases, by storing it in a field that
+// they ignore. That is the case after the sync's source has changed, while the index still holds file versions from the
+// old source.
 func hidesIndex(c *plan.SourceChange) bool { return c != nil && c.Pending && c.Predecessor == "" }
 
 // EncodeSourceChange encodes c, or returns nil if c is nil.
@@ -170,7 +171,7 @@ func encodeOpenEvents(s *syncs.State) *recordpb.SyncOpenEvents {
 	return b
 }
 
-// decodeOpenEvents decodes the open events into s, whose runs must already be decoded.
+// decodeOpenEvents decodes s.OpenEvents from b. The sync's runs must already be decoded.
 func decodeOpenEvents(b *recordpb.SyncOpenEvents, s *syncs.State) {
 	if b == nil {
 		s.AssumeEventsOpen()
@@ -197,7 +198,7 @@ func EncodeDisks(d request.Disks) *recordpb.SyncDisks { return disksFields.Messa
 // DecodeDisks is the inverse of EncodeDisks.
 func DecodeDisks(b *recordpb.SyncDisks) request.Disks { return disksFields.Value(b) }
 
-// EncodeSyncWork encodes the part of a sync's record that only its owners read.
+// EncodeSyncWork encodes the part of a sync's record that is read only by the node that owns the sync.
 func EncodeSyncWork(w *syncs.Work) *recordpb.SyncWork { return syncWorkFields.Message(w) }
 
 // DecodeSyncWork is the inverse of EncodeSyncWork.

@@ -11,8 +11,8 @@ import (
 	"godwit/syncs/pages"
 )
 
-// RestoreSync adjusts a sync's record during an import; see [syncs.State.EventSalt]. The plan may be missing from the
-// backup, so an active run is canceled without triggering a task, and a new run is queued.
+// RestoreSync adjusts a sync's record when a backup is imported; see [syncs.State.EventSalt]. Because the plan of an
+// active run may be missing from the backup, that run is canceled without triggering a task, and a new run is queued.
 func RestoreSync(env *recordpb.Envelope) error {
 	b := &recordpb.Sync{}
 	if err := proto.Unmarshal(env.GetBody(), b); err != nil {
@@ -31,8 +31,9 @@ func RestoreSync(env *recordpb.Envelope) error {
 	return err
 }
 
-// MayDeliverOnce reports whether a record may belong to a feed or a move. It cannot be certain, because the settings
-// are encrypted. In records from release 0.6.0, only the format identifies a feed.
+// MayDeliverOnce reports whether b may be the record of a sync that must deliver each file only once, that is, a feed
+// or a sync that moves files. The answer is approximate because the settings are encrypted. In records from release
+// 0.6.0, a feed can be recognized only by its format version.
 func MayDeliverOnce(b *recordpb.Sync) bool {
 	return b.GetOpenEvents() != nil || b.GetMinFormat() == formatFeeds
 }
@@ -52,7 +53,8 @@ func replaceRun(b *recordpb.Sync, active *recordpb.SyncRun) {
 	}
 }
 
-// dropReport keeps only the summary of a past run, because its report may be missing from the backup.
+// dropReport removes the report from a past run, keeping only its summary, because the report may be missing from the
+// backup.
 func dropReport(past *recordpb.SyncPastRun) {
 	if run := past.GetRun(); run != nil {
 		past.Omitted += pages.TableOf(run.GetTable()).Counts().Changes()

@@ -44,8 +44,8 @@ func (w *Store) Teams(ctx context.Context) (*recordpb.Teams, storage.Version, er
 	return m, rec.Version, err
 }
 
-// ChangeTeams applies change to the teams record and returns the result. change may be called several times; its errors
-// are returned. Nothing is written if change does not modify the message.
+// ChangeTeams applies change to the teams record and returns the result. change may be called more than once, and any
+// error from it is returned. Nothing is written if change does not modify the message.
 func (w *Store) ChangeTeams(ctx context.Context, change func(*recordpb.Teams) error) (*recordpb.Teams, error) {
 	var err error
 	for range linkConflicts {

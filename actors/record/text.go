@@ -62,8 +62,8 @@ func encodeURL(url string) string { return encodeName(place.Literal(url)) }
 // decodeURL is the inverse of encodeURL.
 func decodeURL(stored string) string { return place.FromLiteral(DecodeName(stored)) }
 
-// hasOddName reports whether a request has a name that format 4 readers would reject or misread, because it contains a
-// control character or invalid UTF-8. They accept both in HTTP URLs.
+// hasOddName reports whether a request has a name containing a control character or invalid UTF-8, which format 4
+// readers would reject or misread. Those readers accept both in HTTP URLs.
 func hasOddName(s *request.Spec) bool {
 	places := []place.Place{s.Source.Place, s.Destination.Place, s.BodySource, s.ContinueFrom, s.Previous}
 	places = append(places, s.Mirrors...)

@@ -28,15 +28,15 @@ import (
 	"godwit/transfer/warm"
 )
 
-// A record is written in the oldest format whose readers handle it correctly. A node that does not support the format
-// leaves the record to a node that does.
+// A record is written with the oldest format version whose readers can handle it correctly. A node that does not
+// support a record's format leaves it for a node that does.
 const (
 	// Format is the format of most records. All nodes in a cluster must support it.
 	Format = 1
-	// formatSealedMembers is the format of an open completion group whose record lists its members.
-	// Older versions would look for a separate marker per member instead.
+	// formatSealedMembers is the format of an open completion group whose record lists its members. Older versions
+	// would look for a separate marker record for each member instead.
 	formatSealedMembers = 2
-	// OldestFormat is the newest format that does not need to be listed in the cluster record.
+	// OldestFormat is the baseline record format. Only newer formats have to be listed in the cluster record.
 	OldestFormat = formatSealedMembers
 	// formatFileServers is the format of records that readers of format 2 would handle incorrectly.
 	formatFileServers = 3
@@ -49,20 +49,22 @@ const (
 
 	// Format 7 is for records that use object stores other than S3; see [place.Scheme].
 
-	// formatSafeMoves is the format of records that could make format 7 readers lose a file or its event.
+	// formatSafeMoves is the format of records that could cause format 7 readers to lose a file or the event that
+	// reports it.
 	formatSafeMoves = 8
-	// formatBound is the format of runs that are bound to a preview.
+	// formatBound is the format of sync runs that must match an earlier preview.
 	formatBound = formatSafeMoves
 	// formatHostLimits is the format of records with per-host limits, which readers of format 8 would exceed.
 	formatHostLimits = 9
 	// formatStreams is the format of records with a stream or an event that readers of format 9 do not support.
 	formatStreams = 10
-	// formatHistory is the format of syncs with done files or a custom history length, and of preview-bound runs that
-	// are limited to certain paths.
+	// formatHistory is the format of syncs that use done files or a custom history length, and of runs that must match
+	// a preview and are limited to certain paths.
 	formatHistory = formatStreams
 	// formatFeeds is the format of syncs with feed settings, which readers of format 10 would ignore.
 	formatFeeds = 11
-	// formatNameLater is the format of downloads that readers of format 11 would save under a temporary name.
+	// formatNameLater is the format of downloads whose file name is chosen only after they start. Readers of format 11
+	// would leave such a file under its temporary name.
 	formatNameLater = 12
 	// formatLinksAndModes is the format of syncs that follow symlinks or copy file modes in cases that readers of
 	// format 12 do not support.
@@ -79,7 +81,7 @@ const (
 // LastRelease is the oldest release whose nodes can form a cluster with this version.
 const LastRelease = "0.9.0"
 
-// formatOf returns the format in which a body is written.
+// formatOf returns the format version that a record body is written with.
 func formatOf(body proto.Message) uint32 {
 	switch b := body.(type) {
 	case *recordpb.Transfer:
@@ -220,7 +222,8 @@ func OpenEnvelope(raw []byte) (*recordpb.Envelope, error) {
 	return env, nil
 }
 
-// open sets the envelope and the version, and returns the body.
+// open decodes the envelope of a record that was read from the store, remembers it and the record's version for the
+// next write, and returns the body.
 func (r *stored) open(rec storage.Record) ([]byte, error) {
 	env, err := OpenEnvelope(rec.Body)
 	if err != nil {
@@ -236,9 +239,8 @@ type scratch [4 << 10]byte
 
 var scratches = sync.Pool{New: func() any { return new(scratch) }} //nolint:forbidigo // the pool only recycles memory
 
-// enclose wraps m in an envelope and returns the bytes for the next write. The envelope has a new
-// write id and sequence number, and the given format, owner and epoch. The caller must call Wrote
-// after the write.
+// enclose wraps m in an envelope and returns the bytes to write. The envelope gets a new write ID and sequence number,
+// and the given format, owner and epoch. The caller must call Wrote after a successful write.
 func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, epoch uint64) ([]byte, *recordpb.Envelope, error) {
 	buf := scratches.Get().(*scratch) //nolint:forbidigo // the pool only recycles memory
 	defer scratches.Put(buf)          //nolint:forbidigo // the pool only recycles memory
@@ -319,8 +321,8 @@ func parseTransfer(rec storage.Record, sealer Sealer) (*Transfer, error) {
 	return r, nil
 }
 
-// isValid reports whether a generation's sizes and part numbers are non-negative. Negative sizes could cause an
-// incomplete file to be published.
+// isValid reports whether the sizes and part numbers of a content generation are non-negative. Negative sizes could
+// cause an incomplete file to be published.
 func isValid(g *recordpb.Generation) bool {
 	return g.GetSize() >= 0 && g.GetPartSize() >= 0 && !slices.ContainsFunc(g.GetParts(), func(p *recordpb.Part) bool {
 		return p.GetNumber() < 0 || p.GetSize() < 0

@@ -14,7 +14,7 @@ import (
 // An unreadable record is quarantined: it is listed as failed, and requests for it are rejected until it becomes
 // readable or a user removes it.
 
-// Errors for records that may be intact, but that this node cannot read.
+// These errors are for records that may be intact but cannot be read by this node.
 var (
 	ErrUnknownKey  = errors.New("secrets key not found")
 	ErrLaterFormat = errors.New("written by a newer version of godwit")
@@ -45,10 +45,12 @@ func ReasonOf(err error) Reason {
 	return Damaged
 }
 
-// IsIntact reports whether a local read error could be fixed by another key, a newer version, or a repair of the store.
+// IsIntact reports whether a local read error could be resolved by a different encryption key, a newer release, or
+// repairing the store.
 func IsIntact(err error) bool { return ReasonOf(err) != Damaged }
 
-// LacksBody reports whether a store error indicates that a record is corrupt, or that the store will not serve it.
+// LacksBody reports whether err means that a record exists but its content cannot be retrieved, because it is corrupt
+// or the store refuses to return it.
 func LacksBody(err error) bool {
 	return storage.KindOf(err) == storage.ErrCorrupt || errors.Is(err, ErrUnserved)
 }
@@ -120,7 +122,8 @@ func IsUnreadable(e *errcode.Error) bool {
 	return e != nil && e.Code == errcode.Quarantined && e.Reason.ConcernsRecord()
 }
 
-// IsUnserved reports whether e is an [Unreadable] error with the reason [Unserved].
+// IsUnserved reports whether e is an [Unreadable] error for a record that the state store refuses to return; see
+// [Unserved].
 func IsUnserved(e *errcode.Error) bool {
 	return IsUnreadable(e) && e.Reason == errcode.RecordUnserved
 }
@@ -137,8 +140,8 @@ func AsOutage(err error) error {
 	return &outage
 }
 
-// Unreadable reports whether err indicates that the record at a is unreadable, as opposed to another record that the
-// request needed.
+// Unreadable reports whether err says that the record at this address is unreadable. It returns false if err is about
+// some other record that the request needed.
 func (a Address) Unreadable(err error) bool {
 	e, _ := errors.AsType[*errcode.Error](err)
 	return IsUnreadable(e) && e.Noun == a.Kind.Noun() && e.Subject == a.ID
@@ -169,7 +172,8 @@ func Discard(ctx context.Context, records storage.RecordStore, key string) error
 	return backend.StoreError(err)
 }
 
-// listedVersion returns the version of a record whose body the store cannot return.
+// listedVersion returns a record's version from the store's listing, for use when the store cannot return the record's
+// body.
 func listedVersion(ctx context.Context, records storage.RecordStore, key string) (storage.Version, error) {
 	listed, err := records.ListVersions(ctx, key, "", 1)
 	if len(listed) == 0 || listed[0].Key != key {

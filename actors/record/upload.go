@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Part of an upload's record is encrypted, because the session URLs may be enough to write to the server.
+// Part of an upload's record is encrypted, because its session URLs alone may grant write access to the server.
 
 // secretOf returns the parts of a state that may contain credentials.
 func secretOf(s *transfer.State) *recordpb.Secret {
@@ -31,7 +31,8 @@ func secretOf(s *transfer.State) *recordpb.Secret {
 	return out
 }
 
-// omitUploadIDs clears the upload IDs that secretOf stores in encrypted form.
+// omitUploadIDs removes the upload IDs from the unencrypted part of a record. It is used when secretOf stores them in
+// the encrypted part instead.
 func omitUploadIDs(b *recordpb.Transfer) {
 	if up := b.GetGeneration().GetUpload(); up != nil {
 		up.Id = ""
@@ -121,8 +122,8 @@ func RedactedDestination(s *request.Spec) string {
 	return s.Destination.URL()
 }
 
-// redactedSecret returns the part of a transfer's secret data that other nodes may display: its URLs
-// without their queries and, if answer is set, the server's response.
+// redactedSecret returns the part of a transfer's secret data that other nodes may display. That includes its URLs
+// without query strings and, if answer is set, the server's response.
 func redactedSecret(s *transfer.State, answer bool) *recordpb.Secret {
 	out := &recordpb.Secret{Outgoing: outgoingFields.Message(&s.Spec.Outgoing), Session: sessionFields.Message(&s.Session)}
 	o := out.Outgoing

@@ -25,15 +25,16 @@ type View struct {
 	// InFlight is the number of bytes that are not stored or confirmed yet. OnWire is the total
 	// number of bytes received or sent.
 	InFlight, OnWire int64
-	// Displaced is the transfer that was canceled to make way for this one. It is set only in the view returned to the
-	// creator.
+	// Displaced is the ID of the transfer that was canceled so that this one could use its destination. It is set only
+	// in the view returned by a create call.
 	Displaced string
 	// NotJoined indicates that the transfer already existed and is not a member of the completion group in its spec. It
 	// is set only in the result of a create call.
 	NotJoined bool
 }
 
-// Moment orders the views of one transfer by owner epoch, then by write sequence, then by bytes received.
+// Moment is a logical timestamp for ordering the views of a transfer. Views are ordered by owner epoch, then by write
+// sequence number, then by bytes received.
 type Moment struct {
 	epoch, sequence uint64
 	received        int64
@@ -42,7 +43,7 @@ type Moment struct {
 	ended   bool
 }
 
-// Moment returns the position of s among the views of its transfer.
+// Moment returns the view's logical timestamp.
 func (s *View) Moment() Moment {
 	return Moment{s.Epoch, s.Sequence, max(s.OnWire, s.State.OnWire), s.State.Updated, s.State.Phase.Terminal()}
 }
@@ -55,7 +56,7 @@ func (m Moment) Before(o Moment) bool {
 	return cmp.Or(cmp.Compare(m.epoch, o.epoch), cmp.Compare(m.sequence, o.sequence), cmp.Compare(m.received, o.received)) < 0
 }
 
-// Unusable returns the view for a transfer with an invalid record.
+// Unusable returns a placeholder view for a transfer whose record is invalid.
 func Unusable(id string, why *errcode.Error) *View {
 	return &View{State: transfer.State{
 		Spec:  request.Spec{ID: id, Size: content.UnknownSize},

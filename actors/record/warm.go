@@ -74,7 +74,8 @@ func (w *Store) ListWarmKeys(ctx context.Context) func(shard int) []string {
 	}
 }
 
-// OpenWarmSet decodes a warm set. It also stores the decoded message, including any unknown fields, in into.
+// OpenWarmSet decodes a warm set. It also fills in the given message with the decoded record, including any unknown
+// fields.
 func OpenWarmSet(body *recordpb.WarmSet, name string, into *recordpb.WarmState, sealer Sealer) (warm.State, error) {
 	plain, err := sealer.Open(WarmPrefix+name, body.GetSealed())
 	if err != nil {
@@ -89,7 +90,7 @@ func OpenWarmSet(body *recordpb.WarmSet, name string, into *recordpb.WarmState, 
 	return state, nil
 }
 
-// SealWarmSet encodes a warm set. It updates m, whose unknown fields are kept.
+// SealWarmSet encodes a warm set. It updates m in place, preserving its unknown fields.
 func SealWarmSet(s *warm.State, m *recordpb.WarmState, sealer Sealer) (*recordpb.WarmSet, error) {
 	encodeWarm(m, s)
 	plain, err := marshalTemplate(m, m.GetDownload(), m.GetTask().GetTemplate())

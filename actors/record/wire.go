@@ -23,7 +23,8 @@ import (
 func EncodeNew(s *transfer.State, sealer Sealer) (*recordpb.Transfer, error) {
 	out := &recordpb.Transfer{}
 	encodeState(out, s)
-	// An older node that would ignore an option cannot decode the result, so it rejects the request.
+	// Encode the secrets so that an older node that would ignore one of the options fails to decode them and rejects
+	// the request.
 	plain, err := marshalTemplate(secretOf(s), &recordpb.Spec{MinFormat: out.GetSpec().GetMinFormat()})
 	if err != nil {
 		return nil, fmt.Errorf("encode secrets for %s: %w", s.Spec.ID, err)
@@ -257,7 +258,7 @@ func EncodeView(s *View, sealer Sealer, answer bool) *clusterpb.Snapshot {
 	return out
 }
 
-// DecodeView is the approximate inverse of EncodeView: each range becomes one part.
+// DecodeView is the approximate inverse of EncodeView. Each stored byte range is decoded as a single part.
 func DecodeView(w *clusterpb.Snapshot, sealer Sealer) *View {
 	secret := &recordpb.Secret{}
 	if sealed := w.GetTransfer().GetSealed(); len(sealed) > 0 {

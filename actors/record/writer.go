@@ -5,7 +5,7 @@ import recordpb "godwit/protos/godwit/record/v1"
 // LocalNode is the node name used by standalone commands and by programs that embed godwit.
 const LocalNode = "local"
 
-// Writer sets this node's role in self, and returns it for use as a record's owner.
+// Writer sets self.Role to this node's role and returns self, for use as the owner of a record.
 func (w *Store) Writer(self *recordpb.Owner) *recordpb.Owner {
 	self.Role = w.Role
 	return self

@@ -69,7 +69,7 @@ func New(cfg *Config, number int) actor.Producer {
 	}
 }
 
-// Receive passes a message to each family's handler in turn, until one reports that it handled it.
+// Receive passes a message to each handler in turn until one of them handles it.
 func (s *shard) Receive(ctx actor.Context) {
 	switch {
 	case s.receiveLifecycle(ctx):
@@ -164,7 +164,7 @@ func (s *shard) receiveRequests(ctx actor.Context) bool {
 	return true
 }
 
-// receiveScheduling handles the messages that decide when a transfer may run: from its groups, the scheduler and timers.
+// receiveScheduling handles the messages from groups, the scheduler and timers that determine when a transfer may run.
 func (s *shard) receiveScheduling(ctx actor.Context) bool {
 	switch msg := ctx.Message().(type) {
 	case *joined:

@@ -16,16 +16,19 @@ import (
 // would delay the node's lease renewal. A shard therefore wakes one transfer at a time.
 
 const (
-	// wakeRetryDelay is the delay before waking a transfer again if it did nothing, for example because of clock skew.
+	// wakeRetryDelay is how long to wait before activating a due transfer again if the last activation had no effect,
+	// for example because of clock skew.
 	wakeRetryDelay = 5 * time.Second
-	// wakeTimeout is how long a woken transfer may delay the next one, for example while calling its resolver.
+	// wakeTimeout is how long the shard waits for one due transfer to start before it activates the next. Starting can
+	// be slow, for example if the transfer calls its URL resolver.
 	wakeTimeout = time.Second
 )
 
 type (
 	// wakeDue triggers a scan for transfers that are due.
 	wakeDue struct{}
-	// wakeTimedOut makes the shard stop waiting for a woken transfer.
+	// wakeTimedOut reports that a transfer that was due is taking too long to start, so the shard should move on to the
+	// next one.
 	wakeTimedOut struct{ transfer *transferRow }
 )
 
@@ -51,11 +54,11 @@ func (a *alarm) set(ctx actor.Context, wait time.Duration, msg any) {
 	}
 }
 
-// waking tracks the transfers that are being woken.
+// waking holds the queue of transfers whose timers have fired. They are activated one at a time.
 type waking struct {
 	next  alarm
 	queue []*transferRow
-	// current is the transfer that was woken and is neither idle nor running yet, or nil.
+	// current is the transfer that was just activated and has not yet started running or gone idle. It may be nil.
 	current *transferRow
 	timeout alarm
 }
@@ -114,7 +117,8 @@ func (s *shard) wakeNext(ctx actor.Context) {
 	}
 }
 
-// endWake wakes the next transfer if t is the current one.
+// endWake lets the shard start the next due transfer, if it was waiting for t to start. Due transfers are started one
+// at a time.
 func (s *shard) endWake(ctx actor.Context, t *transferRow) {
 	if w := &s.waking; w.current == t {
 		w.current = nil

@@ -17,11 +17,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A transfer without an actor is displayed from its record, but scheduled from its index entry. If the two disagree,
-// the record wins. Otherwise a transfer could appear unfinished forever.
+// A transfer that has no actor is displayed based on its stored record, but scheduled based on its index entry. If the
+// two disagree, the record takes precedence; otherwise the transfer could appear unfinished forever.
 
-// auditDelay is how long after a run finishes its record is reread. The lease is renewed within that time, so any later
-// rollback of the final write is detected through the lease.
+// auditDelay is how long the shard waits after a transfer stops running before it rereads the record to check for a
+// rollback. The node renews its lease within that time, so a later rollback also affects the lease and is detected
+// there.
 const auditDelay = 5 * time.Second
 
 // auditDue triggers a comparison of a record with its index entry.
@@ -35,8 +36,8 @@ func needsNoSlot(entry transfer.Phase) bool {
 	return entry == transfer.PhaseIdle || entry == transfer.PhasePaused || entry.Terminal()
 }
 
-// contradicts reports whether an index entry in the given phase is inactive although its record is missing, queued or
-// completing. The shard would never start such a transfer.
+// contradicts reports whether the index lists a transfer as inactive even though its stored record is missing, queued
+// or completing. The shard would never start such a transfer.
 func contradicts(read *message.Result, entry transfer.Phase) bool {
 	if !needsNoSlot(entry) {
 		return false
@@ -52,7 +53,8 @@ func auditLater(ctx actor.Context, msg *transferactor.RunEnded) {
 	owner.SendLater(ctx, auditDelay, &auditDue{msg.ID})
 }
 
-// onAuditDue detects a record that was rolled back to RUNNING, even if no request reads it.
+// onAuditDue rereads the record of a transfer that recently stopped running, to check whether a state store rollback
+// has reverted it to RUNNING. Otherwise that would go unnoticed until a request read the record.
 func (s *shard) onAuditDue(ctx actor.Context, msg *auditDue) {
 	t, ok := s.find(msg.id)
 	if !ok { // the deletion may have been rolled back too
@@ -70,7 +72,8 @@ func (s *shard) onAuditDue(ctx actor.Context, msg *auditDue) {
 	})
 }
 
-// restartIfStranded reloads a transfer whose actor stopped in the middle of a run.
+// restartIfStranded handles a transfer that is still listed as running although its actor has stopped. It releases the
+// transfer's slot and reloads it from its record.
 func (s *shard) restartIfStranded(ctx actor.Context, t *transferRow) {
 	if t.entry.Runs() && s.mayStart(&t.row) {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.id()})
@@ -78,7 +81,8 @@ func (s *shard) restartIfStranded(ctx actor.Context, t *transferRow) {
 	}
 }
 
-// onEntryContradicted reloads a transfer, unless an actor changed it during the read.
+// onEntryContradicted reloads a transfer whose index entry disagrees with its record, unless an actor updated the entry
+// while the record was being read.
 func (s *shard) onEntryContradicted(ctx actor.Context, msg *entryContradicted) {
 	t, ok := s.find(msg.entry.ID)
 	if !ok || t.entry != msg.entry || t.pid != nil || !t.isUsable() {
@@ -88,7 +92,8 @@ func (s *shard) onEntryContradicted(ctx actor.Context, msg *entryContradicted) {
 	s.rereadLater(ctx, t)
 }
 
-// rereadLater rejects requests for a transfer until its record is reread to determine the owner.
+// rereadLater schedules a reread of the transfer's record to determine its owner. Until then, requests for the transfer
+// are rejected.
 func (s *shard) rereadLater(ctx actor.Context, t *transferRow) {
 	t.otherOwner = &ownership.Owner{}
 	s.checkOwnersLater(ctx)

@@ -10,13 +10,13 @@ import (
 )
 
 type (
-	// askWriter asks a shard whether one of its transfers is still writing to a destination. It is sent on behalf of a
-	// request for another transfer, which is rejected if the destination is still in use.
+	// askWriter asks a shard whether its transfer Writer is still writing to Destination. It is sent when Request needs
+	// that destination for another transfer. If the destination is still in use, the request is rejected.
 	askWriter struct {
 		Writer, Destination, Op string
 		Request                 message.ForTransfer
 	}
-	// writerGone reports that the transfer is not writing to the destination anymore. It arrives after all of the
+	// writerGone is the response to askWriter if the destination is no longer in use. It arrives after all of the
 	// shard's earlier messages.
 	writerGone struct{ askWriter }
 )

@@ -19,9 +19,10 @@ import (
 
 // Config is the configuration shared by all shards in one node incarnation.
 type Config struct {
-	// The configuration for transfer actors.
+	// Config holds the settings for transfer actors.
 	transferactor.Config
-	// Entities is shared by all entity kinds. The next five fields are specific to one kind each.
+	// Entities holds the settings common to groups, tasks, syncs, batches and warm sets. The next five fields hold
+	// settings for specific kinds.
 	Entities    *entity.Config
 	Groups      *groupactor.Config
 	Completions *completionactor.Config
@@ -36,13 +37,13 @@ type Config struct {
 	Index Index
 	// OnUnreadable is called with the reason when a record cannot be read, and with "" once the problem is resolved.
 	OnUnreadable func(record.Address, record.Reason)
-	// Verifying is a semaphore that limits how many shards may read the records of unverified
-	// summaries at the same time.
+	// Verifying is a semaphore that limits how many shards at a time read the records of finished transfers to check
+	// that their cached summaries are current.
 	Verifying chan struct{}
 	// Sweeping is a semaphore that limits how many shards delete expired transfers at once.
 	Sweeping chan struct{}
 
-	// cachedRecords counts the transfers whose created field is set.
+	// cachedRecords counts the newly created transfers whose records are kept in memory to save a read when they start.
 	cachedRecords atomic.Int32
 }
 
@@ -52,7 +53,7 @@ type Index interface {
 	Put(e *index.Entry)
 	// Remove removes a transfer whose record was deleted or never written.
 	Remove(e *index.Entry)
-	// Entry returns a transfer's entry, or nil. Shard returns all entries in a shard.
+	// Entry returns the entry for a transfer, or nil if there is none. Shard returns all entries in a shard.
 	Entry(id string) *index.Entry
 	Shard(shard int) []*index.Entry
 	// PutEntity and RemoveEntity update the summary of a completion group or a task.
@@ -62,7 +63,8 @@ type Index interface {
 
 // Messages between shards and their registry.
 type (
-	// Loaded reports that a shard finished loading its transfers. If Unverified is set, a verified message will follow.
+	// Loaded reports that a shard has finished loading its transfers. If Unverified is set, some summaries may be
+	// stale, and the shard sends a verified message once it has checked them.
 	Loaded struct {
 		Shard      int
 		Unverified bool
@@ -71,7 +73,8 @@ type (
 	verified struct{ Shard int }
 	// empty reports that a shard released all its records. The shard still responds to pending requests.
 	empty struct{ Shard int }
-	// load makes a shard load the records with the given keys, and process the summaries that require a shard actor.
+	// load tells a shard to load its records. Keys lists the records that must be read. Ended holds the summaries of
+	// those finished records that still need some action from the shard.
 	load struct {
 		Keys  []string
 		Ended []index.Summary

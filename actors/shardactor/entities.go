@@ -88,7 +88,8 @@ func (s *shard) onEntityRequest(ctx actor.Context, msg *message.EntityRequest) {
 	s.deliverEntity(ctx, r, msg, ctx.Sender())
 }
 
-// forgetShown drops the cached list responses, since their secrets may be encrypted with a key that is being retired.
+// forgetShown drops the responses that the shard has cached for listing its idle entities. They may contain secrets
+// encrypted with a key that is being retired.
 func (s *shard) forgetShown() {
 	for _, r := range s.entities {
 		r.shown = nil
@@ -108,8 +109,8 @@ func (s *shard) deliverEntity(ctx actor.Context, r *entityRow, msg any, sender *
 	r.send(ctx, msg, sender)
 }
 
-// onEntityOwned makes an entity wait until its record's previous owner stops. Until then, that owner could still
-// respond to members or run a task, since neither requires writing the record.
+// onEntityOwned makes an actor wait until the previous owner of its record has stopped. Until then, the previous owner
+// could still respond to group members or run a task, because neither requires writing the record.
 func (s *shard) onEntityOwned(ctx actor.Context, msg *entity.Owned) {
 	if r := s.entities[msg.At]; r != nil && r.pid != nil {
 		r.otherOwner = &msg.Owner
@@ -169,23 +170,24 @@ func (s *shard) entityEnded(ctx actor.Context, r *entityRow, waiting []message.S
 	}
 }
 
-// stopMonitoring removes the metrics for a sync that was deleted, is unreadable or moved to another owner. Its actor
-// must be inactive, or it could report them again.
+// stopMonitoring removes the metrics for a sync that was deleted, became unreadable or moved to another node. The
+// sync's actor must not be running, or it could report the metrics again.
 func (s *shard) stopMonitoring(r *entityRow) {
 	if r.at.Kind == record.KindSync {
 		s.cfg.Syncs.Meter.SyncHealth(r.at.ID, nil)
 	}
 }
 
-// releaseGraces lists the entity kinds that persist state when they stop, and how long each may take. A batch finishes
-// the files that it is publishing. A task waits for its command, which is killed after 5 s.
+// releaseGraces maps each record kind that saves state on shutdown to its grace period. A batch needs time to finish
+// publishing its files. A task waits for its command, which is killed after 5 seconds.
 var releaseGraces = map[record.Kind]time.Duration{
 	record.KindBatch: owner.PublishGrace + 2*time.Second,
 	record.KindTask:  12 * time.Second,
 }
 
-// stopEntities stops all entities once they have handled their pending messages, which would otherwise get no response.
-// A batch first saves its progress, so that a feed does not deliver the last files again. A task records its attempt.
+// stopEntities stops all non-transfer actors after they have drained their mailboxes, so that every request gets a
+// response. A batch first saves its progress, so that a feed does not deliver its most recent files twice. A task first
+// records its current attempt.
 func (s *shard) stopEntities(ctx actor.Context, msg *message.StopAll) {
 	for _, r := range s.entities {
 		r.shown = nil

@@ -18,7 +18,8 @@ import (
 // Once a finished transfer is cleaned up, its row is evicted and only its summary stays in the index (see
 // [index.Entry.Summarize]). A message for it restores the row, and a request reads its record from the store.
 
-// verifyDelay lets transfers interrupted by a takeover resume before finished records are read.
+// verifyDelay postpones reading the records of finished transfers, so that transfers interrupted by a failover can
+// resume first.
 const verifyDelay = 2 * time.Second
 
 // recordsVerified carries the records that were read to check unverified summaries.
@@ -53,18 +54,20 @@ func (s *shard) evictRows() {
 // isEvictable reports whether the row can be rebuilt from the transfer's index entry.
 func (t *transferRow) isEvictable() bool {
 	busy := t.pid != nil || t.writing || t.joining || t.wakeQueued || t.unverified
-	// A transfer that runs only while a client is attached must still remember that client after a retry.
+	// Keep the row if a client has been watching, because a transfer that runs only while a client is attached needs
+	// that information when it is retried.
 	followed := t.followed.Load() != nil && t.entry.Phase() != transfer.PhaseCompleted
 	return t.entry.IsSummary() && t.isUsable() && !busy && !followed
 }
 
-// needsActor reports whether a stored summary requires a shard actor at load time.
+// needsActor reports whether a finished record needs any action when its shard is loaded. A transfer does if its
+// summary may be stale or its completion group may not know its result. Completion groups and tasks always do.
 func needsActor(summary *index.Summary) bool {
 	return summary.Entry == nil || summary.Unverified || mayBeUnreported(summary.Entry)
 }
 
-// addSummaries handles the summaries for which needsActor is true, and starts reading
-// the records of unverified summaries. It reports whether any summary is unverified.
+// addSummaries adds the stored summaries for which needsActor is true. It reports whether any of them may be stale, in
+// which case it starts reading their records in the background.
 func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverified bool) {
 	var ids []string
 	for i := range ended {
@@ -84,9 +87,9 @@ func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverifi
 	return len(ids) > 0
 }
 
-// addEndedEntity adds a finished entity, which needs no actor until it expires. A recently finished entity is activated
-// so that it reports its result again. An expired one is activated too, because a standalone command would exit before
-// a timer fired.
+// addEndedEntity adds a finished completion group or task. Normally no actor is started until the record expires. One
+// is started immediately if the record finished recently, to resend its result, or if it has already expired, because a
+// standalone command would exit before a timer fired.
 func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
 	ctx.Send(s.cfg.Registry, &entity.Listed{At: summary.At, Health: entity.Healthy})
 	r := s.findOrAdd(summary.At)
@@ -124,9 +127,9 @@ func (s *shard) onVerified(ctx actor.Context, msg *recordsVerified) {
 	ctx.Request(s.cfg.Registry, &verified{Shard: s.number})
 }
 
-// dropUnverified removes an unverified or unreadable transfer whose record was read or found to be deleted, and
-// reports whether it removed the transfer. Unless the record was deleted, the caller adds the
-// transfer again.
+// dropUnverified is called when the record of a transfer has been read, or found to be deleted. If the shard held only
+// a possibly stale summary or an "unreadable" placeholder for the transfer, it removes that and returns true. The
+// caller then adds the transfer again if the record exists.
 func (s *shard) dropUnverified(l listed) bool {
 	t := s.transfers[l.entry.ID]
 	fault := l.entry.Fault
@@ -141,14 +144,16 @@ func (s *shard) dropUnverified(l listed) bool {
 	return true
 }
 
-// known returns a transfer's row. It returns false if the record must be read before the transfer can handle a request.
+// known returns a transfer's row and whether it can handle requests right away. If not, the caller must first read the
+// transfer's record from the store.
 func (s *shard) known(id string) (*transferRow, bool) {
 	t, ok := s.find(id)
 	return t, ok && !t.needsRead()
 }
 
-// summarize reduces a transfer's entry to a summary, and reports whether the entry changed. The caller must then update
-// the index. version is the finished record's version, or "" if there is none.
+// summarize marks a finished transfer's index entry as a summary of its record, so that the shard can drop its other
+// state for the transfer. It reports whether the entry changed, in which case the caller must update the index. version
+// is the finished record's version, or "" if there is none.
 func (s *shard) summarize(t *transferRow, version storage.Version) bool {
 	before := t.entry
 	if version != "" && t.fault == nil && !t.purged && t.entry.Terminal() {
@@ -158,9 +163,9 @@ func (s *shard) summarize(t *transferRow, version storage.Version) bool {
 	return t.entry != before
 }
 
-// summarizeEntity stores a summary for an idle completion group or task. Such an entity is either finished or
-// nonexistent. An entity that needs attention gets no summary, so that the next owner reads its record and sees the
-// problem.
+// summarizeEntity updates the summary of a completion group or task whose actor is idle, which means that it has
+// finished or does not exist. No summary is kept if it needs attention, so that the shard's next owner reads the full
+// record and sees the problem.
 func (s *shard) summarizeEntity(r *entityRow, msg *entity.Idle) {
 	switch {
 	case msg.Absent, msg.NeedsAttention:

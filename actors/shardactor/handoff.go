@@ -18,7 +18,7 @@ import (
 //  2. The shard closes, so that nothing new starts, and waits for the jobs that started during the first step.
 //     Otherwise a steady stream of such jobs would pin it forever.
 
-// pinInterval is how often a shard polls the actors that pin it.
+// pinInterval is how often a shard that is about to move polls the actors whose jobs are blocking the move.
 const pinInterval = 100 * time.Millisecond
 
 // handoff tracks a planned move of the shard.
@@ -40,12 +40,14 @@ const (
 )
 
 type (
-	// startHandoff starts a planned move, and the shard responds with pinned. If nodeStops is set, the first step is
-	// skipped, because the node would have to interrupt any job that started during it.
+	// startHandoff starts moving the shard to another node. The shard responds with a pinned message. If nodeStops is
+	// set, the shard stops starting new jobs immediately, because the shutdown would interrupt them.
 	startHandoff struct{ nodeStops bool }
-	// cancelHandoff cancels a move and reopens the shard, for example after an uncordon. It is ignored in handoffReady.
+	// cancelHandoff cancels a shard's move and lets it start jobs again, for example after the node is uncordoned. It
+	// is ignored once the move has reached handoffReady.
 	cancelHandoff struct{}
-	// pinned tells the registry which records a move is waiting for. If there are none, the shard may be released.
+	// pinned tells the registry which jobs are keeping a shard from moving to another node. If there are none, the
+	// shard may be released.
 	pinned struct {
 		shard int
 		by    []record.Address
@@ -53,7 +55,7 @@ type (
 	pinsDue struct{}
 )
 
-// isClosed reports whether the shard starts nothing new because it is about to move.
+// isClosed reports whether the shard has stopped starting new jobs because it is about to move to another node.
 func (s *shard) isClosed() bool { return s.handoff.step >= handoffClosed }
 
 func (s *shard) onStartHandoff(ctx actor.Context, msg *startHandoff) {
@@ -66,7 +68,8 @@ func (s *shard) onStartHandoff(ctx actor.Context, msg *startHandoff) {
 	owner.SendLater(ctx, pinInterval, &pinsDue{})
 }
 
-// onPins records an actor's response. A late response from the first step is ignored: jobs may have started since.
+// onPins records whether an actor is blocking the shard's move. It ignores a late response to a query sent before the
+// shard closed, because jobs may have started since then.
 func (s *shard) onPins(ctx actor.Context, msg *message.Pins) {
 	if of, ok := s.actors[ctx.Sender().Id]; ok && msg.Closed == s.isClosed() {
 		of.common().pins = msg.Yes
@@ -109,7 +112,7 @@ func (s *shard) onPinsDue(ctx actor.Context) {
 	}
 }
 
-// advanceHandoff moves to the next step once nothing pins the shard.
+// advanceHandoff advances the shard's move to its next stage if no running job is blocking it.
 func (s *shard) advanceHandoff(ctx actor.Context) {
 	if s.handoff.step == handoffOpen && len(s.pinnedBy()) == 0 {
 		s.handoff.step = handoffClosed
@@ -127,7 +130,8 @@ func (s *shard) askActors(ctx actor.Context) {
 	}
 }
 
-// askActor asks whether an actor pins the shard, and assumes so until the response arrives.
+// askActor asks an actor whether it is blocking the shard's move. The actor is assumed to be blocking until it
+// responds.
 func (s *shard) askActor(ctx actor.Context, of anyRow) {
 	kind := of.address().Kind
 	if r := of.common(); r.isActive() && (kind == record.KindTransfer || kind == record.KindTask || kind == record.KindBatch) {

@@ -23,17 +23,17 @@ import (
 // rereadDelay is the delay before rechecking records that belong to another owner.
 const rereadDelay = time.Second
 
-// reportedAgainFor is how long after a record finishes a new shard owner still resends its completion report.
+// reportedAgainFor is the maximum age of a result that a shard's new owner resends to the completion group.
 const reportedAgainFor = 2 * completionactor.MemberCheckInterval
 
-// permitGrace is how long a transfer group member keeps its permit after its node stops. Within that time it resumes
-// without asking the group, whose node may be down too. After that it must ask, because the group's schedule may not
-// allow it to run anymore.
+// permitGrace is how long a transfer group member keeps its permit to run after its node stops. During that time the
+// transfer resumes without asking the group, whose node may also be down. Afterward it must ask again, because the
+// group's schedule may no longer allow it to run.
 const permitGrace = 30 * time.Second
 
 type (
-	// listed is the index entry built from a transfer's record. owner is the other process that still owns the record,
-	// or nil. mayResume is set if the reason for the transfer's pause is gone.
+	// listed is the result of reading a transfer's record, with the index entry built from it. owner is non-nil if
+	// another process still owns the record. mayResume is set if the condition that paused the transfer has cleared.
 	listed struct {
 		entry     index.Entry
 		owner     *ownership.Owner
@@ -65,8 +65,8 @@ type recentRecord struct {
 	read time.Time
 }
 
-// takeRecent returns an interrupted transfer's record if it was read very recently, which saves its actor a read during
-// a takeover. If the record changed in the meantime, the actor's claim fails.
+// takeRecent returns the cached record of an interrupted transfer if it is still fresh, which saves a read during
+// failover. A stale record is harmless, because the actor's attempt to claim it would fail.
 func (t *transferRow) takeRecent() *record.Transfer {
 	recent := t.interrupted
 	t.interrupted = nil
@@ -108,8 +108,8 @@ func (s *shard) readEntry(ctx context.Context, id string) listed {
 	return s.listRecord(ctx, id, func() (*record.Transfer, *errcode.Error) { return s.cfg.Records.ReadWithRetry(ctx, id) })
 }
 
-// listRecord returns the entry for the record that read returns. An invalid record is listed as a
-// failed transfer.
+// listRecord calls read and builds an index entry from the resulting record. An invalid record is listed as a failed
+// transfer.
 func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.Transfer, *errcode.Error)) (l listed) {
 	defer func() {
 		if e := panics.Recovered(recover()); e != nil {

@@ -105,7 +105,8 @@ func (s *shard) joinIfNeeded(ctx actor.Context, t *transferRow) {
 	}
 }
 
-// accept delivers a new member's stashed requests, queues it, and responds to its creator.
+// accept is called when a completion group accepts a transfer. It delivers any stashed requests, queues the transfer,
+// and responds to the create request.
 func (s *shard) accept(ctx actor.Context, t *transferRow) {
 	t.adding = false
 	c := t.creator
@@ -119,8 +120,8 @@ func (s *shard) accept(ctx actor.Context, t *transferRow) {
 	}
 }
 
-// createdTwice stashes a duplicate create request until the transfer's completion group responds. It returns false if
-// there is no need to wait.
+// createdTwice handles a repeated create request for a transfer that may not have joined its completion group yet. It
+// holds the request until the group responds. It returns false if there is no need to wait.
 func (s *shard) createdTwice(ctx actor.Context, t *transferRow, msg *message.Create, sender *actor.PID) bool {
 	if t.writing || t.otherOwner != nil || t.entry.Joined || t.entry.Terminal() || t.adding {
 		return false
@@ -131,7 +132,8 @@ func (s *shard) createdTwice(ctx actor.Context, t *transferRow, msg *message.Cre
 	return true
 }
 
-// reportUnconfirmed tells the creator that the outcome is not known yet.
+// reportUnconfirmed is called when a new transfer's completion group does not respond. It tells the clients that are
+// waiting for the creation that the outcome is unknown and that they should retry.
 func (s *shard) reportUnconfirmed(ctx actor.Context, t *transferRow, err *errcode.Error) {
 	if t.creator == nil && !t.writing {
 		return
@@ -157,9 +159,9 @@ func (s *shard) deliverStashed(ctx actor.Context, t *transferRow) {
 	s.maybeLeave(ctx)
 }
 
-// rejectMember handles a transfer that its completion group rejected. A new transfer is deleted if its creator is still
-// waiting, and canceled otherwise. If it was added to the group after creation, or the group does not exist, an
-// existing transfer just leaves the group.
+// rejectMember handles a transfer that was rejected by its completion group. If the create request is still pending,
+// the transfer is deleted. Otherwise it is canceled, unless it was added to the group after creation or the group does
+// not exist, in which case it is only removed from the group.
 func (s *shard) rejectMember(ctx actor.Context, t *transferRow, why *errcode.Error) {
 	if t.creator == nil {
 		var ev transfer.Event = transfer.Cancel{
@@ -211,7 +213,7 @@ func (s *shard) reportToCompletion(completion, id string, phase transfer.Phase) 
 	panics.Go(s.scope, func() {
 		c, cancel := context.WithTimeout(s.scope, entity.AskTimeout)
 		defer cancel()
-		// A deleted group rejects the report.
+		// An error is expected if the group has been deleted, and is ignored.
 		if groups.ReportMember(c, s.cfg.Completions.Cluster, completion, id, phase) == nil {
 			s.cfg.Completions.Reached(groups.PointMemberReported)
 		}

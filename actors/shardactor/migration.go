@@ -42,7 +42,8 @@ func (r *registry) onTopology(ctx actor.Context, topology *placement.Topology) {
 // mayWait reports whether this node is healthy enough to let running jobs finish before a handoff.
 func (r *registry) mayWait() bool {
 	self := r.topology.Member(r.self.Node)
-	// Ignore state store outages: no handoff is possible during one, and a long one revokes the node's lease anyway.
+	// Ignore state store outages. Shards cannot be handed off during an outage, and the node loses its lease anyway if
+	// the outage lasts long.
 	return self != nil && (self.Impairment == "" || self.Impairment == placement.NoStore || self.Impairment == placement.NoRootAnywhere)
 }
 

@@ -23,7 +23,7 @@ type (
 	Movable bool
 )
 
-// orderTime is the maximum expected delay between approving a shard's move and receiving the order to move it.
+// orderTime is the longest expected delay between a shard agreeing to move and being told to do so.
 const orderTime = 2 * time.Second
 
 func (s *shard) onMayMove(ctx actor.Context, msg *MayMove) {

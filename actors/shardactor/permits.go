@@ -84,8 +84,8 @@ func (s *shard) onPermitWanted(ctx actor.Context, msg *transferactor.PermitWante
 	e.SetNotBefore(msg.NotBefore)
 	e.Started = msg.Started
 	if t.entry.Runs() && !t.entry.HasPermit {
-		// The transfer started publishing its result before it needed a permit. Publishing continues, and the group
-		// counts the transfer as a running member.
+		// The transfer was already publishing its result by the time it needed a permit. Let it finish, and have the
+		// group count it as a running member.
 		s.setPermit(t, true)
 	}
 	if t.entry.HasPermit && !msg.NotBefore.After(time.Now()) {
@@ -109,7 +109,8 @@ func (s *shard) reportToGroup(ctx actor.Context, t *transferRow) {
 	t.report = s.reportMember(ctx, t, t.entry)
 }
 
-// leaveGroup notifies a transfer's previous group that it left. Reports to the new group do not cancel this one.
+// leaveGroup tells a transfer's previous group that the transfer has left. Unlike other reports, this one is not
+// canceled by the transfer's next report, which goes to its new group.
 func (s *shard) leaveGroup(ctx actor.Context, t *transferRow, before index.Entry) {
 	before.SetPhase(transfer.PhaseCanceled)
 	before.HasPermit = false

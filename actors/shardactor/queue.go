@@ -41,8 +41,8 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 // maxReportWait limits how long an unreachable transfer group can delay the creation of a member.
 const maxReportWait = time.Second
 
-// respondWhenQueued responds to the creator of a transfer once its transfer group, if any, has received the report from proceed.
-// If the response came earlier, the creator's next transfer could reach an empty queue first and start out of order.
+// respondWhenQueued responds to a create request once the transfer's group, if any, has been told about the transfer.
+// If it responded earlier, the client's next transfer could reach the group first and start out of order.
 func (s *shard) respondWhenQueued(ctx actor.Context, t *transferRow, creator *actor.PID, answer *message.Result) {
 	if t.report == nil {
 		ctx.Send(creator, answer)

@@ -51,7 +51,7 @@ func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID
 type recordWritten struct {
 	id  string
 	rec *record.Transfer
-	// answer is the response to the creator.
+	// answer is the response to send to the client that created the transfer.
 	answer *message.Result
 	err    error
 }
@@ -202,15 +202,16 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 	}
 }
 
-// endRead carries a finished transfer that was read from its record. The shard may not know yet that the transfer
-// finished.
+// endRead is sent when reading a record for a get request shows that the transfer has finished. The shard itself may
+// not know that yet.
 type endRead struct {
 	get    *message.Get
 	result *message.Result
 }
 
-// onEndRead responds with the finished transfer. If its actor is still running, the request is forwarded instead,
-// because the transfer must not appear finished before its destination is released.
+// onEndRead responds to a get request with the finished transfer that was read from the store. If the transfer's actor
+// is still running, it forwards the request instead, because a transfer must not appear finished before it has released
+// its destination.
 func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
 	if t := s.transfers[msg.get.ID]; t != nil && t.isActive() && !t.restarting {
 		s.deliver(ctx, t, msg.get, ctx.Sender())
@@ -219,8 +220,8 @@ func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
 	ctx.Respond(msg.result)
 }
 
-// viewOf returns the view of a transfer that has no actor. A transfer that is waiting in this shard belongs to this
-// node regardless of who wrote its record, and is claimed when it runs.
+// viewOf returns the client-visible state of a transfer that has no actor. A transfer waiting in this shard is shown as
+// belonging to this node, even if another node wrote its record, because this node claims it when it runs.
 func (s *shard) viewOf(ctx context.Context, id string, ours bool) *message.Result {
 	var res *message.Result
 	if err := panics.Call(ctx, func() error { res = s.readView(ctx, id, ours); return nil }); err != nil {
@@ -242,7 +243,8 @@ func (s *shard) readView(ctx context.Context, id string, ours bool) *message.Res
 	view.Node = s.cfg.Self.Node
 	switch phase := view.State.Phase; {
 	case s.cfg.Holds(rec) && rec.Envelope.GetOwner().GetIncarnation() != s.cfg.Self.Incarnation:
-		// Show the state that the transfer will have once a command loads it. Nothing is written until then.
+		// This transfer was left behind by another process and will stay paused until a command resumes it. Show it as
+		// paused now, although its record is not updated until it is loaded.
 		if phase == transfer.PhaseCompleting { // shown as paused too: a command must resume it
 			view.State.Phase = transfer.PhaseRunning
 		}

@@ -171,7 +171,7 @@ func (r *registry) onAwaitLoaded(ctx actor.Context) {
 func (r *registry) forward(ctx actor.Context, msg message.ForTransfer) bool {
 	run := r.shards[record.ShardOf(msg.TransferID())]
 	if run == nil || run.state < shardReady || run.state == shardEnding {
-		// The shard does not know its transfers before it is loaded.
+		// The shard cannot serve requests until it has loaded its transfers.
 		ctx.Respond(&message.Result{
 			Err:    record.NotHere(msg.TransferID()),
 			Holder: r.cfg.Owners.Owner(record.ShardOf(msg.TransferID())).Node,
@@ -185,8 +185,8 @@ func (r *registry) forward(ctx actor.Context, msg message.ForTransfer) bool {
 // onCreate forwards a create request, unless another transfer is writing to the same destination.
 func (r *registry) onCreate(ctx actor.Context, msg *message.Create) {
 	if r.cfg.Alone && !r.allLoaded() {
-		// The node does not know yet which transfers write to which destinations. (In a cluster it
-		// never knows for certain.)
+		// A standalone node must reject a transfer whose destination is in use, and cannot tell until all shards are
+		// loaded. A cluster node does not wait, since it can never be sure.
 		ctx.Respond(&message.Result{Err: record.NotHere(msg.ID)})
 		return
 	}
@@ -234,7 +234,7 @@ func (r *registry) onLeaseLost(ctx actor.Context) {
 	r.cfg.Logger.Warn("lease lost: stopping all transfers until it is reacquired")
 }
 
-// onLeaseRegained restarts the registry as a new incarnation, which must claim all records again.
+// onLeaseRegained restarts the registry under a new incarnation ID, so all records must be claimed again.
 func (r *registry) onLeaseRegained(ctx actor.Context, msg *ownership.LeaseRegained) {
 	if !r.fenced || r.stopping {
 		return
@@ -268,7 +268,7 @@ func (r *registry) answerStopped(ctx actor.Context) {
 	r.stopWaiters = nil
 }
 
-// reportedRunning is the maximum number of running transfers that a lease lists.
+// reportedRunning is the maximum number of running transfers listed in a node's lease.
 const reportedRunning = 256
 
 func (r *registry) onReportRunning(ctx actor.Context) {

@@ -21,10 +21,11 @@ type RegistryConfig struct {
 	Records *record.Store
 	// StoreOverNetwork indicates that state store requests are slow.
 	StoreOverNetwork bool
-	// SkipWarmSets is set if the node runs for a single command and leaves warm sets to a service.
+	// SkipWarmSets is set if the node was started only to run a single command, and so leaves warm sets to a
+	// long-running service.
 	SkipWarmSets bool
 	Nodes        *ownership.Nodes
-	// Owners is kept up to date with each shard's owner.
+	// Owners is the cache of shard owners, which the registry keeps up to date.
 	Owners *ownership.Directory
 	// Hint notifies another node that the owner table changed.
 	Hint func(ctx context.Context, member placement.Member) error

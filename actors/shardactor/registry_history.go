@@ -11,17 +11,18 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// FitRetention requests the [Crowding] of a node that has capacity for Most finished transfers.
+// FitRetention asks whether the node is retaining too many finished transfers, given a capacity of Most. The response
+// is a [Crowding].
 type FitRetention struct{ Most int }
 
-// Crowding describes a node that keeps too many finished transfers. It is zero unless they use more than 80% of the
-// capacity.
+// Crowding describes a node that is retaining too many finished transfers. It is the zero value unless they exceed 80%
+// of the node's capacity.
 type Crowding struct {
 	// Surplus is the number of finished transfers above 80% of the capacity.
 	Surplus int
-	// Fitting is a retention period that would use at most half of the capacity. It is a power of two in minutes or
-	// hours, so that the suggestion rarely changes. It is negative if no retention period helps, because transfers that
-	// are kept until acknowledged use more than half of the capacity.
+	// Fitting is a suggested retention period that would use at most half of the capacity. It is rounded to a power of
+	// two, in minutes or hours, so that it rarely changes. It is negative if no period would help because transfers
+	// awaiting acknowledgment already use more than half of the capacity.
 	Fitting time.Duration
 }
 
@@ -39,7 +40,8 @@ func (r *registry) fitRetention(ctx actor.Context, most int) Crowding {
 	var ended, spared int
 	overdue := map[int]bool{}
 	now := time.Now()
-	// The index sorts its entries once for each order in use, and status requests need this order anyway.
+	// Any order would do here. Use the one that status requests already need, because each additional order makes the
+	// index sort all entries.
 	r.index.Each(&index.Query{Namespace: namespace.All, Order: index.ByEnd}, func(e *index.Entry) bool {
 		if at := e.Finished(); !at.IsZero() {
 			ended++

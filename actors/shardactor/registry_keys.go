@@ -13,11 +13,12 @@ import (
 	"godwit/storage"
 )
 
-// A shard's keys are listed before it is used. In most stores most shards are empty, so one call lists many of them,
-// and a shard with no records to read gets no actor until it is needed.
+// A shard's record keys are listed before the shard is used. Most shards are usually empty, so a single store request
+// covers many of them. A shard with no records to read gets no actor until one is needed.
 
 type (
-	// keysListed carries the keys for some shards, including empty ones. number increases with each listing.
+	// keysListed carries the record keys of a set of shards, some of which may be empty. number is the listing's
+	// sequence number.
 	keysListed struct {
 		scope  *owner.Scope
 		number int

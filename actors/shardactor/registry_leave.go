@@ -2,8 +2,8 @@ package shardactor
 
 import "github.com/asynkron/protoactor-go/actor"
 
-// A node that is about to stop releases each shard as soon as no job pins it; see handoff.go. The ownership manager
-// keeps running, so that other nodes can acquire the released shards immediately.
+// A node that is about to stop releases each shard as soon as the shard's non-resumable jobs have finished; see
+// handoff.go. The ownership manager keeps running, so that other nodes can acquire the released shards immediately.
 
 type (
 	// Leave makes the node stop starting jobs and release all shards. The response is sent once no non-resumable job is

@@ -25,7 +25,7 @@ import (
 const (
 	maxSweep         = 16
 	minSweepInterval = time.Second
-	// sweepRetryDelay is the delay before transfers that should be deleted are checked again.
+	// sweepRetryDelay is how long to wait before retrying expired transfers that a sweep did not delete.
 	sweepRetryDelay = time.Minute
 	// parallelSweeps is the number of shards that may delete transfers concurrently. sweepTimeout is how long one shard
 	// may block the others.
@@ -52,8 +52,8 @@ type heldMembers struct {
 // sweepEnded reports that a sweep finished. held lists the transfers that were kept for their groups.
 type sweepEnded struct{ held []string }
 
-// sweep triggers the deletion of expired transfers. If crowded is set, it includes those still within
-// [record.OverdueGrace].
+// sweep triggers the deletion of expired transfers. crowded means that the node is retaining too many, so even those
+// still within [record.OverdueGrace] are deleted.
 type sweep struct{ crowded bool }
 
 // scheduleExpiry schedules a sweep for when a finished transfer expires. All transfers in a shard share one timer.
@@ -119,7 +119,7 @@ func (s *shard) onSweepEnded(msg *sweepEnded) {
 }
 
 // deleteInTurn acquires the sweep semaphore and deletes the expired transfers. Without the semaphore, all shards would
-// start actors at once after a long downtime or after the retention period is shortened, which takes 500 MiB. See
+// start actors at once after a long downtime or a cut in the retention period, using 500 MiB of memory. See
 // TestFewShardsDeleteAtATime.
 func (s *shard) deleteInTurn(ctx context.Context, expired []*index.Entry) (held []string) {
 	select {

@@ -66,11 +66,10 @@ func DeleteExpired(ctx context.Context, registry message.Asker, rt *router.Route
 	_ = all.Wait()
 }
 
-// isCompared reports whether a transfer's record is still needed for comparing versions. That is
-// the case if repeating the transfer's command would overwrite the downloaded file when the source
-// has changed. Only the record holds the downloaded version, so without the record the file would
-// be fetched again. Results in S3 are not checked, because the current command may be unrelated to
-// S3.
+// isCompared reports whether the record of an expired transfer must be kept so that a repeated command can tell whether
+// the source has changed. This applies to downloads that overwrite their file when it does: only the record holds the
+// downloaded version, so without it the file would be fetched again. Destinations in S3 are not checked, because the
+// current command may not involve S3.
 func isCompared(ctx context.Context, stores ends.Stores, t *transfer.State) bool {
 	toFile := t.Spec.Direction == request.Download && t.Spec.Destination.Scheme().IsLocal()
 	if !toFile || t.Phase != transfer.PhaseCompleted || t.Spec.IfExists != request.IfExistsOverwrite {

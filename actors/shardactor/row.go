@@ -67,7 +67,7 @@ func (s *shard) refusal(of anyRow) *errcode.Error {
 	return record.NotHere(of.id())
 }
 
-// mayStart reports whether a record has no actor and one may be started.
+// mayStart reports whether a new actor may be started for the record.
 func (s *shard) mayStart(r *row) bool { return r.pid == nil && !s.leaving && r.isUsable() }
 
 // spawn starts a record's actor.

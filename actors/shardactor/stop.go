@@ -22,9 +22,9 @@ func (s *shard) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	s.maybeLeave(ctx)
 }
 
-// stopTransfers forwards the shard's stop request to its transfers. The shard cannot leave while a
-// new record is being written, and that write may be queued behind many others. So if the node is
-// not stopping, the transfers keep running until that write is done.
+// stopTransfers forwards the shard's stop request to its transfers. If the node is not shutting down, it first waits
+// for any new records to be written. The shard cannot move before those writes finish, which may take a while, so the
+// transfers might as well keep running.
 func (s *shard) stopTransfers(ctx actor.Context) {
 	msg := s.postponedStop
 	if msg == nil || (msg.NodeStays && s.creates()) {
@@ -35,7 +35,8 @@ func (s *shard) stopTransfers(ctx actor.Context) {
 		switch t := s.transfers[id]; {
 		case !t.isActive():
 		case t.restarting:
-			// A restarting actor has nothing to save, and would not receive the request for a long time.
+			// An actor that is waiting to be restarted has nothing to save and would not see the request for a long
+			// time, so stop it directly.
 			t.stop(ctx)
 		default:
 			ctx.Send(t.pid, msg)

@@ -129,7 +129,7 @@ func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
 	s.deliver(ctx, t, msg, nil)
 }
 
-// onBroken forwards the message, reactivating a transfer that was passivated between attempts.
+// onBroken tells a transfer that its URL appears to be dead, restarting its actor if it was stopped between attempts.
 func (s *shard) onBroken(ctx actor.Context, msg *admission.Broken) {
 	if t, ok := s.transfers[msg.ID]; ok && !s.leaving && t.isUsable() {
 		s.deliver(ctx, t, msg, nil)
@@ -196,7 +196,8 @@ func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transfer
 func (s *shard) onIdle(ctx actor.Context, msg *transferactor.Idle) {
 	t, ok := s.transfers[msg.ID]
 	if ok && t.entry.HasPermit && !t.entry.WantsSlot {
-		// Report to the group only now that all of the transfer's I/O has finished.
+		// The member has stopped but still holds its group's permit. Give the permit back only now that all of the
+		// transfer's I/O has finished.
 		s.reportToGroup(ctx, t)
 	}
 	if !ok || !t.isIdle(ctx, msg.LastSeen) {
@@ -240,8 +241,8 @@ func (s *shard) onLost(ctx actor.Context, msg *transferactor.Lost) {
 // transferEnded cleans up after a transfer's actor has stopped, and redelivers the stashed requests.
 func (s *shard) transferEnded(ctx actor.Context, t *transferRow, waiting []message.Stashed) {
 	t.retried = false
-	// A transfer that finishes while queued still has a slot request, and releaseAll would not find its row.
-	// See TestCanceledTransferWithdrawsItsRequest.
+	// A transfer that finishes while queued still has a pending slot request. Withdraw it now, because releaseAll would
+	// not find the transfer later. See TestCanceledTransferWithdrawsItsRequest.
 	if t.purged || (t.entry.Terminal() && t.entry.Phase() != transfer.PhaseCompleted) {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.id()})
 	}

@@ -38,7 +38,8 @@ func (s *shard) setUnreadable(at record.Address, why *errcode.Error) {
 	}
 }
 
-// noteFault marks a transfer's record as unreadable if fault says so, and clears the mark otherwise.
+// noteFault marks a transfer's record as unreadable if fault is an unreadable-record error, and clears the mark
+// otherwise.
 func (s *shard) noteFault(id string, fault *errcode.Error) {
 	if !record.IsUnreadable(fault) {
 		fault = nil

@@ -25,7 +25,7 @@ type syncActor struct {
 	*entity.Shell
 	cfg  *Config
 	sync syncs.Sync
-	// worker executes the current activity's calls. It is nil between activities.
+	// worker performs the I/O for the current long-running operation. It is nil if there is none.
 	worker *worker
 	timer  *time.Timer
 	// removers are the senders of pending delete requests.
@@ -133,7 +133,7 @@ func (a *syncActor) seal(spec *plan.Spec) ([]byte, *errcode.Error) {
 	return sealed, nil
 }
 
-// report applies an event that is not a request.
+// report applies an internal event, which cannot be rejected.
 func (a *syncActor) report(ev syncs.Event) {
 	_ = a.apply(ev) // only requests can be rejected
 }
@@ -168,8 +168,8 @@ func (a *syncActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *a
 	return nil
 }
 
-// show responds with the sync's state. The state is captured now, so that the response does not report a final state
-// that is not persisted yet.
+// show responds with the sync's state. It takes the snapshot now rather than when the response is sent, so that the
+// response never shows a final state that has not been persisted.
 func (a *syncActor) show(to *actor.PID) *errcode.Error {
 	if !a.sync.Exists() {
 		return syncs.NotFound(a.At.ID)

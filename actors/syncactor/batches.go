@@ -89,8 +89,8 @@ func (c *Config) askBatch(
 	return status, nil
 }
 
-// maxTells is the maximum number of attempts to pause or delete a batch. An unreachable batch later asks its sync
-// whether it is still needed.
+// maxTells limits how many times a sync tries to tell a batch to pause or delete itself. Giving up is safe, because the
+// batch later asks its sync whether it is still needed.
 const maxTells = 6
 
 // tellBatches sends a request to the given batches, retrying while any of them is unreachable.

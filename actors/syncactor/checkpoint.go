@@ -15,22 +15,25 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// checkpoint is a [rollback.Checkpoint] whose pages are not read yet.
+// checkpoint is a [rollback.Checkpoint] whose file list pages have not been loaded yet.
 type checkpoint struct {
 	rollback.Checkpoint
 	refs plan.Table
 }
 
-// lastCheckpoint describes an activity's last checkpoint. The actor accesses it only between calls.
+// lastCheckpoint describes the most recent checkpoint that a worker saved. The actor may access it only while the
+// worker has no call in flight.
 type lastCheckpoint struct {
-	// step is the run's step at the checkpoint, and planned is the number of pages planned by then.
+	// step is the stage that the run was in when the checkpoint was taken. planned is the number of plan pages that
+	// existed at that time.
 	step     plan.Step
 	planned  int64
 	tooLarge bool
 	pages    pages.Backup
 }
 
-// covers reports whether this checkpoint already protects all the files in run that a new one would.
+// covers reports whether the last checkpoint is still good enough for run, so that no new one is needed. It is if the
+// run is at the same stage and either has planned no more files or is too large to checkpoint.
 func (c *lastCheckpoint) covers(run *syncs.Run) bool {
 	return c.step == run.Step && (c.planned == run.Table.Len() || c.tooLarge)
 }
@@ -48,8 +51,9 @@ func (p cachedPages) Get(ctx context.Context, key string) (storage.Record, error
 	return p.Objects.Get(ctx, key)
 }
 
-// needsCheckpoint reports whether a call creates events, or starts copying or removing files that an event must list.
-// If a source file disappears after it is copied, the plan is the only record of that copy.
+// needsCheckpoint reports whether call creates notification events, or starts copying or removing files that those
+// events must list. Such a call needs a checkpoint, because once a copied source file is gone, the sync's plan is the
+// only record of the copy.
 func (w *worker) needsCheckpoint(call syncs.Call) bool {
 	switch c := call.(type) {
 	case syncs.PollBatches:
@@ -63,7 +67,7 @@ func (w *worker) needsCheckpoint(call syncs.Call) bool {
 	return false
 }
 
-// checkpointFor returns the checkpoint that must precede a call, or nil.
+// checkpointFor returns the checkpoint to save before executing call, or nil if none is needed.
 func (a *syncActor) checkpointFor(call syncs.Call) *checkpoint {
 	if a.cfg.Checkpoints == nil || !a.worker.needsCheckpoint(call) {
 		return nil

@@ -11,7 +11,8 @@ import (
 // Config is the configuration shared by a node's syncs.
 type Config struct {
 	*batchactor.Config
-	// OwnerOf and Nodes supply the corresponding fields of [syncs.Context].
+	// OwnerOf returns the node that owns the given ID, and Nodes returns the number of nodes. They are passed to the
+	// state machine in [syncs.Context].
 	OwnerOf func(id string) string
 	Nodes   func() int
 	Meter   Meter

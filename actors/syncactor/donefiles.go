@@ -12,7 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// withhold applies the done file rules to a newly planned page.
+// withhold holds back the files in a newly planned page that must wait because of done files. A done file is a marker
+// whose presence signals that its data files are complete.
 func (p *planner) withhold(ctx context.Context, page *plan.Page) error {
 	found, err := p.lister.FindDoneFiles(ctx, p.rules.NeededDoneFiles(page))
 	if err != nil {
@@ -29,7 +30,9 @@ func (p *planner) withhold(ctx context.Context, page *plan.Page) error {
 	return nil
 }
 
-// releasePage replaces preparePage in the steps that handle done files.
+// releasePage replaces preparePage in the stages of a run that copy done files, the markers that signal that data files
+// are complete. It schedules the markers in a page that no longer have to wait for their data files, and stores the
+// updated page.
 func (w *worker) releasePage(ctx context.Context, c *syncs.PreparePage) (syncs.Result, *errcode.Error) {
 	var entries []plan.Entry
 	failure := w.cfg.UsePages(ctx, func() (err error) {
@@ -50,7 +53,8 @@ func (w *worker) releasePage(ctx context.Context, c *syncs.PreparePage) (syncs.R
 	return result, failure
 }
 
-// releaseDoneFiles assigns an action to each done file in entries that does not have to wait for its data files.
+// releaseDoneFiles assigns an action to each done file (completion marker) in entries that no longer has to wait for
+// its data files.
 func (w *worker) releaseDoneFiles(ctx context.Context, pass *syncs.Pass, index plan.Table, entries []plan.Entry) error {
 	if pass.Spec.DoneFile == "" {
 		return nil

@@ -15,8 +15,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// stepContext returns the context for requests to a run's source and destination. A run stops at its first rejected
-// login, but retries a login that was rejected before the current step began.
+// stepContext returns the context for requests to a sync's source and destination. Credentials that a server has
+// rejected are normally not sent again, but this context allows another try if the rejection happened before the run's
+// current stage began.
 func stepContext(ctx context.Context, pass *syncs.Pass) context.Context {
 	return backend.Retried(ctx, pass.Began)
 }
@@ -78,7 +79,8 @@ func (w *worker) confirmEnds(ctx context.Context, c *syncs.ConfirmMounts) (syncs
 	return syncs.MountsConfirmed{Remotes: remotes}, err
 }
 
-// confirmDestination returns an error if the destination folder was replaced by one that is missing a copied file.
+// confirmDestination guards against the destination folder being replaced during a run. If it may have been,
+// confirmDestination returns an error unless all files copied so far are still there.
 func (w *worker) confirmDestination(ctx context.Context, done plan.Table) *errcode.Error {
 	if !w.destination.MayBeReplaced() {
 		return nil
@@ -97,7 +99,8 @@ func (w *worker) confirmDestination(ctx context.Context, done plan.Table) *errco
 // sampleSize is the number of files sampled to check that a folder still has its content.
 const sampleSize = 100
 
-// sampleIndex returns the first synced files under folder in an index. It stops at the first unreadable page.
+// sampleIndex returns up to sampleSize synced files under folder from the index. It stops early if part of the index is
+// unreadable.
 func (w *worker) sampleIndex(ctx context.Context, index plan.Table, folder string) (sample []plan.Entry) {
 	for page, err := range w.pages.Pages(ctx, index, pages.Query{After: folder}) {
 		if err != nil {

@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/task"
 )
 
-// This file implements the calls that create and check a move's events.
+// This file creates the events that announce moved files, and checks whether they have been delivered.
 
 const (
 	// announceRetry is the delay before retrying when a move's events could not be created.
@@ -31,8 +31,8 @@ const (
 	confirmTimeout = 2 * time.Minute
 )
 
-// announce creates the events for newly arrived files and returns the number of events. It retries until ctx is done,
-// because the source files may already be gone.
+// announce creates the events that report newly copied files and returns how many there are. It retries until ctx is
+// done, because the source files may already have been removed.
 func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, table plan.Table) int {
 	for {
 		events, err := w.createEvents(ctx, arrivals, table)
@@ -46,7 +46,8 @@ func (w *worker) announce(ctx context.Context, arrivals *syncs.Announcement, tab
 	}
 }
 
-// createEvents makes one attempt for announce. If a page is lost, its files are still included in the events' counts.
+// createEvents makes a single attempt to create the events for announce. Files on a missing page of the plan are still
+// included in the events' counts.
 func (w *worker) createEvents(ctx context.Context, arrivals *syncs.Announcement, table plan.Table) (events int, _ error) {
 	for event, err := range arrivals.Events(w.arrivals(ctx, table, arrivals.After())) {
 		if err == nil {
@@ -73,7 +74,7 @@ func (w *worker) createTask(ctx context.Context, state *task.State) error {
 	return groups.TaskCreator{Config: w.cfg.Config.Config, Cluster: w.cfg.Cluster}.Create(ctx, state, w.flush)
 }
 
-// arrivals yields a table's pages that may contain newly arrived files after the given path.
+// arrivals yields the pages of table that may list newly copied files whose paths sort after the given path.
 func (w *worker) arrivals(ctx context.Context, table plan.Table, after string) iter.Seq2[[]plan.Entry, error] {
 	table = slices.DeleteFunc(slices.Clone(table), func(ref plan.PageRef) bool { return ref.Counts.Arrived == 0 })
 	lost := func(err error) { w.warn(ctx, "failed to announce files", backend.StoreError(err)) }
@@ -170,7 +171,8 @@ func (w *worker) confirmArrivals(ctx context.Context, c *syncs.ConfirmArrivals) 
 	return syncs.ArrivalsConfirmed{Table: table}, err
 }
 
-// reachDestination returns a Syncer for checking the destination, or nil if the check would fail or see the wrong disk.
+// reachDestination returns a Syncer for verifying files at the destination. It returns nil if no Syncer can be created
+// or the destination's disk is unmounted.
 func (w *worker) reachDestination(ctx context.Context, c *syncs.ConfirmArrivals) *syncio.Syncer {
 	if c.Unmounted {
 		return nil
@@ -187,7 +189,7 @@ func (w *worker) reachDestination(ctx context.Context, c *syncs.ConfirmArrivals)
 	return syncer
 }
 
-// copyCheck verifies a run's newly arrived files in a single pass.
+// copyCheck verifies the files that a sync run copied, in a single pass.
 type copyCheck struct {
 	*worker
 	plan.Confirmation
@@ -195,7 +197,8 @@ type copyCheck struct {
 	syncer *syncio.Syncer
 }
 
-// settle verifies the copies in a page and returns the updated page, or the same one if nothing changed.
+// settle checks that the files listed as copied in a page of the plan are at the destination, and stores a new page if
+// any entry changes as a result. It returns a reference to the new page, or ref if nothing changed.
 func (c *copyCheck) settle(ctx context.Context, ref plan.PageRef) (plan.PageRef, error) {
 	if ref.Counts.Arrived == 0 || ref.Last <= c.After {
 		return ref, nil

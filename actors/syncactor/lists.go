@@ -19,8 +19,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// This file reads and stores a sync's long lists; see [syncs.State.LongLists]. A list is stored before the record
-// references it, and is removed only after a record without the reference is written.
+// This file loads and saves the path and checksum lists that are too long to fit in a sync's record; see
+// [syncs.State.LongLists]. A list is saved before the record refers to it, and is removed only after the record no
+// longer does.
 
 // listState tracks the loading of a sync's long lists.
 type listState struct {
@@ -41,7 +42,7 @@ type (
 	listsRead    struct {
 		lists map[string]plan.List
 		err   *errcode.Error
-		// first is the event to apply once the lists are loaded, or nil.
+		// first is an event that was deferred until the sync's path lists are loaded, or nil.
 		first syncs.Event
 	}
 )
@@ -85,7 +86,8 @@ func (a *syncActor) onListsRead(ctx actor.Context, read listsRead) {
 			err = record.Unreadable(a.At, errListLost)
 		}
 		if read.first != nil { // the unfinished run cannot continue
-			// Notify the shard first, so that an immediate retry of the request reaches a new actor.
+			// Report the failure to the shard before rejecting the waiting requests, so that an immediate retry reaches
+			// a new actor.
 			ctx.Send(a.Reports, &entity.Faulty{At: a.At, Err: err})
 			a.Close(ctx, err)
 		}
@@ -116,7 +118,8 @@ func (a *syncActor) queueListChanges(before map[string]plan.List) {
 	after := a.sync.LongLists()
 	for name, list := range after {
 		if _, stored := before[name]; !stored {
-			// An already queued write would save the current state, so the list must be stored first.
+			// Put this at the front of the queue, because a record write that is already queued would save the new
+			// state, which refers to the list.
 			a.Pending = slices.Insert(a.Pending, 0, any(storeList{name, list}))
 		}
 	}
@@ -156,7 +159,8 @@ func (a *syncActor) onListsChanged(ctx actor.Context, changed listsChanged) {
 	}
 }
 
-// dropLongScopes removes the inline paths from each scope in b that references a long list.
+// dropLongScopes keeps long path lists out of a sync's record. For each run that is limited to a list of paths, it
+// removes the paths from b if the list is stored separately.
 func dropLongScopes(b *recordpb.Sync) {
 	scopes := []*recordpb.SyncScope{b.GetQueuedScope(), b.GetPreview().GetRun().GetScope()}
 	for _, run := range b.GetRuns() {
@@ -170,7 +174,7 @@ func dropLongScopes(b *recordpb.Sync) {
 	}
 }
 
-// batchSpec returns the settings for the batch that executes a page.
+// batchSpec returns the settings for the batch that processes the given page of a sync's plan.
 func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page plan.PageRef) (plan.Spec, *errcode.Error) {
 	spec := pass.StepSpec()
 	if spec.LongList.Name == "" {
@@ -184,8 +188,8 @@ func (w *worker) batchSpec(ctx context.Context, pass *syncs.Pass, page plan.Page
 	return *spec.ForPage(entries, pass.Rules()), failure
 }
 
-// readList loads the long list for the settings in a state returned by the sync's owner. It omits the runs' paths,
-// which the owner may remove at any moment.
+// readList loads the separately stored path and checksum list for state.Spec. It does not load the path lists of
+// individual runs, which the sync's owner may remove at any time.
 func (s *Requests) readList(ctx context.Context, state *syncs.State) error {
 	settings := syncs.State{Spec: state.Spec}
 	lists, err := s.pagesOf(state).Lists(ctx, settings.LongLists())
@@ -199,8 +203,9 @@ func (s *Requests) readList(ctx context.Context, state *syncs.State) error {
 	return nil
 }
 
-// restoreList stores a repeated command's long list again if the sync's record references it, and reports whether it
-// did. Otherwise losing a list would make the sync and its index unusable. See TestRepeatedCommandRestoresItsList.
+// restoreList rewrites spec's separately stored path and checksum list if the sync's record refers to it, and reports
+// whether it did. This lets a repeated command repair a lost list, which would otherwise make the sync and its index
+// unusable. See TestRepeatedCommandRestoresItsList.
 func (s *Requests) restoreList(ctx context.Context, spec *plan.Spec) bool {
 	state, err := s.read(ctx, spec.Name)
 	if err != nil {

@@ -87,7 +87,7 @@ func (w *worker) foldersOfTransfers(ctx context.Context, run *syncs.Run) (map[st
 	return folders, nil
 }
 
-// mayHaveTransfers reports whether the files that a run tried to copy may include a large file.
+// mayHaveTransfers reports whether a run may have tried to copy a file large enough to need its own transfer.
 func mayHaveTransfers(c plan.Counts) bool {
 	tried := c.Pending.Bytes
 	for _, outcome := range []plan.Outcome{plan.New, plan.Changed, plan.Failed, plan.Unstable, plan.Vanished} {

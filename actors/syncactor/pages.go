@@ -116,7 +116,8 @@ func (w *worker) completeIndex(ctx context.Context, c *syncs.CompleteIndex) (syn
 	return syncs.IndexCompleted{Index: index}, err
 }
 
-// cutPage stores a new page for run, containing the entries of ref whose paths are greater than after.
+// cutPage stores a copy of the page ref without the entries up to and including the path after, and returns a reference
+// to the copy.
 func (w *worker) cutPage(ctx context.Context, run int64, ref plan.PageRef, after string) (plan.PageRef, error) {
 	entries, err := w.pages.Get(ctx, ref)
 	if err != nil {
@@ -126,8 +127,8 @@ func (w *worker) cutPage(ctx context.Context, run int64, ref plan.PageRef, after
 	return w.pages.Put(ctx, run, entries)
 }
 
-// rewriteIndex rebuilds the index from a previous source's index. It skips unreadable pages, so the sync stops tracking
-// their files.
+// rewriteIndex rebuilds the file index from the index of the sync's previous source. Unreadable parts of the old index
+// are skipped, so the files listed there are no longer tracked.
 func (w *worker) rewriteIndex(ctx context.Context, c *syncs.RewriteIndex) (result syncs.IndexRewritten) {
 	const problem = "file index of the previous source is incomplete"
 	lost := func(err error) { w.warn(ctx, problem, backend.StoreError(err)) }

@@ -144,7 +144,8 @@ func (w *worker) plan(ctx context.Context, c *syncs.StartPlan, report func(any))
 	return nil
 }
 
-// checkEnds rejects a run that would verify nothing or write to the wrong disk.
+// checkEnds returns an error if the destination appears to be unmounted, or if none of the declared checksums applies
+// to a source file.
 func checkEnds(ctx context.Context, syncer *syncio.Syncer, index plan.Table) *errcode.Error {
 	if index.Counts().HasFiles() {
 		if err := syncer.CheckDestination(ctx); err != nil {

@@ -18,7 +18,8 @@ type planner struct {
 	lister *syncio.Lister
 	rules  *plan.Rules
 	index  plan.Table
-	// input is a template without the streams. Its cursor advances as pages are yielded.
+	// input holds the planning parameters common to all pages; the file listings are filled in for each page. Its
+	// cursor advances as pages are yielded.
 	input plan.Input
 	// lost is called for each lost index page.
 	lost func(error)
@@ -26,7 +27,8 @@ type planner struct {
 
 type yieldPage = func(*plan.Page, error) bool
 
-// all yields the pages for a run that lists the whole source. See [syncs.StartPlan] for the meaning of first.
+// all yields the plan, one page at a time, for a run that lists the entire source. See [syncs.StartPlan] for the
+// meaning of first.
 func (p *planner) all(ctx context.Context, first bool) iter.Seq2[*plan.Page, error] {
 	return func(yield yieldPage) {
 		var hides atomic.Bool

@@ -34,8 +34,8 @@ func readRemotes(ctx context.Context, stores ends.Stores, spec *plan.Spec) (remo
 	return remotes, err
 }
 
-// awaitRemotes is like readRemotes, but retries while the state store is unavailable. If a remote just changed, it also
-// waits until no node can still log in as the previous user.
+// awaitRemotes is like readRemotes, but retries while the state store is unavailable. If a remote was changed recently,
+// it also waits until no node can still be using the old login.
 func (w *worker) awaitRemotes(ctx context.Context, spec *plan.Spec) (plan.Remotes, *errcode.Error) {
 	policy := retry.Soon(retry.Forever, backend.IsTransient, w.cfg.Random)
 	remotes, err := retry.Get(ctx, policy, func() (plan.Remotes, error) { return readRemotes(ctx, w.cfg.Stores, spec) })

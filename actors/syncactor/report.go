@@ -9,8 +9,9 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// reportEnd logs a finished run, exports its span, and returns the logged cause. If this owner stops before wrapping up
-// the run, the next owner reports it again, since a duplicate is better than a missing entry.
+// reportEnd logs a finished run, exports its trace span, and returns the failure that it logged, if any. If this node
+// stops before cleaning up after the run, the sync's next owner logs the run again; a duplicate entry is better than a
+// missing one.
 func (w *worker) reportEnd(ctx context.Context, end *syncs.RunEnd) plan.Failure {
 	run := &end.Run
 	cause := w.causeOf(ctx, run)

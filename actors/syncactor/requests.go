@@ -83,7 +83,7 @@ func (s *Requests) Update(ctx context.Context, name string, change func(*plan.Sp
 	}
 }
 
-// create adds the settings to call and sends it.
+// create validates spec, adds it to call, and sends the request to the sync's owner.
 func (s *Requests) create(ctx context.Context, spec *plan.Spec, call *recordpb.SyncCall) (*syncs.State, error) {
 	own := *spec
 	if err := s.check(ctx, spec); err != nil {
@@ -120,7 +120,7 @@ func (s *Requests) create(ctx context.Context, spec *plan.Spec, call *recordpb.S
 	return state, err
 }
 
-// check applies the access rules.
+// check returns an error if the access rules do not allow spec.
 func (s *Requests) check(ctx context.Context, spec *plan.Spec) error {
 	rules := s.Access.Of(spec.Name)
 	file, err := spec.File("x", &plan.Entry{Path: "x"})
@@ -179,7 +179,8 @@ func (s *Requests) Get(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpGet)
 }
 
-// getWhole is like Get, but also returns the encrypted settings and part of the in-progress state.
+// getWhole is like Get, but also returns the sync's encrypted settings and some of the internal state of its current
+// run.
 func (s *Requests) getWhole(ctx context.Context, name string) (*syncs.Sync, error) {
 	res := &recordpb.Sync{}
 	if err := entity.Ask(ctx, s.Router, syncAt(name), message.OpGet, &recordpb.SyncCall{}, res); err != nil {
@@ -261,7 +262,7 @@ func (s *Requests) Interrupt(ctx context.Context, name string) (*syncs.State, er
 	return s.ask(ctx, name, message.OpInterrupt)
 }
 
-// Resume resumes a paused sync. If a run was unfinished, a new one follows it.
+// Resume resumes a paused sync. If a run was in progress, another run starts after it finishes.
 func (s *Requests) Resume(ctx context.Context, name string) (*syncs.State, error) {
 	return s.ask(ctx, name, message.OpResume)
 }
@@ -271,8 +272,8 @@ func (s *Requests) Cancel(ctx context.Context, name string) (*syncs.State, error
 	return s.ask(ctx, name, message.OpCancel)
 }
 
-// Approve executes the deletions that the last run held back. Unless run is 0, it must be the
-// number of the last run. A new run follows.
+// Approve carries out the deletions for which the last run is awaiting approval, and then starts a new run. If run is
+// not 0, it must be the number of that last run.
 func (s *Requests) Approve(ctx context.Context, name string, run int64) (*syncs.State, error) {
 	return s.call(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run})
 }
@@ -291,7 +292,7 @@ func (s *Requests) Delete(ctx context.Context, name string) error {
 	if !syncAt(name).Unreadable(err) {
 		return err
 	}
-	// The sync's batches remove themselves once they find that it is gone.
+	// There is no need to delete the sync's batches; they remove themselves once they notice that the sync is gone.
 	owners, err := pages.Owners(ctx, s.Pages)
 	if err != nil {
 		return backend.StoreError(err)

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// CreateBound is like [Requests.Create] with run set, but binds the run to a preview. The preview may come from any
-// sync with the same folders.
+// CreateBound is like [Requests.Create] with run set, but limits the run to the overwrites and deletions shown in the
+// given preview. The preview may come from any sync with the same folders.
 func (s *Requests) CreateBound(ctx context.Context, spec *plan.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error) {
 	binding, err := s.bind(ctx, spec, preview)
 	if err != nil {
@@ -22,7 +22,8 @@ func (s *Requests) CreateBound(ctx context.Context, spec *plan.Spec, replace boo
 	return s.create(ctx, spec, &recordpb.SyncCall{Replace: replace, Run: true, Binding: binding})
 }
 
-// RunBound is like [Requests.Run], but binds the run to a preview. An unfinished run that it resumes is bound too.
+// RunBound is like [Requests.Run], but limits the run to the overwrites and deletions shown in the given preview. The
+// limit also applies to any unfinished run that is resumed first.
 func (s *Requests) RunBound(ctx context.Context, name string, preview syncs.PreviewID) (*syncs.State, error) {
 	state, err := s.Get(ctx, name)
 	if err != nil {

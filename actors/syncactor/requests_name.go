@@ -11,7 +11,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxFamily is the maximum number of syncs examined in one name family. Any others are found by their derived names.
+// maxFamily limits how many existing syncs Name examines when it looks for one that matches a command. It considers
+// only those with the same generated name prefix. Any others are still found, because their names are derived from
+// their settings.
 const maxFamily = 20
 
 // Name returns the unqualified name of the sync that a command should use for a normalized spec; see [syncs.NameFor].
@@ -37,7 +39,8 @@ func (s *Requests) Name(ctx context.Context, spec *plan.Spec, command string) (s
 		case list == own.LongList:
 			other.Spec.Filter.Files = own.Filter.Files
 		default:
-			// A sync whose path list is lost matches no command, so the command gets a different name.
+			// Load the other sync's path list for comparison. A lost list is not an error: that sync then does not
+			// match the command, and a different name is chosen.
 			if err := s.readList(ctx, other); err != nil && !syncAt(other.Spec.Name).Unreadable(err) {
 				return "", err
 			}

@@ -21,7 +21,8 @@ func checkEnded(name string, run *syncs.Run) error {
 	return nil
 }
 
-// entries calls read with a sync's state and yields the resulting entries.
+// entries returns an iterator over pages of a sync's file entries, such as a run's report. read selects the pages,
+// given the sync's state. A lost page is reported as an error that tells the user how to rebuild it.
 func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.Sync) (iter.Seq2[[]plan.Entry, error], error)) iter.Seq2[[]plan.Entry, error] {
 	return func(yield func([]plan.Entry, error) bool) {
 		state, err := s.getWhole(ctx, name)
@@ -49,7 +50,7 @@ func (s *Requests) entries(ctx context.Context, name string, read func(*syncs.Sy
 }
 
 // Report yields a run's entries that have one of the given outcomes, or all entries if none are given. See
-// [syncs.State.Reported] for the meaning of number. For other runs, only the changed entries are available.
+// [syncs.State.Reported] for the meaning of number. For older runs, only the entries for changed files are available.
 func (s *Requests) Report(ctx context.Context, name string, number int64, only []plan.Outcome) iter.Seq2[[]plan.Entry, error] {
 	return s.entries(ctx, name, func(state *syncs.Sync) (iter.Seq2[[]plan.Entry, error], error) {
 		run := state.Reported(number)

@@ -11,16 +11,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A takeover polls the previous sync every takeoverPoll until it is idle, for at most takeoverTimeout. If that sync is
-// only cleaning up after its run, the takeover waits for cleanupTimeout instead.
+// When one sync takes over from another, it polls the old sync every takeoverPoll until that sync is idle, for at most
+// takeoverTimeout. If the old sync is only cleaning up after a run, the wait is limited to cleanupTimeout.
 const (
 	cleanupTimeout  = 2 * time.Second
 	takeoverPoll    = 100 * time.Millisecond
 	takeoverTimeout = 20 * time.Second
 )
 
-// takeover ensures that only one sync deletes files in a location; see [syncs.DecideTakeover]. It returns the source
-// change with which spec takes over from another sync, or nil.
+// takeover ensures that only one sync deletes files in a given location; see [syncs.DecideTakeover]. If spec replaces
+// another sync, it returns the resulting change of source. Otherwise it returns nil.
 func (s *Requests) takeover(ctx context.Context, spec *plan.Spec, replace bool) (*plan.SourceChange, error) {
 	if !syncs.MayHaveRivals(spec, replace) {
 		return nil, nil
@@ -40,7 +40,8 @@ func (s *Requests) takeover(ctx context.Context, spec *plan.Spec, replace bool) 
 		case refusal != nil:
 			return nil, refusal
 		case takeover.Change != nil:
-			// The list includes syncs owned by other processes, which cannot hand over their index.
+			// Refuse to replace the old sync if another process owns it, because it then cannot hand over its file
+			// index.
 			if _, err := s.Get(ctx, takeover.Change.Predecessor); errcode.Has(err, errcode.NotOwner) {
 				return nil, err
 			}
@@ -54,8 +55,8 @@ func (s *Requests) takeover(ctx context.Context, spec *plan.Spec, replace bool) 
 			}
 			canceled = true
 		case takeover.Cancel && time.Since(began) > cleanupTimeout:
-			// Removing the partial files takes minutes if their server is unreachable, but the index is already final.
-			// Giving up here would leave both syncs stopped.
+			// The old sync may spend minutes removing partial files if their server is unreachable. Its index is
+			// already final, so proceed; giving up here would leave both syncs stopped.
 			if other, err := s.getWhole(ctx, takeover.Busy); err == nil && other.Work.Announce && !other.Queued {
 				change := other.Handover(spec)
 				change.PredecessorCanceled = true

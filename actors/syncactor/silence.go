@@ -6,8 +6,8 @@ import (
 	"godwit/syncs"
 )
 
-// reportSilence creates the tasks that report an overdue sync. It returns nil if ctx is done, so that the next owner
-// creates them.
+// reportSilence creates the notification tasks for an overdue sync. If ctx is done, it returns nil, leaving the tasks
+// to the sync's next owner.
 func (w *worker) reportSilence(ctx context.Context, r *syncs.ReportSilence) any {
 	reported := syncs.SilenceReported{From: r.From}
 	w.createTasks(ctx, r.Notifications...)

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// withVariants chooses the IDs for a plan's transfers. Existing transfers are listed only if the plan contains a large
-// file.
+// withVariants wraps planned to choose a transfer ID for each large file, recorded as the entry's Variant. It lists the
+// sync's existing transfers only when it reaches the first large file.
 func (w *worker) withVariants(ctx context.Context, planned iter.Seq2[*plan.Page, error]) iter.Seq2[*plan.Page, error] {
 	var variants *syncid.Variants
 	choose := func(entries []plan.Entry) (err error) {

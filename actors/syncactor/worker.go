@@ -19,7 +19,8 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// worker executes one activity's calls sequentially, and runs its planner concurrently. Both run outside the actor.
+// worker performs the I/O for one long-running operation of a sync, outside the actor. Calls are executed one at a
+// time, while the planner runs concurrently.
 type worker struct {
 	// ctx is canceled when the activity finishes.
 	ctx    context.Context
@@ -120,8 +121,8 @@ func (w *worker) wrapUp(ctx context.Context, c *syncs.WrapUp) {
 		return
 	}
 	w.cfg.tellBatches(ctx, c.Batches, message.OpDelete)
-	// Create the tasks first, because a successor may remove this sync while its transfers are waiting for their
-	// server.
+	// Create the tasks first. Removing the transfers can block on their server, and a sync that replaces this one may
+	// delete it in the meantime.
 	w.createTasks(ctx, c.Tasks...)
 	w.createTasks(ctx, c.Notices.Tasks(cause)...)
 	if c.RemoveTransfers {

@@ -24,14 +24,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// PartSize is the size of a part in virtual time, in bytes.
+// PartSize is the part size, in bytes, for tests that run in virtual time.
 const PartSize = 64 << 10
 
-// OwnLease is the key of the lease of the node that [Bubble.Node] starts.
+// OwnLease is the lease key for the node started by [Bubble.Node].
 const OwnLease = "nodes/n1"
 
-// Bubble is an environment without I/O for testing/synctest: time is virtual, and synctest.Wait
-// returns when nothing runs.
+// Bubble is an in-memory test environment for use with testing/synctest. Time is virtual, and synctest.Wait returns
+// once all goroutines are blocked.
 type Bubble struct {
 	*testing.T
 	Records *storagetest.Memory
@@ -41,15 +41,15 @@ type Bubble struct {
 	Hook func(storagetest.Call) storagetest.Fault
 	// Config adjusts a node's configuration for the test.
 	Config func(*actors.Config)
-	// clock is the time of day for links, nil for the virtual one.
+	// clock returns the time used for network link schedules. If it is nil, virtual time is used.
 	clock func() time.Time
 	Meter *meter
 	log   *errorLog
-	// Lives counts the starts of the node.
+	// Lives is the number of times the node has been started.
 	Lives int
 }
 
-// InBubble runs a test in virtual time. The size of the source's content is parts times PartSize.
+// InBubble runs a test in virtual time, with a source file of parts*PartSize bytes.
 func InBubble(t *testing.T, parts int, test func(b *Bubble)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -66,12 +66,12 @@ func InBubble(t *testing.T, parts int, test func(b *Bubble)) {
 	})
 }
 
-// fileLimits returns the limits of a folder, with small parts.
+// fileLimits returns the backend limits for a local folder, with a small part size.
 func fileLimits() backend.Limits {
 	return backend.Limits{MinPart: 1, MaxPart: 1 << 30, Preferred: PartSize, MaxParts: 10000, MaxPut: PartSize, Checkpoint: time.Second}
 }
 
-// S3Limits returns the limits of an object store, with small parts.
+// S3Limits returns the backend limits for an object store, with a small part size.
 func S3Limits() backend.Limits {
 	l := fileLimits()
 	l.Buffered = true
@@ -90,14 +90,14 @@ func (b *Bubble) Node() *actors.System {
 	return sys
 }
 
-// RareRenewals makes a node renew its lease every few minutes: in tests over days, renewals would
-// need most of the CPU time.
+// RareRenewals makes a node renew its lease only every ten minutes. Otherwise renewals would dominate the CPU time of
+// tests that simulate several days.
 func RareRenewals(c *actors.Config) {
 	c.LeaseRenewal = 10 * time.Minute
 	c.LeaseTimeout = time.Hour
 }
 
-// TryNode is like Node, but returns the error of the start.
+// TryNode is like Node, but returns an error if the node fails to start.
 func (b *Bubble) TryNode(ctx context.Context) (*actors.System, error) {
 	b.Lives++
 	faults := storagetest.NewFaults(b.T, b.Hook)
@@ -120,13 +120,13 @@ func (b *Bubble) TryNode(ctx context.Context) (*actors.System, error) {
 	}
 	b.Cleanup(func() {
 		sys.Abandon()
-		// Wait for goroutines of the library and the node.
+		// Wait for the goroutines of the node and the actor library to exit.
 		Pass(10 * time.Second)
 	})
 	return sys, nil
 }
 
-// Pass lets virtual time pass.
+// Pass sleeps for d in virtual time.
 func Pass(d time.Duration) { <-time.After(d) }
 
 // Settle advances virtual time and waits until all goroutines are idle.
@@ -135,7 +135,7 @@ func Settle(d time.Duration) {
 	synctest.Wait()
 }
 
-// Dest returns the URL of the result of a transfer.
+// Dest returns the destination URL for the transfer with the given ID.
 func Dest(id string) string { return "file:///results/" + id }
 
 // Spec returns the normalized request for a download of the source.
@@ -159,7 +159,7 @@ func (b *Bubble) Spec(id string, change ...func(*request.Spec)) request.Spec {
 	return spec
 }
 
-// Create creates a transfer, which must be new.
+// Create creates a transfer and fails the test if it already exists.
 func (b *Bubble) Create(sys *actors.System, spec request.Spec, start bool) *record.View {
 	b.Helper()
 	view, created, err := sys.Create(b.Context(), spec, start)
@@ -169,7 +169,7 @@ func (b *Bubble) Create(sys *actors.System, spec request.Spec, start bool) *reco
 	return view
 }
 
-// Get returns the present state of a transfer.
+// Get returns the current state of a transfer.
 func (b *Bubble) Get(sys *actors.System, id string) *record.View {
 	b.Helper()
 	view, err := sys.Get(b.Context(), id)
@@ -179,7 +179,7 @@ func (b *Bubble) Get(sys *actors.System, id string) *record.View {
 	return view
 }
 
-// Command sends a command to a transfer, which must accept it.
+// Command sends a command to a transfer and fails the test if it is rejected.
 func (b *Bubble) Command(sys *actors.System, id string, ev transfer.Event) *record.View {
 	b.Helper()
 	view, err := sys.Command(b.Context(), id, ev, "")
@@ -189,7 +189,7 @@ func (b *Bubble) Command(sys *actors.System, id string, ev transfer.Event) *reco
 	return view
 }
 
-// Want fails the test unless the transfer is in a phase.
+// Want fails the test unless the transfer is in the given phase.
 func (b *Bubble) Want(sys *actors.System, id string, phase transfer.Phase) *record.View {
 	b.Helper()
 	view := b.Get(sys, id)
@@ -199,7 +199,7 @@ func (b *Bubble) Want(sys *actors.System, id string, phase transfer.Phase) *reco
 	return view
 }
 
-// Await follows a transfer to its end, for an hour of virtual time at most.
+// Await waits up to an hour of virtual time for a transfer to finish.
 func (b *Bubble) Await(sys *actors.System, id string) *record.View {
 	b.Helper()
 	ctx, cancel := context.WithTimeout(b.Context(), time.Hour)
@@ -213,7 +213,7 @@ func (b *Bubble) Await(sys *actors.System, id string) *record.View {
 			return last
 		}
 		if errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable}) && ctx.Err() == nil {
-			// The fault affected this request, not the transfer.
+			// An injected store fault made the watch fail, but the transfer is unaffected, so watch it again.
 			return b.Await(sys, id)
 		}
 		if err != nil {
@@ -223,7 +223,7 @@ func (b *Bubble) Await(sys *actors.System, id string) *record.View {
 	}
 }
 
-// Completed waits for the end of a transfer and checks its result.
+// Completed waits for a transfer to complete and verifies its result.
 func (b *Bubble) Completed(sys *actors.System, id string) *record.View {
 	b.Helper()
 	view := b.Await(sys, id)
@@ -234,7 +234,7 @@ func (b *Bubble) Completed(sys *actors.System, id string) *record.View {
 	return view
 }
 
-// CheckResult fails the test unless the result of a transfer equals the source.
+// CheckResult fails the test unless the transfer's result matches the source.
 func (b *Bubble) CheckResult(id string) {
 	b.Helper()
 	if err := b.Source.Content().Verify(bytes.NewReader(b.Objects.Result("/results/" + id))); err != nil {
@@ -242,7 +242,7 @@ func (b *Bubble) CheckResult(id string) {
 	}
 }
 
-// Code fails the test unless err has the code.
+// Code fails the test unless err has the given error code.
 func (b *Bubble) Code(err error, want errcode.Code) {
 	b.Helper()
 	var te *errcode.Error
@@ -251,7 +251,7 @@ func (b *Bubble) Code(err error, want errcode.Code) {
 	}
 }
 
-// Gone fails the test unless nothing is left of a transfer but its result.
+// Gone fails the test if the transfer's record or any partial upload still exists, or if any transfer is still listed.
 func (b *Bubble) Gone(sys *actors.System, id string) {
 	b.Helper()
 	_, err := sys.Get(b.Context(), id)

@@ -20,8 +20,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Cluster is a cluster in a bubble: nodes with a common store, whose messages can be cut off
-// and whose topology is set by the test.
+// Cluster is a simulated cluster whose nodes share a state store. The test controls the topology and can drop messages
+// between nodes.
 type Cluster struct {
 	*Bubble
 	Mu      sync.Mutex
@@ -31,8 +31,7 @@ type Cluster struct {
 	Cut hook[func(from, to string) bool]
 	// Refused breaks the connection before a message is sent.
 	Refused hook[func(to, kind string) bool]
-	// arrives is called for every message before the message is served. silent reports whether the
-	// response to a message is dropped.
+	// arrives is called before each message is handled. Silent reports whether to drop the response to a message.
 	arrives hook[func(to, kind string)]
 	Silent  hook[func(kind string) bool]
 	// Calls counts the messages of each kind.
@@ -146,7 +145,7 @@ func (c *Cluster) launch(name string) *actors.System {
 	return c.Node()
 }
 
-// became updates the topology, as gossip would, when a node changes its identity or role.
+// became updates the topology after a node's identity or role changes, simulating gossip.
 func (c *Cluster) became(name string, self ownership.Self) {
 	c.Mu.Lock()
 	m := &actors.Member{Name: name, Incarnation: self.Incarnation, Epoch: self.Epoch, State: actors.MemberAlive, RemoteAddr: name}
@@ -184,8 +183,8 @@ func (c *Cluster) announceTopologyExceptTo(blind string) {
 	}
 }
 
-// Kill stops a node as kill -9 does. If proof is set, the other nodes find its port closed, which
-// proves that the process has ended. Otherwise the node is only unreachable.
+// Kill stops a node abruptly, like kill -9. If proof is set, the other nodes see its port as closed and conclude that
+// the process has exited. Otherwise the node is merely unreachable.
 func (c *Cluster) Kill(name string, proof bool) {
 	c.Helper()
 	c.crashUnnoticed(name, proof)
@@ -204,7 +203,7 @@ func (c *Cluster) crashUnnoticed(name string, proof bool) {
 	sys.Abandon()
 }
 
-// Any returns a running node, not always the same.
+// Any returns one of the running nodes, selected by i modulo the number of nodes.
 func (c *Cluster) Any(i int) *actors.System {
 	c.Mu.Lock()
 	defer c.Mu.Unlock()
@@ -254,7 +253,7 @@ func (c *Cluster) CreateMany(n int, change ...func(*request.Spec)) []string {
 // OneConnection limits a transfer to one connection.
 func OneConnection(s *request.Spec) { s.Connections = 1 }
 
-// Owners counts transfers by the node that has them.
+// Owners returns how many of the given transfers each node owns.
 func (c *Cluster) Owners(ids []string) map[string]int {
 	c.Helper()
 	out := map[string]int{}
@@ -264,7 +263,7 @@ func (c *Cluster) Owners(ids []string) map[string]int {
 	return out
 }
 
-// OfGroup makes a transfer with one connection a member of a transfer group.
+// OfGroup returns an option that adds a transfer to the named transfer group and limits it to one connection.
 func OfGroup(name string) func(*request.Spec) {
 	return func(s *request.Spec) {
 		s.Group = name
@@ -286,7 +285,7 @@ func (c *Cluster) Group(spec group.Spec) {
 	}
 }
 
-// Change changes a transfer group.
+// Change applies change to the named transfer group.
 func (c *Cluster) Change(name string, change group.Change) {
 	c.Helper()
 	if _, err := c.Any(0).ChangeGroup(c.Context(), name, change, ""); err != nil {

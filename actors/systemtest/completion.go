@@ -24,7 +24,7 @@ func InGroup(id string) func(*request.Spec) {
 	return func(s *request.Spec) { s.CompletionGroup = id }
 }
 
-// Completion creates a completion group that calls a webhook when all members have ended.
+// Completion creates a completion group that calls a webhook when all of its members have finished.
 func (c *Cluster) Completion(id string, change ...func(*completion.Spec)) actors.Completion {
 	c.Helper()
 	spec := completion.Spec{ID: id, Policy: completion.AllFinished, StartOnEnable: true, Task: HookTask()}
@@ -46,7 +46,7 @@ func (c *Cluster) Enable(id string) {
 	}
 }
 
-// GetCompletion returns the present state of a completion group.
+// GetCompletion returns the current state of a completion group.
 func (c *Cluster) GetCompletion(id string) actors.Completion {
 	c.Helper()
 	got, err := c.Any(2).Completion(c.Context(), id)
@@ -56,7 +56,7 @@ func (c *Cluster) GetCompletion(id string) actors.Completion {
 	return got
 }
 
-// WantCompletion waits until a group is in a phase.
+// WantCompletion waits for a completion group to reach the given phase.
 func (c *Cluster) WantCompletion(id string, want completion.Phase) actors.Completion {
 	c.Helper()
 	var got actors.Completion
@@ -88,13 +88,13 @@ func CodeOf(err error) errcode.Code {
 	return e.Code
 }
 
-// InThreeNodes starts a cluster of three nodes with a receiver.
+// InThreeNodes runs a test on a three-node cluster with a shared webhook receiver.
 func InThreeNodes(t *testing.T, parts int, test func(c *Cluster, r *Receiver)) {
 	t.Helper()
 	InNodes(t, parts, 3, test)
 }
 
-// InNodes is like InCluster, and gives the nodes one receiver for their deliveries.
+// InNodes is like InCluster, but all nodes deliver their webhooks to a shared Receiver.
 func InNodes(t *testing.T, parts, nodes int, test func(c *Cluster, r *Receiver), change ...func(*actors.Config)) {
 	t.Helper()
 	InCluster(t, parts, 0, func(c *Cluster) {
@@ -113,7 +113,8 @@ func InNodes(t *testing.T, parts, nodes int, test func(c *Cluster, r *Receiver),
 	})
 }
 
-// Fired creates a group with some members, and enables it.
+// Fired creates a completion group with the given number of downloads and enables it, so that its task runs once they
+// finish.
 func (c *Cluster) Fired(id string, members int, change ...func(*completion.Spec)) {
 	c.Helper()
 	c.Completion(id, change...)
@@ -123,13 +124,13 @@ func (c *Cluster) Fired(id string, members int, change ...func(*completion.Spec)
 	c.Enable(id)
 }
 
-// TaskOf is the id that a group's task has, or will have.
+// TaskOf returns the ID of a completion group's task, which need not exist yet.
 func (c *Cluster) TaskOf(id string) string {
 	c.Helper()
 	return completion.TaskID(id, c.GetCompletion(id).State.Run)
 }
 
-// GetTask returns the present state of a task.
+// GetTask returns the current state of a task.
 func (c *Cluster) GetTask(id string) task.State {
 	c.Helper()
 	got, err := c.Any(1).Task(c.Context(), id)

@@ -32,7 +32,7 @@ func CreateLocally(ctx context.Context, sys *actors.System, spec request.Spec) e
 	return nil
 }
 
-// TransferActors counts the transfers that are actors at the moment.
+// TransferActors returns the number of transfers that currently have an actor.
 func TransferActors(sys *actors.System) int { return len(transferActorNames(sys)) }
 
 func transferActorNames(sys *actors.System) (names []string) {

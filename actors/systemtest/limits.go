@@ -9,7 +9,8 @@ import (
 	"godwit/transfer/link"
 )
 
-// SetLink makes l the only link, with the name "lte", a timetable in UTC, and no limit of its own.
+// SetLink configures l as the only network link. It names the link "lte", gives it the timetable in UTC, and sets its
+// default rates to unlimited.
 func (b *Bubble) SetLink(links *admission.Links, l link.Link, timetable string) {
 	b.Helper()
 	table, err := link.ParseTimetable(timetable)
@@ -31,7 +32,7 @@ func ByMinute(rates ...string) (schedule string) {
 	return schedule
 }
 
-// WantLimit fails the test unless there is exactly one limit, and it has the words.
+// WantLimit fails the test unless limits has exactly one element and that element contains words.
 func (b *Bubble) WantLimit(limits []string, words string) {
 	b.Helper()
 	if len(limits) != 1 || !strings.Contains(limits[0], words) {

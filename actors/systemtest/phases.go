@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Phases has the functions that bring a transfer "a" into each lasting phase.
+// Phases maps each stable phase to a function that puts a transfer with ID "a" into that phase.
 var Phases = map[transfer.Phase]func(b *Bubble, sys *actors.System){
 	transfer.PhaseIdle: func(b *Bubble, sys *actors.System) { b.Create(sys, b.Spec("a"), false) },
 	transfer.PhaseQueued: func(b *Bubble, sys *actors.System) {
@@ -46,8 +46,7 @@ var Phases = map[transfer.Phase]func(b *Bubble, sys *actors.System){
 	},
 }
 
-// InPhase runs a test with a transfer "a" that is in the phase and stays there
-// for a while.
+// InPhase runs a test while a transfer with ID "a" is held in the given phase.
 func InPhase(t *testing.T, phase transfer.Phase, test func(b *Bubble, sys *actors.System)) {
 	InBubble(t, 4, func(b *Bubble) {
 		b.Config = func(c *actors.Config) { c.Slots = 1 }

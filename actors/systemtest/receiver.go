@@ -19,12 +19,12 @@ import (
 	"godwit/transfer/task"
 )
 
-// Receiver receives the deliveries of all nodes.
+// Receiver records the webhook deliveries from all nodes.
 type Receiver struct {
 	Mu         sync.Mutex
 	Deliveries []webhook.Delivery
 	writes     []storagetest.Call
-	// Answer returns the response to the n-th delivery, counted from 1; nil accepts all.
+	// Answer returns the response to the nth delivery, starting at 1. If Answer is nil, all deliveries succeed.
 	Answer func(n int) (webhook.Answer, error)
 }
 
@@ -49,7 +49,7 @@ func (r *Receiver) IDs() []string {
 	return out
 }
 
-// Distinct are the different ids.
+// Distinct returns the sorted delivery IDs, without duplicates.
 func (r *Receiver) Distinct() []string { return slices.Compact(slices.Sorted(slices.Values(r.IDs()))) }
 
 // deliveredEvent is the content of a delivery.
@@ -75,7 +75,7 @@ func event(id string, data any) (webhook.Event, error) {
 	return webhook.Event{ID: id, Data: raw}, err
 }
 
-// Outlets returns task actions that deliver to the receiver.
+// Outlets returns task actions that send their webhooks to r.
 func (r *Receiver) Outlets() actors.TaskActions {
 	return actors.TaskActions{
 		Deliver: r.deliver,
@@ -139,7 +139,7 @@ func (r *Receiver) WritesTo(suffix string) int {
 	return n
 }
 
-// Notified gives a transfer two notifications, one for the channel "ops" and one for the log.
+// Notified adds two notifications to a spec: one to the "ops" channel and one to the log.
 func Notified(s *request.Spec) {
 	s.Notifications = []request.Notification{
 		{Channel: "ops", Success: "{id} is {status}", Failure: "{id} is {status}: {error}", Tag: "t", TTL: time.Hour},

@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// An upload sends the file at SourceAt to FarURL, in chunks of Chunk bytes.
+// In upload tests, the source file is at SourceAt, the destination is FarURL, and each request carries Chunk bytes.
 const (
 	FarURL   = "https://far.example/put?token=SECRET"
 	SourceAt = "file:///sources/a"
@@ -36,7 +36,7 @@ func InUpload(t *testing.T, protocol outgoing.Protocol, chunks int, test func(b 
 	})
 }
 
-// FarSide sets up a server for uploads, and a source of so many chunks.
+// FarSide sets up an upload server and a source file with the given number of chunks.
 func (b *Bubble) FarSide(protocol outgoing.Protocol, chunks int) *actorstest.UploadServer {
 	far := actorstest.NewUploadServer(b.T, protocol, Chunk)
 	b.Config = func(c *actors.Config) {
@@ -57,7 +57,7 @@ func ContentOf(chunks int) []byte {
 	return out
 }
 
-// UploadSpec is an upload of the source, as request.Normalize would leave it.
+// UploadSpec returns a normalized spec for uploading the test's source file.
 func UploadSpec(id string, change ...func(*request.Spec)) request.Spec {
 	s := request.Spec{
 		ID:          id,
@@ -78,7 +78,7 @@ func UploadSpec(id string, change ...func(*request.Spec)) request.Spec {
 	return s
 }
 
-// Sent waits for the end, and checks that exactly the content arrived, once.
+// Sent waits for an upload to complete and checks that the server received the correct content exactly once.
 func (b *Bubble) Sent(sys *actors.System, far *actorstest.UploadServer, id string) *record.View {
 	b.Helper()
 	view := b.Await(sys, id)

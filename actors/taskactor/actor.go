@@ -65,7 +65,8 @@ func New(cfg *Config, start entity.Start) actor.Actor {
 func (t *taskActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *message.AskPins:
-		// A task that is waiting for a permit is left to the next owner. Otherwise it could double the time of a drain.
+		// If the shard is about to move and the task is still waiting for its turn to run, leave it to the shard's next
+		// owner. Starting it here could double the time needed to drain the node.
 		deferred := msg.Moving && (t.closed || t.awaited != nil)
 		t.setClosed(ctx, msg.Closed || t.stopping || deferred)
 		msg.Respond(ctx, t.runs())
@@ -142,7 +143,8 @@ func (t *taskActor) OnRequest(ctx actor.Context, r *message.EntityRequest, to *a
 // apply passes an event to the state machine and queues the resulting effects. Every phase change goes through applyWith.
 func (t *taskActor) apply(ev task.Event) *errcode.Error { return t.applyWith(ev, t.tryAcquire()) }
 
-// applyWith is like apply. It uses the permit, which may be nil, for an attempt, or else releases it.
+// applyWith is like apply, but takes a permit, which may be nil. The permit is used if the event starts an attempt, and
+// is released otherwise.
 func (t *taskActor) applyWith(ev task.Event, p *permit) *errcode.Error {
 	c := task.Context{Now: time.Now().UTC(), Node: t.cfg.Self.Node, Random: t.cfg.Random(), Leaving: t.closed, Throttled: p == nil}
 	before := t.state.Phase

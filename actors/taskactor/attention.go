@@ -24,7 +24,7 @@ func (t *taskActor) logFailure(ev task.Event, before task.Phase) {
 	case s.OfSync():
 		trigger = slog.String("sync", s.Spec.Tag)
 	}
-	// The error's subject is omitted, because a webhook's path may be a secret.
+	// Do not log s.Err.Subject, because the path of a webhook URL may be secret.
 	logger := t.cfg.Logger.With(slog.String("task", s.ID), trigger, slog.Int("attempts", s.Attempts),
 		slog.String("code", string(s.Err.Code)), slog.String("error", s.Err.Message))
 	if s.Phase.Ended() {

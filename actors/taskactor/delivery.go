@@ -197,7 +197,8 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 	}
 	command.Attention = r.attention
 	command.Group = r.group.State.Spec.ID
-	// A number that occurs nowhere else in the event serves as a placeholder for the members.
+	// If the member list is too large to hold in memory, render the event with a random number in its place. The number
+	// marks where the members are inserted when the event is streamed.
 	members := r.members
 	marker := fmt.Append(nil, rand.Uint64()|1<<63)
 	if r.size > maxEvent {
@@ -316,6 +317,7 @@ func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *delivery
 		out.Attempt.Err = renderError(err)
 		return
 	}
-	// A channel's webhook is configured by the operator, so the node calls it with its own permissions.
+	// The operator configured this webhook, so call it with the node's own permissions rather than those of the task's
+	// namespace.
 	d.send(caller.WithNamespace(ctx, namespace.Default), to, task.Hook{Headers: t.Spec.Headers}, event, out)
 }

@@ -25,7 +25,7 @@ type Actions struct {
 	Limit func(command string) int
 	// Channel returns the webhook for a notification channel.
 	Channel func(name string) (request.Webhook, bool)
-	// Member renders a group member for Finished.
+	// Member encodes a group member for inclusion in the event returned by Finished.
 	Member func(*record.View) ([]byte, error)
 	// Finished returns the event for a finished group, including all its members. Summary returns
 	// the same event with a link to the members instead.
@@ -57,8 +57,9 @@ type CommandResult struct {
 	Err *errcode.Error
 }
 
-// Guarded returns actions that do not send or run anything while check fails, which fences off a stale owner. Each
-// action calls busy when it starts, and calls the returned function when it finishes.
+// Guarded returns a copy of o that calls check before sending a webhook or running a command, so that a node that no
+// longer owns the task cannot run it. Each action calls busy when it starts and the resulting done function when it
+// finishes.
 func (o Actions) Guarded(check func(ctx context.Context, op, name string) error, busy func() (done func())) Actions {
 	deliver := o.Deliver
 	run := o.Run

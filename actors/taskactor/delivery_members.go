@@ -38,16 +38,17 @@ type report struct {
 	// members holds the rendered members. It is empty if their total size exceeds the limit.
 	members [][]byte
 	size    int
-	// trace is the trace shared by all counted members, or "" if they belong to different traces.
+	// trace identifies the trace that all members counted so far belong to, or is "" if they belong to different
+	// traces.
 	trace   string
 	counted int
-	// attention is the error code of the rollback warning or, failing that, of the first member that needs attention.
-	// It may be empty.
+	// attention is the error code that explains why the group needs the user's attention, or "". A warning about a
+	// state store rollback takes precedence; otherwise it is the code of the first member that needs attention.
 	attention errcode.Code
 }
 
-// newReport returns a report of the group as it was when it fired, so that every delivery has the
-// same content.
+// newReport returns a report that shows the group as it was when it triggered its task, so that every delivery attempt
+// has the same content.
 func newReport(c *groups.Completion, taskID string) *report {
 	c.State.Phase = completion.PhaseTriggered
 	c.State.TaskID = taskID
@@ -120,8 +121,8 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 	return r, err
 }
 
-// checkEnded postpones a task if a member that was finished when the group fired is unfinished again. This happens
-// after a state store rollback.
+// checkEnded returns an error, which postpones the task, if a member that had finished when the group was triggered is
+// no longer finished. This can happen after a state store rollback.
 func (d *Deliverer) checkEnded(ctx context.Context, c *groups.Completion, member *transfer.State) *errcode.Error {
 	id := member.Spec.ID
 	if member.Phase.Terminal() || c.State.Spec.Policy == completion.Quorum {
@@ -201,7 +202,7 @@ func (d *Deliverer) memberWarnings(ctx context.Context, group string) (text stri
 	return text
 }
 
-// replaced returns the error for a task whose group was replaced.
+// replaced returns the error for a task whose completion group has been replaced by a new one with the same ID.
 func replaced(t *task.State) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.CompletionNotFound,
@@ -264,8 +265,9 @@ func (d *Deliverer) readMember(ctx context.Context, c *groups.Completion, id str
 	return member, nil
 }
 
-// keepFailure keeps reporting a member as failed if it had failed when its group fired and has not completed since.
-// Otherwise retrying the member would hide the missing file from the task's next attempt.
+// keepFailure reports a member as failed if it had failed when its group was triggered, even if a user has since
+// retried it, unless that retry has completed. Otherwise the task's next attempt would not tell the receiver that the
+// file is missing.
 func keepFailure(c *groups.Completion, t *transfer.State) {
 	recorded := c.State.Members[t.Spec.ID] // may be empty if the group reached its quorum early
 	failed := recorded == transfer.PhaseFailed || (recorded == "" && c.State.Spec.Policy == completion.Quorum && t.Retried.After(c.State.Enabled))
@@ -287,14 +289,15 @@ func (d *Deliverer) removedMemberOr(ctx context.Context, c *groups.Completion, f
 	return saved, nil
 }
 
-// reusesID reports whether t is a later transfer that reuses the ID of a completed or canceled member that was removed.
+// reusesID reports whether t is a new transfer with the same ID as a completed or canceled group member that has since
+// been deleted.
 func reusesID(c *groups.Completion, t *transfer.State) bool {
 	recorded := c.State.Members[t.Spec.ID]
 	return (recorded == transfer.PhaseCompleted || recorded == transfer.PhaseCanceled) && t.Phase != recorded && t.Created.After(c.State.Enabled)
 }
 
-// placeholderMember returns a member with only its ID and the last phase that its group saw. The phase is unknown if
-// the group reached its quorum without the member.
+// placeholderMember returns a stand-in for a group member, containing only its ID and the last phase recorded by the
+// group. The phase is unknown if the group reached its quorum without that member.
 func placeholderMember(id string, phase transfer.Phase, why *errcode.Error) *record.View {
 	view := record.Unusable(id, why)
 	if phase != transfer.PhaseFailed {

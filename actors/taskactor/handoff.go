@@ -11,11 +11,12 @@ import (
 type (
 	// graceOver cancels a stopping task's attempt once the grace period expires.
 	graceOver struct{}
-	// release is the effect that tells the shard that it may stop the actor.
+	// release is a queued effect that tells the shard that the actor can be stopped.
 	release struct{}
 )
 
-// setClosed blocks or unblocks further attempts. Unblocking starts any attempt that was deferred.
+// setClosed sets whether the task is barred from starting new attempts, as it is while its shard is about to move.
+// Lifting the bar starts any attempt that was deferred.
 func (t *taskActor) setClosed(ctx actor.Context, closed bool) {
 	opens := t.closed && !closed
 	t.closed = closed

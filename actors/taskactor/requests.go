@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/task"
 )
 
-// These are the requests to a task. A command that only changes the state is a [task.Event].
+// Requests handled by a task's actor. Commands that only change the task's state use [task.Event] instead.
 type (
 	createTask    struct{ task *recordpb.Task }
 	changeTask    struct{ task *recordpb.Task }
@@ -109,7 +109,8 @@ func taskNotFound(id string) *errcode.Error {
 	}
 }
 
-// taskNotEnded returns the error for deleting a running task, which its group would create again.
+// taskNotEnded returns the error for an attempt to delete an unfinished task. This is not allowed because the task's
+// group would recreate it.
 func taskNotEnded(id string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.State,

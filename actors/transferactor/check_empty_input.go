@@ -6,9 +6,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// emptyInputCheck returns a function to call with the content's size before writing it. That function returns a warning
-// if empty standard input is about to replace a non-empty file, and nil otherwise. Empty input often means that the
-// producing program failed, unless a declared size or checksum confirms it.
+// emptyInputCheck returns a function to call with the content's size before writing. The function returns a warning if
+// empty standard input is about to replace a non-empty file, since that often means that the program producing the
+// input failed. There is no warning if the user declared a size or checksum.
 func (t *transferActor) emptyInputCheck() func(ctx context.Context, size int64) *errcode.Error {
 	spec := &t.state.Spec
 	if !spec.Outgoing.Spooled || spec.Stream || !spec.Replaces() || spec.Size >= 0 || spec.HasChecksum() {

@@ -21,8 +21,8 @@ type keptCheck struct {
 	at     backend.Location
 }
 
-// keptCheck returns the check if [transfer.State.ExaminesKept] or [request.Spec.ComparesExisting] is true, and nil
-// otherwise.
+// keptCheck returns a check for an existing destination file. It returns nil unless [transfer.State.ExaminesKept] or
+// [request.Spec.ComparesExisting] is true.
 func (t *transferActor) keptCheck() *keptCheck {
 	if !t.state.ExaminesKept() && !t.state.Spec.ComparesExisting() {
 		return nil
@@ -39,8 +39,8 @@ func (t *transferActor) newKeptCheck() *keptCheck {
 	return k
 }
 
-// review replaces a "destination exists" event with the result of examining the file. It returns other events
-// unchanged. k may be nil.
+// review post-processes a "destination exists" event: it examines the existing file and returns the resulting event
+// instead. It returns other events unchanged. k may be nil.
 func (k *keptCheck) review(ctx context.Context, ev transfer.Event) transfer.Event {
 	if k == nil || !reportsExisting(ev) {
 		return ev
@@ -59,8 +59,8 @@ func (k *keptCheck) review(ctx context.Context, ev transfer.Event) transfer.Even
 	return storeFailed(err)
 }
 
-// beforeFetching examines the destination before a download, when [transfer.State.KeepsEqual] is true. An unreadable
-// file is not kept.
+// beforeFetching checks whether an existing destination file makes the download unnecessary. It is used when
+// [transfer.State.KeepsEqual] is true. An unreadable file is treated as missing.
 func (k *keptCheck) beforeFetching(ctx context.Context) transfer.Event {
 	examined, err := k.examine(ctx)
 	if err != nil {

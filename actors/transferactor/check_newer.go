@@ -29,13 +29,14 @@ type newerCheck struct {
 	// at is the file that the transfer writes. replaces is set if an existing file would be overwritten.
 	at       backend.Location
 	replaces bool
-	// tokens identify the files that this download published itself.
+	// tokens identify the files written by this download, as opposed to another writer.
 	tokens transfer.Tokens
 	// replaceable is [transfer.State.Replaceable].
 	replaceable string
 }
 
-// newerCheck returns the check, or nil if the transfer cannot be delayed.
+// newerCheck returns a check for files written after the transfer was submitted, or nil if the transfer can never be
+// delayed.
 func (t *transferActor) newerCheck() *newerCheck {
 	s := &t.state
 	if !s.MayBeDelayed() {
@@ -51,8 +52,8 @@ func (t *transferActor) newerCheck() *newerCheck {
 	return n
 }
 
-// destinationSubmission returns the submission that limits which files the transfer may replace now. Its Delayed field
-// is false if there is nothing to check.
+// destinationSubmission returns the time at which the transfer was submitted, for deciding whether an existing
+// destination file is newer and must not be replaced. The result's Delayed field is false if that check is not needed.
 func (n *newerCheck) destinationSubmission() evidence.Submission {
 	if n == nil || !n.replaces {
 		return evidence.Submission{}
@@ -60,8 +61,9 @@ func (n *newerCheck) destinationSubmission() evidence.Submission {
 	return n.submission.ForDestination(n.spec.RetryFor, time.Now())
 }
 
-// forWrite returns the context for the write that follows the destination check. If that write has to wait for a long
-// time, the check is repeated. The arguments are the same as for [newerCheck.destination].
+// forWrite returns the context to use for the write once the destination has passed the check for a newer file. If the
+// write is then held up for a long time, the context makes it repeat the check first. The arguments are the same as for
+// [newerCheck.destination].
 func (n *newerCheck) forWrite(ctx context.Context, size int64, crc func(context.Context, int64) (uint64, error)) context.Context {
 	if n == nil || !n.replaces {
 		return ctx
@@ -92,8 +94,8 @@ func (n *newerCheck) destination(ctx context.Context, size int64, crc func(conte
 		if n.replaceable == backend.WithoutChangeTime(there.ETag) {
 			return nil // at most its mode, links or attributes changed
 		}
-		// This is a different file, so check its ctime even if the delay is only presumed. The ctime reveals a rename
-		// or cp -p.
+		// The destination is no longer the file that we were allowed to replace. Force the stricter check for delayed
+		// transfers, which looks at the ctime, because a newer file put there by a rename or cp -p keeps its old mtime.
 		submission = evidence.Submission{Time: submission.Time, Delayed: true}
 	}
 	to := filecompare.Destination{Backend: store, At: n.at, InPlace: n.spec.Outgoing.InPlace || n.putsOverHTTP()}
@@ -115,10 +117,11 @@ func (n *newerCheck) beforePublishing(ctx context.Context, to *filecopy.Target) 
 	return n.forWrite(ctx, size, crc), nil
 }
 
-// move checks a move's source, and also its destination if the move may be a rename.
+// move checks that a move's source was not written after the transfer was submitted. If the move may be done by
+// renaming, it checks the destination too.
 func (n *newerCheck) move(ctx context.Context, src filemove.File, renames bool) error {
-	// An upload from a disk or a bucket is already pinned to the version that its command found. If it failed here, the
-	// next command in an hourly job could not cancel it.
+	// Skip uploads from a disk or bucket, which are already pinned to the source version seen at submission. If such an
+	// upload failed here, the next run of an hourly job could not cancel it.
 	if n == nil || (n.spec.Direction == request.Upload && !n.spec.BetweenServers()) {
 		return nil
 	}
@@ -150,8 +153,9 @@ func (n *newerCheck) ifTemporary(err error) error {
 	if !n.putsOverHTTP() || backend.IsBusy(err) {
 		return err
 	}
-	// An upload-only endpoint may always fail other requests. An upload that was merely queued therefore proceeds after
-	// any error. If the server is down, the upload fails too, and the next attempt checks again.
+	// Some web servers accept uploads but reject every other request, so ignore the failed Stat if the upload merely
+	// waited in the queue, or if the status is 500 or 501. If the server really is down, the upload fails too, and the
+	// next attempt repeats the check.
 	status := backend.AsError(err).Status
 	if !n.submission.Delayed || status == http.StatusInternalServerError || status == http.StatusNotImplemented {
 		return nil
@@ -159,7 +163,8 @@ func (n *newerCheck) ifTemporary(err error) error {
 	return err
 }
 
-// yielded returns a Yielded event if err reports a newer file. For any other error it returns the event otherwise.
+// yielded converts an error from the check into an event. If err means that a newer file exists, the event is Yielded,
+// so that the transfer leaves that file alone. For any other error, it returns the event passed as otherwise.
 func (n *newerCheck) yielded(err error, otherwise transfer.Event) transfer.Event {
 	switch {
 	case errors.Is(err, errNewerSource):

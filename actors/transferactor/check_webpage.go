@@ -25,7 +25,7 @@ type pageCheck struct {
 	run *fetch.Run
 	// spec is a copy of the transfer's spec, with the request's URL as its source.
 	spec request.Spec
-	// upload is the transfer's own spec if the transfer replaces a file on a file server, or nil.
+	// upload is the transfer's unmodified spec if the transfer overwrites a file on a file server, and nil otherwise.
 	upload *request.Spec
 	// submitted is the time when the transfer was submitted.
 	submitted time.Time
@@ -37,8 +37,8 @@ func (t *transferActor) pageCheck(url string) *pageCheck {
 	return p
 }
 
-// judge checks whether resp is an unexpected web page, and returns opened with the error or warning set.
-// If the check fails, it returns a failure event. It does not consume resp.Body.
+// judge checks whether resp is an HTML page sent in place of the requested file. It returns opened, with any error or
+// warning added, or a failure event if the check could not be performed. It does not consume resp.Body.
 func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
 	if p.spec.NameLater { // take the name from this response, since some URLs work only once
 		name := content.AnswerName(resp.Redacted, p.spec.Source.URL())
@@ -57,7 +57,8 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	}
 	switch _, ofSync := syncid.SyncOf(p.spec.ID); {
 	case ofSync && resp.Size > plan.LargeFile:
-		// The sync already compared this large file with its listing, so it is the right file even if it contains HTML.
+		// The sync has already checked this large file against the source listing, so accept it even if it contains
+		// HTML.
 		check.Listing = webpage.ListedAlike
 	case ofSync:
 		check.Listing = webpage.Listed
@@ -81,7 +82,8 @@ func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened tr
 	return opened
 }
 
-// previous describes the file that the download replaces or supersedes, or else the last download.
+// previous describes the existing file that the download replaces or supersedes. If there is none, it describes the
+// last download to the same destination.
 func (p *pageCheck) previous(ctx context.Context) (webpage.Previous, error) {
 	if p.upload != nil {
 		return p.previousOnServer(ctx), nil

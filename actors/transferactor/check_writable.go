@@ -17,7 +17,7 @@ import (
 type writeCheck struct {
 	// to is the destination. Its Backend is nil if there is nothing to check.
 	to filecopy.Target
-	// failure is the destination's error, or nil.
+	// failure is the reason why the destination is not writable, or nil.
 	failure error
 }
 
@@ -45,7 +45,8 @@ func (t *transferActor) writeCheck() *writeCheck {
 	return w
 }
 
-// open opens the source. After an error, [writeCheck.failed] reports whether the destination was the cause.
+// open checks that the destination is writable and opens the source. If it returns an error, [writeCheck.failed] tells
+// whether the check was the cause.
 func (w *writeCheck) open(ctx context.Context, run *fetch.Run, source backend.Opener, req backend.Request) (*backend.Response, error) {
 	if w == nil || w.to.Backend == nil {
 		return run.Open(ctx, source, req)
@@ -74,7 +75,7 @@ func (w *writeCheck) open(ctx context.Context, run *fetch.Run, source backend.Op
 	return run.Open(ctx, source, req)
 }
 
-// failed returns the event for a failed check, or nil.
+// failed returns the event to report if the destination turned out not to be writable, and nil otherwise.
 func (w *writeCheck) failed() transfer.Event {
 	if w == nil || w.failure == nil {
 		return nil

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// removal tracks the removal of partial uploads and of the record. The actor outlives all pending removals,
-// because a command that reports a result must leave nothing behind.
+// removal tracks the deletion of a transfer's partial uploads and record. The actor does not stop until all deletions
+// have finished, so that nothing is left behind when a command reports its result.
 type removal struct {
 	pending       int          // uploads being removed, or looked up for removal
 	stopRequested bool         // the actor stops when pending reaches zero
@@ -62,7 +62,8 @@ func (t *transferActor) abort(e transfer.Remove) func(context.Context) *errcode.
 	}
 }
 
-// cleanedUp is called when a cleanUp finishes. After the last one, the actor may stop.
+// cleanedUp is called when a goroutine started by cleanUp finishes. It carries out a pending stop request once none
+// remain.
 func (t *transferActor) cleanedUp() {
 	t.removal.pending--
 	if t.removal.stopRequested && t.removal.pending == 0 {
@@ -71,7 +72,8 @@ func (t *transferActor) cleanedUp() {
 	}
 }
 
-// release releases the record once all removals are done.
+// release gives up ownership of the transfer's record, so that another node can take it over. If partial uploads are
+// still being deleted, it does so once they are gone.
 func (t *transferActor) release(ctx actor.Context) {
 	if t.removal.pending > 0 {
 		t.removal.stopRequested = true

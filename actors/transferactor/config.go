@@ -50,16 +50,18 @@ type Config struct {
 	Random func() float64
 	// Claims decides which records may be written.
 	Claims *ownership.Claims
-	// AwaitLease blocks until the node holds its lease. It fails if this incarnation is over. It may be nil.
+	// AwaitLease blocks until the node holds its lease. It returns an error if this incarnation of the node has ended,
+	// for example because its lease was revoked. It may be nil.
 	AwaitLease func(ctx context.Context) error
 	// LeaseIsLate reports whether transfers are suspended until the state store accepts a lease renewal. It may be nil.
 	LeaseIsLate func() bool
 	// DownSince returns when a node stopped responding, or zero if that is not known. It may be nil.
 	DownSince func(node string) time.Time
-	// Crashed is the only incarnation that is treated as crashed when OnDemand is set.
+	// Crashed is the incarnation ID of an earlier process that is known to have crashed. If OnDemand is set, no other
+	// process is treated as having crashed.
 	Crashed string
-	// Isolation is a semaphore with capacity 1. A transfer that is suspected of crashing nodes holds
-	// it during its isolated run; see isolation.go.
+	// Isolation is a semaphore with capacity 1. It makes transfers that are suspected of crashing nodes run one at a
+	// time, so that the culprit can be identified; see isolation.go.
 	Isolation chan struct{}
 	// NewScope returns a new scope for an actor in this incarnation.
 	NewScope func() *owner.Scope
@@ -76,17 +78,18 @@ type Config struct {
 	Cordoned func() bool
 	// Readers connects reading clients to the downloads running on this node.
 	Readers *fetch.Readers
-	// Share returns the backend from which a transfer reads. That backend may copy the bytes of
-	// another transfer instead of reading from origin, and calls copies when it starts and stops
-	// doing so. Share is nil if transfers do not share downloads.
+	// Share wraps origin so that a transfer can copy data from another transfer of the same file instead of downloading
+	// it. The wrapper calls the copies callback with true when it starts copying and with false when it stops. Share is
+	// nil if download sharing is disabled.
 	Share func(s *transfer.State, origin backend.Opener, copies func(bool)) backend.Opener
 	// LastType returns the Content-Type of the last completed download to a spec's destination, or "" if it is unknown.
 	// It may be nil.
 	LastType func(ctx context.Context, spec *request.Spec) string
-	// KeptFile returns a copy of a completed download from the same list as spec, or nil. It prefers one from the same
-	// host.
+	// KeptFile returns the state of a completed download from the same URL list as spec, preferably from the same host,
+	// or nil if there is none. The result is a copy.
 	KeptFile func(ctx context.Context, spec *request.Spec) *transfer.State
-	// Name assigns spec's destination to a running download, unless that destination belongs to another file.
+	// Name sets the destination of a running download to the one in spec. It fails if that destination is already used
+	// by a different file.
 	Name func(ctx context.Context, spec request.Spec, ordered time.Time) error
 	// Publish delivers a snapshot to watchers. The snapshot must not be changed afterwards.
 	Publish func(id string, s *record.View)
@@ -136,7 +139,7 @@ type Start struct {
 	Followed *atomic.Pointer[time.Time]
 }
 
-// Created holds a new record and its state. Neither may be modified.
+// Created holds a newly written record and the corresponding transfer state. Neither may be modified.
 type Created struct {
 	Record *record.Transfer
 	View   *record.View

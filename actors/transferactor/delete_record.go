@@ -57,8 +57,9 @@ func (t *transferActor) onRemoved(ctx actor.Context, msg *recordRemoved) {
 	t.Close(ctx, record.NotFound(t.ID))
 }
 
-// returnCreation sends a create request back to the shard if the record was deleted after the shard forwarded it. It
-// reports whether it did so.
+// returnCreation handles a create request that arrives after the transfer's record was deleted. It sends the request
+// back to the shard, which can create a new transfer with the same ID, and returns true. It returns false in all other
+// cases.
 func (t *transferActor) returnCreation(ctx actor.Context, request any) bool {
 	if _, creates := request.(*message.Create); !creates || !t.removal.recordDeleted {
 		return false

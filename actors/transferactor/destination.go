@@ -34,8 +34,8 @@ func (t *transferActor) original() filecopy.Source {
 	}
 }
 
-// inheritance returns a function that copies a moved object's attributes to its target. The attributes are read for
-// each request that needs them, so that they need not be stored in the record.
+// inheritance returns a function that copies the source object's attributes to the destination of a move. The function
+// reads the attributes on each call, so that they need not be stored in the transfer's record.
 func (t *transferActor) inheritance() func(context.Context, *filecopy.Target) error {
 	spec := &t.state.Spec
 	if !spec.KeepsAttributes() {
@@ -68,7 +68,7 @@ func (t *transferActor) attributeCheck() func(c context.Context, src, dst filemo
 	}
 }
 
-// writeFailed returns the event for an error from starting or publishing a target.
+// writeFailed converts an error from creating or publishing the destination file into an event.
 func writeFailed(to *filecopy.Target, err error) transfer.StoreFailed {
 	if to.ReplaceETag != "" && storage.KindOf(err) == storage.ErrMismatch {
 		return overtaken()
@@ -76,7 +76,8 @@ func writeFailed(to *filecopy.Target, err error) transfer.StoreFailed {
 	return storeFailed(to.Explain(err))
 }
 
-// overtaken returns the event for a destination that is not the version that was to be replaced.
+// overtaken returns the failure event for a destination that another writer modified before the transfer could replace
+// it.
 func overtaken() transfer.StoreFailed {
 	err := errcode.Errorf(errcode.DestExists, "destination object was modified by another writer")
 	return transfer.StoreFailed{Exists: true, Err: err}

@@ -23,14 +23,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// ioState holds the state that is carried over from one effect to the next.
+// ioState holds the I/O resources and flags that one step of a transfer sets up and later steps use.
 type ioState struct {
 	source           backend.Opener  // used by the last Open effect and the requests that follow it
 	copiesFromLeader bool            // the bytes come from another transfer that downloads the same URL
 	moveProbe        *filemove.Probe // checks that a move's source and destination differ; used only by its goroutines
 	window           *fetch.Window   // used by the last Fetch effect; nil if the whole file is kept
-	// partsKnown is set once this actor has created the multipart upload or listed its parts. Until then the parts
-	// must not be synced, because a power loss may have dropped some that the record lists.
+	// partsKnown is set once this actor has created the multipart upload or listed its parts. Until then the parts must
+	// not be flushed to disk, because some of those listed in the record may have been lost in a power failure.
 	partsKnown bool
 	// overdueRun is the last run that exceeded the maximum time, or nil. It is atomic because a timer sets it.
 	overdueRun atomic.Pointer[fetch.Run]
@@ -94,15 +94,16 @@ func (t *transferActor) queue(ctx actor.Context, e transfer.Queue) {
 	})
 }
 
-// workContext returns the context for the current run's requests. A transfer that runs again after a rejected login
-// retries that login.
+// workContext returns the context for the current run's requests. If the transfer is being rerun after a rejected
+// login, the context allows the same credentials to be tried again.
 func (t *transferActor) workContext() context.Context {
 	priority := cmp.Compare(request.Offset(request.PriorityDefault), request.Offset(t.state.Spec.Priority))
 	t.run.Job.Set(priority, t.state.Created)
-	// Ignore rejections from before the node started, since it has not cached them. Otherwise a command that is rerun
-	// immediately would also ignore its own rejection.
+	// The node remembers rejected logins and does not resend them, so override that for this transfer's earlier
+	// rejection. A rejection from before this node started is not remembered. Overriding it would make a command that
+	// is rerun immediately retry its own rejected login too.
 	if refused := t.state.LoginRefused(); !refused.IsZero() && !refused.Before(t.cfg.Started) {
-		// Add a second, because the login began shortly after the attempt was recorded.
+		// Allow an extra second, because the login attempt started slightly after the recorded time.
 		return backend.Retried(t.run.Context(), refused.Add(time.Second))
 	}
 	return t.run.Context()
@@ -300,7 +301,7 @@ func (t *transferActor) listParts(ctx actor.Context, e transfer.ListParts) {
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		found, err := store.ListParts(c, backend.Upload(e.Upload))
 		if errors.Is(err, backend.ErrNotPermitted) || errors.Is(err, storage.ErrUnsupported) {
-			// The store checks the parts when they are published.
+			// The parts cannot be listed, so trust the record. The store validates them when the upload is completed.
 			return transfer.PartsFound{Parts: recorded}
 		}
 		if err != nil {

@@ -16,8 +16,9 @@ type firstBytes struct {
 	log *slog.Logger
 }
 
-// firstBytes sets t.io.source for the next requests. If the transfer continues another program's partial download, that
-// source reads the existing bytes from the store.
+// firstBytes sets up t.io.source, the source for subsequent requests. If the transfer continues a partial download made
+// by another program, the source serves the bytes that already exist from that file, and the result describes them.
+// Otherwise the result is zero.
 func (t *transferActor) firstBytes() firstBytes {
 	spec := &t.state.Spec
 	t.io.source = t.cfg.Stores.Source(spec)
@@ -42,7 +43,8 @@ func (t *transferActor) firstBytes() firstBytes {
 	return firstBytes{Prefixed: p, log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
 }
 
-// confirm checks that the source starts with the same bytes. It returns an event if the request must not be sent.
+// confirm checks that the existing partial file is a prefix of the source. It returns a failure event if req must not
+// be sent, and nil otherwise.
 func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.Event {
 	if f.Prefixed == nil {
 		return nil

@@ -11,7 +11,8 @@ import (
 )
 
 type (
-	// stopping replaces a Halt effect in the queue. Later effects wait until the run's goroutines have exited.
+	// stopping takes the place of a Halt effect in the queue. It blocks later effects until the halted run's goroutines
+	// have exited.
 	stopping   struct{ run *fetch.Run }
 	runStopped struct{ run *fetch.Run }
 )

@@ -19,8 +19,8 @@ type handoff struct {
 	started           bool
 	awaitsPublication bool               // waiting for the file to get its final name
 	reason            transfer.EndReason // empty on a standalone node
-	// unsentRun is the last run that skipped an upload request because it was already finishing. The state
-	// counts that request as sent, so the handoff must correct it.
+	// unsentRun is the most recent run that skipped an upload request because it was shutting down. The transfer's
+	// state still says that the request was sent, so the handoff must correct it.
 	unsentRun *fetch.Run
 }
 
@@ -53,8 +53,8 @@ func (t *transferActor) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	}
 }
 
-// publishes reports whether the file may get its final name at any moment. If the transfer were halted now and a
-// recipient collected the file, the next owner would find nothing and deliver it again.
+// publishes reports whether the destination file may appear under its final name at any moment. Halting then is unsafe:
+// if a consumer picked up the file, the transfer's next owner would find it missing and deliver it again.
 func (t *transferActor) publishes() bool {
 	s := &t.state
 	if s.Phase == transfer.PhaseCompleting {

@@ -19,8 +19,8 @@ type isolatedRun struct {
 }
 
 type (
-	// isolationDue reports that an isolated run may start. isolationSurvived reports that it ran long enough without a
-	// crash.
+	// isolationDue reports that a transfer suspected of crashing nodes may start its isolated run. isolationSurvived
+	// reports that the run lasted long enough without a crash.
 	isolationDue      struct{ isolation *isolatedRun }
 	isolationSurvived struct{ isolation *isolatedRun }
 	// endIsolation is the effect that lets the next isolated run start.
@@ -33,7 +33,8 @@ func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 	case owner.GetReleased() || owner.GetIncarnation() == c.Self.Incarnation:
 		return false
 	case c.OnDemand:
-		// Users routinely kill commands, and no transfer resumes without a user, so only a confirmed crash counts.
+		// In on-demand mode, count only confirmed crashes. Users routinely kill commands, and transfers never resume
+		// automatically.
 		return owner.GetIncarnation() == c.Crashed
 	case rec.Body.GetSuspicion().GetDeaths() == 0:
 		return true // the first crash has no effect, so skip reading the lease
@@ -91,13 +92,14 @@ func (t *transferActor) onIsolationSurvived(ctx actor.Context, msg *isolationSur
 	}
 }
 
-// updateIsolation stops an isolated run, or the wait for one, once the state does not need it.
+// updateIsolation ends the transfer's isolated run, or stops waiting for one, if the transfer no longer needs to be
+// isolated.
 func (t *transferActor) updateIsolation() {
 	if _, needed := t.state.NextTrial(); t.takeover.isolation == nil || t.state.Suspicion.OnTrial || (needed && !t.takeover.isolation.begun) {
 		return
 	}
-	// Release the semaphore only after the pending writes. If the next suspect crashes the node, this transfer's record
-	// must not show it as still isolated.
+	// Release the semaphore only after the pending record writes finish. Otherwise, if the next isolated transfer
+	// crashed the node, this transfer's record would still show it as isolated too.
 	t.Queue(endIsolation{t.takeover.isolation})
 	if !t.takeover.isolation.begun {
 		t.Queue(transfer.Release{}) // the state machine does not know about the slot

@@ -20,10 +20,10 @@ const (
 	// minSearchSize, and examines one name per bytesPerName.
 	minSearchSize = 1 << 20
 	bytesPerName  = 1 << 10
-	// assumedSize is used if the size is unknown.
+	// assumedSize is the download size, in bytes, on which the search budget is based if the real size is unknown.
 	assumedSize = 1 << 30
-	// leftoverAge is how long a partial file that was written after the transfer was submitted must stay unchanged to
-	// count as a leftover.
+	// leftoverAge is how long a partial file must go unmodified before it is considered abandoned. It applies only to
+	// files written after the transfer was submitted.
 	leftoverAge = time.Minute
 )
 
@@ -35,7 +35,8 @@ type leftoverSearch struct {
 	created time.Time
 	// nonce and upload identify the transfer's own partial files.
 	nonce, upload string
-	// ofSync restricts the search to disk-full errors, because a sync does not show its transfers' warnings.
+	// ofSync is set if the transfer belongs to a sync. The search then runs only after a disk-full error, because a
+	// sync does not display its transfers' warnings.
 	ofSync bool
 }
 
@@ -57,7 +58,8 @@ func (t *transferActor) leftoverSearch() *leftoverSearch {
 	return &leftoverSearch{store, backend.At(s.Spec.Destination.URL()), size, s.Created, s.Nonce, s.Gen.Upload.ID, ofSync}
 }
 
-// review adds any leftover files to an event that reports completion or a full disk. s may be nil.
+// review tells the user about partial files left by earlier downloads. It adds a warning to an event that reports
+// completion, or extends the error message of one that reports a full disk. s may be nil.
 func (s *leftoverSearch) review(ctx context.Context, ev transfer.Event) transfer.Event {
 	if s == nil {
 		return ev

@@ -22,8 +22,8 @@ type PermitRevoked struct{}
 // finished, that state is already persisted.
 type Changed struct{ Entry *index.Entry }
 
-// RunEnded reports that a record in the RUNNING phase was overwritten. It is sent only if the store can lose that write
-// in a rollback.
+// RunEnded tells the shard that the transfer's record no longer says RUNNING, so that the shard can later check that
+// this write was not lost. It is sent only if the state store can be rolled back.
 type RunEnded struct{ ID string }
 
 // Idle reports that the transfer has nothing to do. LastSeen is the sequence number of the last request that its actor

@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/link"
 )
 
-// useLinks sets the network path for the next request.
+// useLinks selects the network links that the next request will use.
 func (t *transferActor) useLinks() {
 	t.slot.path = t.cfg.Links.Path(t.state.Server().Host(), &t.state.Spec)
 	t.run.Through(t.slot.path)
@@ -65,8 +65,8 @@ func (c *Config) decide(s *transfer.State) link.Decision {
 	return c.Links.Decide(s.Server().Host(), spec)
 }
 
-// PauseIfMustWait returns a paused copy of a new transfer that may not run yet, so that its record is written only once
-// and it needs no actor. Otherwise it returns v.
+// PauseIfMustWait checks whether a new transfer may run yet. If not, it returns a paused copy of v, so that the
+// transfer is stored as paused from the start, saving a write and an actor. Otherwise it returns v.
 func (c *Config) PauseIfMustWait(v *record.View) *record.View {
 	if v.State.Phase != transfer.PhaseQueued {
 		return v
@@ -74,7 +74,7 @@ func (c *Config) PauseIfMustWait(v *record.View) *record.View {
 	if answer := c.decide(&v.State); answer.Pause != "" {
 		v = new(*v) // the sender may retry with the original on another node
 		ev := transfer.MustWait{Pause: answer.Pause, Until: answer.Until, Reason: answer.Message}
-		// The effects can be ignored, because a new transfer holds nothing that they would release.
+		// Ignore the effects. They would only release resources, and a new transfer holds none.
 		_, _ = v.State.Apply(ev, transfer.Context{Now: time.Now(), Random: c.Random(), Node: c.Self.Node})
 	}
 	return v

@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// announce creates a task for each notification, and for the webhook. It is repeated until all the
-// tasks exist, even after a takeover.
+// announce creates a task for each of the transfer's notifications and for its webhook. It is retried until all the
+// tasks exist, even if the transfer moves to another node.
 func (t *transferActor) announce(ctx actor.Context) {
 	tasks := announcements(&t.state)
 	if t.state.Spec.Webhook != nil && t.state.Phase.Terminal() {

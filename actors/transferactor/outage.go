@@ -60,8 +60,8 @@ func (t *transferActor) openFailureReport(ev transfer.OpenFailed, before *transf
 	return report
 }
 
-// longRetryReport returns the report for an event that shows whether a long-retry transfer's host is down or up again,
-// or nil.
+// longRetryReport returns an attempt report if ev shows that the host is down or has recovered, and nil otherwise. It
+// applies only to transfers that keep retrying through long outages.
 func (t *transferActor) longRetryReport(ev transfer.Event, before *transfer.State) *admission.Attempt {
 	s := &t.state
 	if !s.SharesProbes() {
@@ -97,15 +97,16 @@ func isFromOtherHost(s *transfer.State, err *errcode.Error) bool {
 	return server.Scheme().OverHTTP() && namesHost && !strings.EqualFold(err.Subject, server.Host())
 }
 
-// onHostAbandoned fails a transfer that is still waiting for its first response.
+// onHostAbandoned is called when the scheduler gives up on a host. It fails the transfer if it has not received a
+// response yet.
 func (t *transferActor) onHostAbandoned(ctx actor.Context, msg *admission.HostAbandoned) {
 	if t.progress.firstResponse.run != t.run {
 		t.failWithHost(ctx, msg.Err)
 	}
 }
 
-// failWithHost fails a running transfer whose host was abandoned, and reports whether it did. err is nil if the host
-// was not abandoned.
+// failWithHost fails a running transfer with err if the scheduler has given up on its host, and reports whether it did.
+// It does nothing if err is nil.
 func (t *transferActor) failWithHost(ctx actor.Context, err *errcode.Error) bool {
 	if err == nil || !t.state.FailsWithHost() {
 		return false
@@ -132,9 +133,9 @@ func (t *transferActor) newReport(delivered bool) *admission.Attempt {
 	return report
 }
 
-// listOf returns the value for [admission.Attempt.List]. In a URL list, a successful download from any host is evidence
-// that a failing URL is dead. Completion group members are compared only with those on the same host, since the group
-// may need all of them.
+// listOf returns the value for [admission.Attempt.List], which groups downloads whose results are compared to detect
+// dead URLs. In a URL list, a success on any host suggests that a failing URL is dead. In a completion group, only
+// members on the same host are compared, because the group may need all of its members.
 func listOf(spec *request.Spec) string {
 	switch {
 	case spec.Listed:
@@ -148,7 +149,7 @@ func listOf(spec *request.Spec) string {
 // canary returns the value for [admission.Attempt.Canary] after a successful download: a function that requests the
 // file's first byte again. It outlives the actor.
 func (c *Config) canary(s *transfer.State) func(context.Context) bool {
-	// A POST must not be sent again, and a file server may deliver a file only once.
+	// Only an HTTP GET is safe to repeat. A POST may have side effects, and a file server may deliver a file only once.
 	isGet := s.Spec.Source.Scheme().OverHTTP() && cmp.Or(s.Spec.Method, "GET") == "GET"
 	if !isGet || s.Spec.Direction != request.Download {
 		return nil
@@ -166,7 +167,7 @@ func (c *Config) canary(s *transfer.State) func(context.Context) bool {
 	}
 }
 
-// outageReport returns the report for a long-retry attempt that failed with ev.
+// outageReport returns the report for an attempt that failed with ev during an outage that the transfer is waiting out.
 func (t *transferActor) outageReport(ev transfer.Event) *admission.Attempt {
 	report := t.newReport(false)
 	report.Err = t.state.Err
@@ -211,7 +212,8 @@ func mayBeBrokenLink(err *errcode.Error, redirected bool) bool {
 	return err.Code == errcode.DNS || err.Code == errcode.TLSVerify || redirected
 }
 
-// onBroken disables long retries for a transfer that is still failing. Its regular retries still apply.
+// onBroken is called when the transfer's URL appears to be dead. If the transfer is still failing, it disables the
+// extended retry period; regular retries still apply.
 func (t *transferActor) onBroken(ctx actor.Context) {
 	if t.state.Phase == transfer.PhaseQueued && t.state.Outages > 0 {
 		_ = t.apply(ctx, transfer.Update{RetryFor: new(time.Duration(0))})
@@ -223,16 +225,17 @@ func isLocal(code errcode.Code) bool {
 	return code == errcode.Offline || code == errcode.StoreFull || code == errcode.DestUnmounted || code == errcode.SourceUnmounted
 }
 
-// flow holds the bytes that a run had transferred at a tick. reported is set once that number has grown and Flowing was
-// applied.
+// flow is used to detect that data is actually moving in a run. bytes is the run's byte count at its first progress
+// tick. reported is set once the count has increased and a Flowing event has been applied.
 type flow struct {
 	run      *fetch.Run
 	bytes    int64
 	reported bool
 }
 
-// checkFlow applies [transfer.Flowing] once per run. It needs two ticks, because an attempt may transfer some bytes
-// before it finds that its destination is unreachable.
+// checkFlow applies a [transfer.Flowing] event, at most once per run, if the byte count has increased since the first
+// progress tick. A nonzero count is not enough, because an attempt may transfer some bytes before it finds that the
+// destination is unreachable.
 func (t *transferActor) checkFlow(ctx actor.Context) {
 	moved := t.state.OnWire + t.run.OnWire()
 	switch {

@@ -68,10 +68,11 @@ func (t *transferActor) reportProgress(ctx actor.Context, responded bool) {
 		timeFor := func(bytes int64) time.Duration {
 			return time.Duration(min(float64(bytes)*perByte, math.MaxInt32) * float64(time.Second))
 		}
-		// On average, the parts in flight are half complete.
+		// The parts in flight are half complete on average, so twice the bytes in flight estimates their full size.
 		p.Resumable = s.Traits.ReadBack || (s.Gen.Ledger.Count() > 0 && timeFor(2*t.run.InFlight()) <= maxPartTime)
 		p.Movable = true
-		// A part that just started has few bytes in flight, but may not finish within a migration's grace period.
+		// Check the part size too: a part that has just started has few bytes in flight, but may still be too large to
+		// finish within a migration's grace period.
 		slowParts := !s.Traits.ReadBack && timeFor(min(s.Gen.Plan.PartSize, p.Remaining)) > maxPartTime
 		if !p.Resumable || slowParts {
 			p.Unsaved = max(1, t.run.InFlight())
@@ -82,8 +83,8 @@ func (t *transferActor) reportProgress(ctx actor.Context, responded bool) {
 	ctx.Send(t.cfg.Admission, p)
 }
 
-// usefulConnections returns how many connections a download could use. If the number of connections
-// is the bottleneck, that is twice the current number.
+// usefulConnections returns how many connections a download could make use of. If its speed is limited by the
+// connection count, the result is twice the current count, up to the transfer's maximum.
 func (t *transferActor) usefulConnections() int {
 	report := t.performance()
 	if report.Limit != fetch.Connections {

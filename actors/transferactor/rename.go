@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// planRename handles PrepareMove for a move within one store or server, when the destination is not already a copy of
-// the source.
+// planRename checks whether a move within one store or server can be done by renaming the file, and returns the result
+// of the PrepareMove effect. It is called when the destination is not already a copy of the source.
 func planRename(ctx context.Context, src, dst filemove.File, replace bool, sums []content.Checksum) transfer.Event {
 	source, err := filemove.PlanRename(ctx, src, dst, replace, sums...)
 	switch {

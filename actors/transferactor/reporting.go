@@ -17,7 +17,8 @@ import (
 const (
 	// publishInterval is how often a running transfer publishes its progress.
 	publishInterval = 200 * time.Millisecond
-	// quietInterval applies instead until the first response, since hundreds of transfers may be waiting for one.
+	// quietInterval is used instead of publishInterval until the server responds, because hundreds of transfers may be
+	// waiting for a response at once.
 	quietInterval = time.Second
 )
 
@@ -74,7 +75,8 @@ func (t *transferActor) keepVisible(before *transfer.State) {
 	}
 }
 
-// changed reports whether there is something to report. A new size can wait for the next tick.
+// changed reports whether the transfer's state has changed since it was last reported to the shard. A change in size
+// alone is left to the next progress tick, if one is scheduled.
 func (t *transferActor) changed() bool {
 	now := outlineOf(t.visibleState())
 	if t.reporting.nextTick != nil {
@@ -83,8 +85,8 @@ func (t *transferActor) changed() bool {
 	return now != t.reporting.lastReported
 }
 
-// publishChange is like publish, but skips the first second of a run unless a watcher needs the update immediately.
-// Most small files finish within that time, and a tick publishes the others.
+// publishChange is like publish, but does not notify watchers during the first second of a run unless one needs the
+// update immediately. Most small files finish within that second; the rest are published at the next progress tick.
 func (t *transferActor) publishChange(ctx actor.Context) {
 	running := t.visibleState().Phase.Status() == string(transfer.PhaseRunning)
 	justStarted := running && t.reporting.published.IsZero() && time.Since(t.slot.granted) < quietInterval
@@ -130,14 +132,16 @@ func (t *transferActor) awaitsResponse() bool {
 	return t.state.Phase == transfer.PhaseRunning && t.progress.firstResponse.run != t.run
 }
 
-// keepsPermit reports whether a transfer group member has stopped, but its record still shows it as running. If this
-// node crashed, the next owner would resume the transfer, so the group must not start another member yet.
+// keepsPermit reports whether a member of a transfer group must keep its permit although it has stopped. That is the
+// case while its record still shows it as running: if this node crashed, the next owner would resume it, so the group
+// must not start another member yet.
 func (t *transferActor) keepsPermit() bool {
 	running := string(transfer.PhaseRunning)
 	return t.state.Spec.Group != "" && t.stored.phase.Status() == running && t.state.Phase.Status() != running
 }
 
-// publishRecorded publishes changes that had to be persisted first.
+// publishRecorded is called after the record is written. It notifies watchers of changes that could not be shown until
+// they were persisted, such as the transfer finishing.
 func (t *transferActor) publishRecorded(ctx actor.Context) {
 	t.reporting.spans.Recorded()
 	ended := t.state.Phase.Terminal() && t.stored.phase == t.state.Phase
@@ -202,8 +206,8 @@ func (t *transferActor) view() *record.View {
 	return s
 }
 
-// showsOutflow reports whether progress counts bytes sent rather than bytes read. It does not under a rate limit, since
-// filling a buffer may then take minutes before anything is sent.
+// showsOutflow reports whether progress is measured in bytes sent rather than bytes read. It returns false if a rate
+// limit applies, because filling the buffer may then take minutes, during which nothing is sent.
 func (t *transferActor) showsOutflow() bool {
 	sends := t.reporting.sendingRun == t.run || (!t.uploads() && t.state.Spec.SendsLocalFiles())
 	return sends && !t.run.Limited()
@@ -215,9 +219,9 @@ type shownPosition struct {
 	bytes              int64
 }
 
-// shownInFlight returns the number of in-flight bytes to display in addition to the stored ones. A run stops counting
-// bytes before the actor is notified that they are stored. The last displayed position keeps progress from dropping in
-// between (to 0 for a small file).
+// shownInFlight returns the number of in-flight bytes to add to the stored bytes when displaying progress. Bytes stop
+// counting as in flight shortly before the actor learns that they are stored. To keep progress from dropping during
+// that gap (to 0 for a small file), it uses the last displayed position as a lower bound.
 func (t *transferActor) shownInFlight(s *transfer.State) int64 {
 	inFlight := t.run.InFlight()
 	if t.showsOutflow() {

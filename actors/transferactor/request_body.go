@@ -35,7 +35,7 @@ func (b storedBody) sendWith(ctx context.Context, req *backend.Request) {
 	req.OpenBody = func() (io.ReadCloser, error) { return b.OpenRange(ctx, 0, b.Pin.Size) }
 }
 
-// failed returns the event for a failed request. The request is not retried if the body changed.
+// failed returns the event for a failed request. If the stored request body has changed, the event prevents a retry.
 func (b storedBody) failed(err error) transfer.Event {
 	if b.Pinned != nil && b.Lost() != nil {
 		return transfer.BodyLost{Err: b.Lost()}

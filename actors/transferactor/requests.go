@@ -112,17 +112,18 @@ func (t *transferActor) recreate(ctx actor.Context, msg *message.Create, sender 
 	case t.state.TakesRetryForOf(&msg.State.Spec):
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Update{RetryFor: &msg.State.Spec.RetryFor}}, sender)
 	case t.visibleState() != &t.state:
-		// The transfer just finished, perhaps by yielding to a file that this request may replace. If it were shown as
-		// running, the caller would watch it fail instead of retrying it.
+		// The transfer has just finished, but is still shown as running until that is persisted. Wait for the final
+		// state before responding. The transfer may have failed because of a newer file that this request is allowed to
+		// replace, and with the stale state the caller would watch it fail instead of retrying it.
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Repeated{}}, sender)
 	default:
 		ctx.Send(sender, &message.Result{View: t.view()})
 	}
 }
 
-// renew updates the transfer's credentials from a repeated request if nothing else differs. Otherwise it returns the
-// setting that differs. Requests with a derived ID are not renewed, because their command handles changed credentials
-// itself.
+// renew updates the transfer's credentials from a repeated create request, provided that nothing else differs.
+// Otherwise it returns the name of the setting that differs. It does not update transfers with automatically derived
+// IDs, because the commands that create them handle credential changes themselves.
 func (t *transferActor) renew(ctx actor.Context, repeated *request.Spec) (difference string) {
 	difference = record.Difference(repeated, &t.state.Spec)
 	if difference == "" || repeated.HasDerivedID() {
@@ -155,8 +156,9 @@ func (t *transferActor) mayTake(spec *request.Spec) bool {
 	if !t.uploads() {
 		return true
 	}
-	// If a waiting upload adopted a second command's login, it would never reach its own user's folder. After an error,
-	// however, the second command may be correcting the user name. See TestUploadKeepsItsUser.
+	// Do not let a second command change the user of a waiting upload, or the file would never reach the original
+	// user's folder. Allow it after an error, though, because the second command may be correcting the user name. See
+	// TestUploadKeepsItsUser.
 	otherUser := hasOtherUser(t.state.Spec.Source, spec.Source) || hasOtherUser(t.state.Spec.Destination, spec.Destination)
 	if otherUser && t.state.Err == nil {
 		return false

@@ -71,7 +71,8 @@ func (t *transferActor) resolve(ctx actor.Context) {
 	})
 }
 
-// questionID returns an ID that is unique to each resolver request, and the same on every node.
+// questionID returns the ID of a resolver request. The ID is unique to the request, and every node computes the same
+// value.
 func questionID(s *transfer.State) string {
 	return s.Spec.ID + "." + s.NotBefore.UTC().Format("20060102T150405.000")
 }

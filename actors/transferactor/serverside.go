@@ -25,7 +25,8 @@ func (t *transferActor) copier() backend.Copier {
 	return copier
 }
 
-// describeSource is like open, but for a server-side copy. It returns false if the server cannot copy the content.
+// describeSource is the equivalent of open for a server-side copy. It returns false if the server cannot copy the
+// content.
 func (t *transferActor) describeSource(ctx actor.Context, e transfer.Open) bool {
 	if !t.state.WantsServerSide() || (t.copier() == nil && !t.state.Gen.ServerSide) {
 		return false
@@ -107,7 +108,8 @@ func (t *transferActor) copyFile(ctx actor.Context, to filecopy.Target) {
 	})
 }
 
-// hasOtherVersion reports whether a target is known to differ from the version that is to be replaced.
+// hasOtherVersion reports whether the destination is known to differ from the version that the transfer expects to
+// replace.
 func hasOtherVersion(ctx context.Context, to *filecopy.Target) bool {
 	if to.ReplaceETag == "" {
 		return false
@@ -127,7 +129,8 @@ func copyFailed(err error) transfer.CopyFailed {
 	return transfer.CopyFailed{StoreFailed: failed}
 }
 
-// published returns the event for a published object.
+// published returns the event that tells the state machine that the destination file is complete, with its ETag and
+// checksum.
 func published(info backend.Info, opts backend.CompleteOptions) transfer.Published {
 	if opts.NoCRC64 {
 		return transfer.Published{CRC64: info.CRC64, NoCRC64: !info.HasCRC64, ETag: info.ETag}

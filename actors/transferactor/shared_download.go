@@ -15,7 +15,8 @@ type copyingChanged struct {
 	copies bool
 }
 
-// share returns the source for the next requests, which may copy from another transfer.
+// share enables download sharing for the transfer's next requests. It returns a source that copies from another
+// transfer of the same file where possible, and otherwise reads from the origin.
 func (t *transferActor) share(ctx actor.Context) backend.Opener {
 	if t.cfg.Share == nil {
 		return t.io.source
@@ -32,7 +33,8 @@ func (t *transferActor) share(ctx actor.Context) backend.Opener {
 	return t.io.source
 }
 
-// onCopying releases the transfer's host connections while it is copying from another transfer.
+// onCopying releases the transfer's share of the host's connections while it copies data from another transfer instead
+// of downloading.
 func (t *transferActor) onCopying(ctx actor.Context, msg *copyingChanged) {
 	if msg.run != t.run {
 		return

@@ -44,8 +44,9 @@ func (t *transferActor) maxPut() int64 {
 // isLargePut reports whether the buffered content exceeds the store's preferred size for one request.
 func (t *transferActor) isLargePut() bool { return t.state.Gen.Plan.Size > t.buffer.preferredPut }
 
-// withdrawFor aborts a large in-flight request when the command is a pause or a cancel, which could otherwise take
-// minutes on a slow link. The transfer is then requeued.
+// withdrawFor makes a pause or cancel command take effect promptly while a large file is being written in a single
+// request, which could take minutes on a slow link. It aborts the request and requeues the transfer, if that is still
+// possible.
 func (t *transferActor) withdrawFor(ctx actor.Context, command transfer.Event) {
 	switch command.(type) {
 	case transfer.Pause, transfer.Cancel:
@@ -96,8 +97,8 @@ func (t *transferActor) receive(ctx actor.Context) {
 	})
 }
 
-// releaseSlotEarly lets the next transfer start while a fully received small file waits for the disk. The more files
-// wait together, the fewer disk flushes they need.
+// releaseSlotEarly lets the next transfer start while a fully downloaded small file is being flushed to disk. This
+// allows more files to share a single flush.
 func (t *transferActor) releaseSlotEarly(ctx actor.Context) {
 	s := &t.state
 	small := s.Traits.ReadBack && s.Gen.Plan.Size <= s.Traits.PreferredPart
@@ -122,7 +123,8 @@ func (t *transferActor) endFlushing() bool {
 	return true
 }
 
-// put publishes the buffered file. If the file is gone, put succeeds only if an earlier attempt already published it.
+// put writes the buffered file to its destination. If the buffer is no longer available, put succeeds only if an
+// earlier attempt already wrote the file.
 func put(ctx context.Context, held *heldFile, to filecopy.Target, large bool) transfer.Event {
 	file := held.take()
 	defer file.Release()
@@ -143,7 +145,7 @@ func put(ctx context.Context, held *heldFile, to filecopy.Target, large bool) tr
 		failed := writeFailed(&to, err)
 		kind := storage.KindOf(err)
 		temporary := kind != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient
-		// A proxy may limit the size of a request. The next attempt sends parts.
+		// A proxy may have rejected the request as too large. The next attempt uses a multipart upload.
 		mayBeTooLarge := kind == storage.ErrInvalid && large
 		if file != nil && !failed.Exists && (temporary || mayBeTooLarge || kind == storage.ErrMismatch) {
 			failed.UploadLost = true // it must be fetched again
@@ -153,9 +155,9 @@ func put(ctx context.Context, held *heldFile, to filecopy.Target, large bool) tr
 	return published(info, to.CompleteOptions)
 }
 
-// nameReplaced makes a large request conditional on the version that it replaces, so that a delayed request cannot
-// overwrite the result of a later sync run. A missing or unreadable object gets no condition. This is needed only if
-// the sync specified no version, as in records written by older releases.
+// nameReplaced makes a large write conditional on the destination's current ETag, so that a delayed request cannot
+// overwrite the result of a later sync run. No condition is added if the object is missing or unreadable. This is
+// needed only if the sync did not specify an ETag, as in records written by older releases.
 func nameReplaced(ctx context.Context, to *filecopy.Target) error {
 	there, err := to.Backend.Stat(ctx, to.At)
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, backend.ErrNotPermitted) {

@@ -13,7 +13,7 @@ type heldFile struct {
 	mu      sync.Mutex // guards the fields below
 	file    *filecopy.File
 	dropped bool
-	// revocable is set if the content is slow to send and no request can have published it yet.
+	// revocable is set if sending the content is slow and can still be aborted without the file being published.
 	revocable bool
 }
 
@@ -55,7 +55,8 @@ func (h *heldFile) drop() {
 	h.dropped = true
 }
 
-// commit allows a request to publish the content, unless it was withdrawn.
+// commit marks the point after which the request that sends the content can no longer be aborted. It returns
+// errWithdrawn if the content was already withdrawn.
 func (h *heldFile) commit() error {
 	if h == nil {
 		return nil

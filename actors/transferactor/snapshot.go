@@ -129,7 +129,7 @@ func (t *transferActor) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if !mine {
 		t.stored.epoch++
 	}
-	// The previous actor stopped in the middle of an operation, which this one has to restart.
+	// The previous actor stopped in the middle of an operation, so the operation must be restarted.
 	abandoned := !t.state.Phase.Terminal() && !t.state.Dormant()
 	// There is no need to take ownership of a finished transfer until it is modified.
 	if ended := t.state.Phase.Terminal() && t.state.Dormant(); !ended && (!mine || t.args.Recovered || abandoned) {

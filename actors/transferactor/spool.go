@@ -27,9 +27,9 @@ func (t *transferActor) spoolRemover() func(context.Context) error {
 	return func(ctx context.Context) error { return store.Remove(ctx, at) }
 }
 
-// dropSource returns a function that removes a spooled source once the record shows the transfer as completed or
-// canceled. A failed transfer keeps its source, since it may be retried. If the removal fails, the source is removed
-// when the transfer is deleted.
+// dropSource returns a function to call after writing the record. The function removes the spooled source file if the
+// transfer has completed or was canceled. A failed transfer keeps its source, since it may be retried. If the removal
+// fails, it is retried when the transfer is deleted.
 func (t *transferActor) dropSource() func(context.Context) {
 	phase := t.state.Phase
 	if (phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled) || phase == t.stored.phase {

@@ -10,14 +10,16 @@ import (
 	"godwit/transfer"
 )
 
-// position is a run's byte offset at a tick.
+// position records how far a run had come at the last progress tick, so that the next tick can tell whether it has
+// advanced.
 type position struct {
 	run   *fetch.Run
 	bytes int64
 }
 
-// checkAdvance applies [transfer.Advanced] if a stalled transfer made progress since the last tick. Reaching the end
-// does not count, because each attempt sends a small file in full before it finds that the server is unreachable.
+// checkAdvance tells the state machine, with [transfer.Advanced], when a stalled transfer has made progress since the
+// last tick. Reaching the end of the file does not count, because an attempt can send a small file in full before it
+// finds that the server is unreachable.
 func (t *transferActor) checkAdvance(ctx actor.Context) {
 	if !t.state.Stalled {
 		return
@@ -29,14 +31,14 @@ func (t *transferActor) checkAdvance(ctx actor.Context) {
 	}
 }
 
-// lastBytes is how much of an upload can still reach the server between the decision to cancel it and the request being
-// aborted.
+// lastBytes is the number of bytes that may still reach the server after an upload is canceled but before its request
+// is aborted.
 const lastBytes = 4 << 20
 
-// refusesDisplacement reports whether ev would displace an upload that is so close to the end that its server may
-// receive all of it. The server would then store the file despite the cancellation, perhaps overwriting the newer
-// upload. Removing the temporary file does not make a late rename harmless: a WebDAV server may remove the destination
-// before it looks for the source.
+// refusesDisplacement reports whether ev tries to cancel an upload in favor of a newer one when the upload is too close
+// to finishing. The server might then store the old file despite the cancellation, possibly overwriting the newer one.
+// Removing the temporary file would not help: when renaming, a WebDAV server may delete the destination before it
+// notices that the source is missing.
 func (t *transferActor) refusesDisplacement(ev transfer.Event) bool {
 	s := &t.state
 	cancel, _ := ev.(transfer.Cancel)

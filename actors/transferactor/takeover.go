@@ -90,7 +90,8 @@ const (
 	afterDeath takeoverReason = "death"
 )
 
-// takeoverOf returns the reason why another owner's record moved to this node at acquiredAt.
+// takeoverOf returns the reason why this node took over a record from another process. acquiredAt is the time of the
+// takeover.
 func (c *Config) takeoverOf(ctx context.Context, written *recordpb.Envelope, state *transfer.State, acquiredAt time.Time) takeoverReason {
 	switch owner := written.GetOwner(); {
 	case state.Phase.Terminal() && state.Dormant(): // a finished transfer is not claimed
@@ -117,7 +118,7 @@ func (t *transferActor) lostAt(owner string) time.Time {
 	return t.state.Updated
 }
 
-// runs reports whether the event shows that the server responded.
+// runs reports whether ev shows that the transfer is up and running, that is, whether its server has responded.
 func runs(ev transfer.Event) bool {
 	switch ev.(type) {
 	case transfer.Opened, transfer.SessionOpened, transfer.SessionFound, transfer.Confirmed, transfer.PartSent, transfer.Answered:
@@ -151,8 +152,8 @@ func (c *Config) HasOtherOwner(ctx context.Context, rec *record.Transfer) bool {
 	return !ended && !c.Claims.MayTake(ctx, writer)
 }
 
-// Holds reports whether a transfer left behind by another process stays paused until it is explicitly resumed. This is
-// harmless for a sync's transfers, because their batch resumes them.
+// Holds reports whether a transfer left behind by another process should stay paused until it is explicitly resumed.
+// Transfers that belong to a sync do not get stuck, because the sync's batch resumes them.
 func (c *Config) Holds(rec *record.Transfer) bool {
 	_, ofSync := syncid.SyncOf(rec.Body.GetId())
 	return c.OnDemand || record.LeftByCommand(rec.Envelope, c.Self.Node, ofSync)

@@ -11,20 +11,21 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// A download's destination can be further along than its record shows, if the state store was rolled back or a server
-// executed a crashed node's last write late.
+// A download may have written more to its destination than its record shows. This happens if the state store was rolled
+// back, or if a server applied a crashed node's last write after a delay.
 
-// resultSearch looks for a file that a download published without its record showing it.
+// resultSearch looks for a destination file that a download completed but that its record does not show as complete.
 type resultSearch struct {
 	store  backend.PartWriter
 	at     backend.Location
 	tokens transfer.Tokens
-	// publishing holds the parts that are being published, or nil.
+	// publishing holds the parts from which the final file is being assembled, or nil if the download has not reached
+	// that stage.
 	publishing []parts.Part
 }
 
-// resultSearch returns the search, or nil unless the transfer is a download that may have had another owner. A move
-// compares an existing destination with its source instead.
+// resultSearch returns a search for an unrecorded result, or nil unless the transfer is a download that another process
+// may have run before. Moves do not need it, because they compare an existing destination with the source.
 func (t *transferActor) resultSearch() *resultSearch {
 	if (t.stored.epoch <= 1 && !t.cfg.MayRollBack) || t.uploads() || t.state.Spec.RemoveSource {
 		return nil
@@ -39,7 +40,8 @@ func (t *transferActor) resultSearch() *resultSearch {
 	return s
 }
 
-// differs reports whether a destination is known to differ from the parts that are being published.
+// differs reports whether the existing destination file cannot be this download's result, because its size or checksum
+// does not match the downloaded parts.
 func (s *resultSearch) differs(info *backend.Info) bool {
 	var size int64
 	var crc uint64
@@ -50,8 +52,8 @@ func (s *resultSearch) differs(info *backend.Info) bool {
 	return len(s.publishing) > 0 && (info.Size != size || (info.HasCRC64 && info.CRC64 != crc))
 }
 
-// review replaces a failure event with ResultFound if the transfer's own published file caused the failure. It returns
-// other events unchanged. s may be nil.
+// review replaces a failure event with ResultFound if the failure occurred because this transfer had already written
+// the destination file. It returns other events unchanged. s may be nil.
 func (s *resultSearch) review(ctx context.Context, ev transfer.Event) transfer.Event {
 	failed, _ := ev.(transfer.StoreFailed)
 	if s == nil || (!failed.Exists && !failed.UploadLost) {
@@ -64,8 +66,9 @@ func (s *resultSearch) review(ctx context.Context, ev transfer.Event) transfer.E
 	return transfer.ResultFound{Size: info.Size, ETag: info.ETag, Token: info.Token, CRC64: info.CRC64, HasCRC64: info.HasCRC64}
 }
 
-// withoutParts restarts an unrecorded multipart upload that already has parts, because it is unknown which source
-// version they came from. Parts that can never be listed are harmless.
+// withoutParts aborts and restarts a multipart upload if it contains parts that were never recorded, because they may
+// come from a different version of the source. If the store does not allow listing parts, any such parts are harmless
+// and the upload is kept.
 func withoutParts(
 	ctx context.Context, store backend.PartWriter, up backend.Upload, at backend.Location, opts backend.BeginOptions,
 ) (backend.Upload, error) {

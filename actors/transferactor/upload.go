@@ -75,7 +75,7 @@ func (t *transferActor) carryOutSending(ctx actor.Context, e any) bool {
 	return true
 }
 
-// unsent reports whether the request that the state counts as sent was never actually started.
+// unsent reports whether an upload request was never started even though the transfer's state shows it as sent.
 func (t *transferActor) unsent() bool {
 	isSend := func(e any) bool {
 		_, ok := e.(transfer.Send)
@@ -94,9 +94,9 @@ func (t *transferActor) sending(ctx actor.Context, work func(*send.Sender, conte
 	t.withSender(ctx, server, work)
 }
 
-// withSender runs work with a new Sender. server is nil if work sends nothing. It does nothing if the run is finishing,
-// because a new upload session might then not be persisted. Events are reported before the run counts the goroutine as
-// done.
+// withSender calls work in a goroutine with a new Sender. server may be nil if work sends nothing. If the run is
+// shutting down, withSender does nothing, because a new upload session might not be persisted. The goroutine reports
+// all events before it is marked as done.
 func (t *transferActor) withSender(ctx actor.Context, server backend.StreamWriter, work func(*send.Sender, context.Context) transfer.Event) {
 	if t.run.Finishing() {
 		t.handoff.unsentRun = t.run
@@ -127,8 +127,8 @@ func (t *transferActor) withSender(ctx actor.Context, server backend.StreamWrite
 	})
 }
 
-// repinned returns an upload's options, pinned to the current versions of its sources. It returns nil if a source's
-// content was modified.
+// repinned handles a source whose ctime changed although its content did not, as after a chmod. It returns the upload's
+// options updated to the current source versions, or nil if a source was really modified.
 func repinned(ctx context.Context, sources *spool.Spool, pinned *request.Spec) *request.Outgoing {
 	now := *pinned
 	if sources.RenewPins(ends.OnBehalfOf(ctx, pinned), &now) != nil || !spool.OnlyStatusDiffers(pinned, &now) {

@@ -41,7 +41,7 @@ func (t *transferActor) sourceRequest() backend.Request {
 	}
 }
 
-// openSource opens the source. The run keeps the response for the first reader of the content.
+// openSource opens the source and saves the response, so that the first reader of the content can reuse it.
 func (t *transferActor) openSource(ctx actor.Context, e transfer.Open) {
 	run := t.run
 	source := t.cfg.Stores.Source(&t.state.Spec)
@@ -80,7 +80,7 @@ func (t *transferActor) openSource(ctx actor.Context, e transfer.Open) {
 	})
 }
 
-// spoolSource writes the body of the run's saved response to the spool.
+// spoolSource copies the response body saved by openSource to a temporary spool file.
 func (t *transferActor) spoolSource(ctx actor.Context) {
 	run := t.run
 	spooled := t.cfg.Spool.CopyOf(&t.state)

@@ -24,9 +24,10 @@ const (
 	readerPollInterval = 10 * time.Millisecond
 )
 
-// followReader returns the download's sliding window, or nil if it has none; see [transfer.State.Window]. Until the run
-// stops, it hashes the bytes behind the reader and reports them as consumed. It also limits how far the download may
-// get ahead of the reader: all windows together may use half of the current free space.
+// followReader returns the download's sliding window, or nil if it has none; see [transfer.State.Window]. It starts a
+// goroutine that hashes the bytes the client has already read and reports them as consumed, until the run stops. The
+// goroutine also limits how far the download gets ahead of the client, so that all such downloads together use at most
+// half of the free disk space.
 func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
 	size := t.state.Window()
 	if size == 0 {
@@ -62,8 +63,8 @@ func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
 					return &eventReported{run: run, event: storeFailed(err)}
 				}
 			}
-			// This repeats until the window moves, because the event is dropped if the reader disconnects in the
-			// meantime.
+			// Tell the state machine how much the client has read. The event is dropped if the client disconnects in
+			// the meantime, so send it on every poll until the window advances.
 			report(&eventReported{run: run, event: transfer.Consumed{Offset: end, Hashed: prefix.State()}})
 		}
 		return nil
@@ -72,8 +73,8 @@ func (t *transferActor) followReader(ctx actor.Context) *fetch.Window {
 	return window
 }
 
-// discardStart frees the disk space used by consumed bytes and advances the window. If the file system does not support
-// that, the download continues without a limit.
+// discardStart frees the disk space used by bytes that the client has already read, and advances the sliding window. If
+// the file system cannot free the space, the window is disabled and the download continues.
 func (t *transferActor) discardStart(ctx actor.Context, e transfer.Discard) {
 	store, ok := t.store().(backend.Discarder)
 	window := t.io.window

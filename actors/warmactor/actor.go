@@ -28,11 +28,11 @@ type warmActor struct {
 	set warm.Set
 	// body is the encoded state from the last Persist effect, or nil if the set does not exist.
 	body *recordpb.WarmSet
-	// lastWrite is the queued write that the next Persist may be merged into, or nil. writing is the body of the write
-	// in progress.
+	// lastWrite is the most recently queued write if later changes can still be merged into it, and nil otherwise.
+	// writing is the state that is currently being written.
 	lastWrite *write
 	writing   *recordpb.WarmSet
-	// message preserves unknown fields written by later versions.
+	// message is kept to preserve any unknown protobuf fields written by newer releases.
 	message *recordpb.WarmState
 	// check is the context created by the last BeginCheck effect, and endCheck cancels it.
 	check    context.Context

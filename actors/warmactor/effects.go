@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/warm"
 )
 
-// These are queued functions that run in a goroutine and return an event. A step blocks later effects; a background
-// function does not.
+// step and background are queued functions that run in a goroutine and return an event. Later effects wait for a step
+// to finish, but not for a background function.
 type (
 	step       struct{ do func(context.Context) any }
 	background struct{ do func(context.Context) any }
@@ -28,7 +28,8 @@ type (
 // write is a queued record write.
 type write struct{ body *recordpb.WarmSet }
 
-// queueWrite queues a write of a.body. It merges into the last queued write, unless a step was queued after that.
+// queueWrite queues a write of a.body. The write is merged with the previous queued write, unless a blocking operation
+// was queued between them.
 func (a *warmActor) queueWrite() {
 	if a.lastWrite == nil {
 		a.lastWrite = &write{}
@@ -42,7 +43,8 @@ func (a *warmActor) queueStep(do func(context.Context) any) {
 	a.Queue(&step{do})
 }
 
-// dispatch executes an immediate effect, or queues an ordered one.
+// dispatch handles an effect returned by the state machine. Effects that must wait for earlier ones are queued, and the
+// rest are executed immediately.
 func (a *warmActor) dispatch(ctx actor.Context, effect warm.Effect, w *work, request message.Stashed) {
 	check := a.check
 	switch e := effect.(type) {

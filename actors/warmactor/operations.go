@@ -29,8 +29,8 @@ const (
 	parallelItems = 32
 	// parallelHosts is the number of hosts that are checked concurrently.
 	parallelHosts = 16
-	// fewTries is the number of attempts for fetching a list, and for an item on a host where another item already
-	// exhausted its retries.
+	// fewTries is the number of attempts to fetch a warm set's URL list. It also caps the attempts for an item whose
+	// host seems to be down, because another item on it has exhausted its retries.
 	fewTries = 3
 )
 
@@ -46,8 +46,8 @@ func (w *work) try(ctx context.Context, do func() error) error {
 	return retry.Do(ctx, retry.Soon(fewTries-1, backend.IsTemporary, w.Random), do)
 }
 
-// tryItem retries a request for an item as often as its download would. All items on a host share the down flag, so
-// that an unavailable host does not use up the full retries for each of them.
+// tryItem calls do with as many retries as the item's download would get. If they run out, it sets down, which all
+// items on the host share, so that the others give up sooner.
 func (w *work) tryItem(ctx context.Context, down *atomic.Bool, do func() error) error {
 	attempts := 0
 	retryable := func(err error) bool { return backend.IsTemporary(err) && (attempts < fewTries || !down.Load()) }
@@ -204,7 +204,8 @@ func (w *work) create(ctx, wanted context.Context, e warm.CreateDownloads) warm.
 	return created
 }
 
-// closeGroup enables a run's completion group, or deletes it if it is empty.
+// closeGroup is called when no more downloads will join a run's completion group. It enables the group so that its task
+// can start, or deletes the group if it has no members.
 func (w *work) closeGroup(ctx context.Context, group warm.Group) (err error) {
 	if group.ID == "" {
 		return nil
@@ -221,7 +222,7 @@ func (w *work) closeGroup(ctx context.Context, group warm.Group) (err error) {
 	return err
 }
 
-// find returns the downloads that are missing, and adds the others to their completion group.
+// find reports which of a run's downloads do not exist, and adds the existing ones to the run's completion group.
 func (w *work) find(ctx context.Context, e warm.FindDownloads) warm.Found {
 	missing := w.Transfers.Missing(ctx, e.Transfers)
 	existing := slices.DeleteFunc(e.Transfers, func(id string) bool { return slices.Contains(missing, id) })
@@ -229,8 +230,8 @@ func (w *work) find(ctx context.Context, e warm.FindDownloads) warm.Found {
 	return warm.Found{Missing: missing}
 }
 
-// join adds a run's downloads to its completion group, in case their creation was interrupted. It waits for the group's
-// response, because the group would reject them once it is enabled.
+// join adds a run's downloads to its completion group, in case an interruption left them created but not yet members.
+// It retries until the group responds, because they can no longer be added once the group is enabled.
 func (w *work) join(ctx context.Context, run string, transfers []string) {
 	panics.ForEach(ctx, parallelItems, transfers, func(_ int, id string) {
 		if !strings.HasPrefix(id, run+"-") {

@@ -49,8 +49,8 @@ func Ask(ctx context.Context, through Requester, at record.Address, op string, r
 	return nil
 }
 
-// waitsForRecord reports whether a request should be retried, rather than fail its job, while the record cannot be
-// served.
+// waitsForRecord reports whether a request of this kind should be retried while the target's record cannot be read. For
+// these requests, an error would fail the whole job that sent them.
 func waitsForRecord(kind record.Kind, op string) bool {
 	switch kind {
 	case record.KindBatch:
@@ -66,7 +66,7 @@ func Discard(ctx context.Context, through Requester, records *record.Store, at r
 	if err := record.Discard(ctx, records.Records, at.Key()); err != nil {
 		return err
 	}
-	// Any request makes the owner reload the record and notice that it is gone.
+	// Send an arbitrary request to make the owning node reload the record and notice that it is gone.
 	_, _ = through.Request(ctx, &message.EntityRequest{At: at, Op: message.OpGet})
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 
 // Config is the configuration shared by all entities in one node incarnation.
 type Config struct {
-	// Self identifies this node incarnation. Alone is set on a standalone node.
+	// Self identifies this node and its current incarnation. Alone is set on a standalone node.
 	Self    ownership.Owner
 	Alone   bool
 	Records *record.Store
@@ -27,18 +27,19 @@ type Config struct {
 	Retention record.Retention
 	Logger    *slog.Logger
 	Random    func() float64
-	// OtherOwner returns the record's owner if this node may not write it, or ownership.Nobody otherwise.
+	// OtherOwner returns the owner of a record that this node is not allowed to write. It returns ownership.Nobody if
+	// this node may write the record.
 	OtherOwner func(ctx context.Context, written *recordpb.Envelope) ownership.Owner
-	// NewScope returns a new scope for an actor in this incarnation.
+	// NewScope returns a new scope for an actor's goroutines. The scope is bound to the node's current incarnation.
 	NewScope func() *owner.Scope
-	// Lists receives [Listed] for each record.
+	// Lists is the actor that keeps track of which entities exist. Each entity notifies it with a [Listed] message.
 	Lists *actor.PID
 }
 
 // Start holds the arguments for an entity's actor.
 type Start struct {
 	At record.Address
-	// Reports is the actor that receives the entity's reports.
+	// Reports is the actor to which the entity sends its status messages.
 	Reports *actor.PID
 	// Expiry is the time at which the finished entity is deleted. It is shared with the shard.
 	Expiry *record.Expiry
@@ -46,10 +47,10 @@ type Start struct {
 	WasUnreadable bool
 }
 
-// These are the messages that an entity sends. All go to Reports, except Listed, which goes to Lists.
+// These are the messages that an entity sends. Listed goes to Config.Lists, and all others go to Start.Reports.
 type (
-	// Owned reports that the record belongs to another owner that is still alive. The entity reloads the record when it
-	// receives [Reread].
+	// Owned reports that the entity cannot run here because another live process still owns its record. The entity
+	// tries again when it receives [Reread].
 	Owned struct {
 		At    record.Address
 		Owner ownership.Owner
@@ -66,7 +67,8 @@ type (
 		Until time.Time
 		// Version is the version of the entity's record.
 		Version storage.Version
-		// Shown is the last response to a list request, or nil if the entity was active since then.
+		// Shown is the entity's response to the last list request, which lets the shard answer later ones without
+		// restarting the actor. It is nil if the entity has been active since that request.
 		Shown []byte
 		// NeedsAttention is set if the entity's [HealthReporter] reports a problem.
 		NeedsAttention bool
@@ -86,7 +88,7 @@ type (
 	Listed struct {
 		At   record.Address
 		Gone bool
-		// Health replaces the previous value, unless it is [HealthUnknown].
+		// Health is the entity's new health. [HealthUnknown] leaves the previous value unchanged.
 		Health Health
 	}
 )

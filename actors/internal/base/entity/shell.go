@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Logic implements one kind of entity. It has the same steps as [owner.Logic], but the [Shell] reads and writes the
-// record. The actor calls its methods one at a time, so they need no locks and must not block.
+// Logic implements one kind of entity. Its methods mirror those of [owner.Logic], but the [Shell] reads and writes the
+// record. The methods are never called concurrently, so they need no locks. They must not block.
 type Logic interface {
 	// Load decodes the record's body, which is nil if the record does not exist.
 	Load(ctx actor.Context, body []byte) error
@@ -50,8 +50,8 @@ type Shell struct {
 
 	cfg   *Config
 	logic Logic
-	// lister is the sender of the last request, if that was a list request. shown caches the response until the
-	// entity's next activity.
+	// lister is the sender of the last request if that request came from a listing of entities. shown caches the
+	// response for later listings, until the entity's next activity.
 	lister *actor.PID
 	shown  []byte
 	// reporter is set once the record is loaded, if the logic is a [HealthReporter]. health is the last value reported.
@@ -110,14 +110,15 @@ func (e ownerLogic) Load(ctx actor.Context) {
 	})
 }
 
-// onLoaded activates the entity with the loaded record, unless another process owns it. The next write claims the
-// record.
+// onLoaded starts the entity from its loaded record, unless another process still owns the record. This node is
+// recorded as the new owner the next time it writes the record.
 func (e *Shell) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	err := msg.err
 	switch {
 	case err != nil:
 	case msg.owner != ownership.Nobody:
-		// Reject requests instead of stashing them: some may already be in transit, and the other owner may never stop.
+		// Reject requests instead of buffering them until the record is free, because the other owner may keep running
+		// indefinitely. Some requests may already be on their way to this actor.
 		e.Close(ctx, record.OwnedElsewhere(e.cfg.Alone, e.At.ID))
 		ctx.Send(e.Reports, &Owned{At: e.At, Owner: msg.owner})
 		return
@@ -299,7 +300,7 @@ func (e *Shell) ExpiresAt(finished time.Time) time.Time {
 	return e.Expiry.At(finished, time.Now(), e.cfg.Retention)
 }
 
-// Reschedule stops the earlier timer and delivers msg to the logic after a delay.
+// Reschedule stops the given timer and returns a new one that delivers msg to the Logic after a delay.
 func (e *Shell) Reschedule(ctx actor.Context, earlier *time.Timer, after time.Duration, msg any) *time.Timer {
 	StopTimers(earlier)
 	return e.Later(ctx, after, msg)

@@ -107,8 +107,9 @@ func AwaitAll(ctx context.Context, system *actor.ActorSystem, to *actor.PID, req
 	}
 }
 
-// answer is an [actor.Process] that receives responses, dropping them if its channel is full. Spawning an actor would
-// cost more than most requests do, and the actor library's futures have a race in their timeouts.
+// answer is a channel that acts as an [actor.Process], so that an ordinary goroutine can receive responses from actors.
+// Responses are dropped if it is full. The alternatives are worse: spawning an actor costs more than most requests do,
+// and the actor library's futures have a race in their timeouts.
 type answer chan any
 
 // SendUserMessage implements [actor.Process].

@@ -15,8 +15,8 @@ type EntityRequest struct {
 	At   record.Address
 	Op   string
 	Body []byte
-	// Listed marks an OpGet sent for a list request. The shard caches the response while the entity stays idle, so that
-	// repeated listings read no records.
+	// Listed marks an OpGet that is part of a list request. The shard caches the response while the entity stays idle,
+	// so that repeated listings do not have to read the record.
 	Listed bool
 }
 
@@ -41,7 +41,8 @@ const (
 	OpTaskEnded = "task-ended"
 	// OpMembers is like OpGet, but includes all members.
 	OpMembers = "members"
-	// OpRetrySource returns the whole group, so that another group can retry its members.
+	// OpRetrySource fetches the complete state of a finished completion group, which is needed to create a new group
+	// that retries it.
 	OpRetrySource = "retry-source"
 	// OpRetryCreated notifies a completion group that another group was created to retry it.
 	OpRetryCreated = "retry-created"
@@ -51,19 +52,21 @@ const (
 	OpCancel       = "cancel"
 	// OpCancelWaiting cancels a task only if it is certain that it never started.
 	OpCancelWaiting = "cancel-waiting"
-	// OpPause stops a sync or a batch until it receives OpResume or OpCreate. OpRun starts a sync run. OpApprove
-	// approves the deletions that a run held back.
+	// OpPause stops a sync or a batch until it receives OpResume or OpCreate. OpRun starts a sync run. OpApprove allows
+	// the deletions for which a run is awaiting approval.
 	OpPause   = "pause"
 	OpResume  = "resume"
 	OpRun     = "run"
 	OpApprove = "approve"
 	// OpAcknowledge records that a user has seen why a sync needs attention.
 	OpAcknowledge = "acknowledge"
-	// OpInterrupt stops a sync run whose command exited. Only a node embedded in a command sends it.
+	// OpInterrupt stops a sync run because the CLI command that started it has exited. It is sent only by nodes
+	// embedded in a CLI process.
 	OpInterrupt = "interrupt"
 	// OpExplain is like OpGet for a batch, but includes the limits that are slowing down its small files.
 	OpExplain = "explain"
-	// OpBatchEnded notifies a sync that one of its batches finished. Nodes running earlier releases expect this value.
+	// OpBatchEnded notifies a sync that one of its batches finished. The string value is kept for compatibility with
+	// nodes running earlier releases.
 	OpBatchEnded = "task-ended"
 )
 

@@ -21,14 +21,14 @@ type Result struct {
 	Reasons     []string
 	// WhyQueued is the reason why the transfer cannot request a slot yet, or "" if it can.
 	WhyQueued string
-	// Body is the encoded response from an entity.
+	// Body is the encoded response to an EntityRequest, such as the state of a completion group or a task.
 	Body []byte
 	Err  *errcode.Error
 	// Holder is the node that owns the transfer, if known.
 	Holder string
 }
 
-// Answer is a result that another actor forwards.
+// Answer asks an actor to forward Result to the actor To.
 type Answer struct {
 	To     *actor.PID
 	Result *Result
@@ -53,8 +53,8 @@ func Ask[R any](ctx context.Context, to Asker, request any) (R, error) {
 // Create creates a transfer. If Replace is set, an existing transfer gets the new spec. The sender must not modify the
 // message after sending it.
 type Create struct {
-	// View holds the initial state. Once the record is written, the shard fills in the rest and publishes it without
-	// copying.
+	// View holds the transfer's initial state. After writing the record, the shard fills in the remaining fields and
+	// publishes the view without copying it.
 	record.View
 	ID      string
 	Replace bool
@@ -67,8 +67,8 @@ type Command struct {
 	ETag  string
 }
 
-// DisplaceGrace is how long a stalled upload may reject cancellation by a newer upload while it waits for the server's
-// response.
+// DisplaceGrace is how long a stalled upload may keep waiting for the server's response before a newer upload to the
+// same destination can cancel it.
 const DisplaceGrace = 10 * time.Second
 
 // Get requests a snapshot, along with the reasons why the transfer is not running. Attached is set if a client is
@@ -76,7 +76,8 @@ const DisplaceGrace = 10 * time.Second
 type Get struct {
 	ID       string
 	Attached bool
-	// SkipQueued allows the result to omit the snapshot if the transfer is waiting for its first slot.
+	// SkipQueued means that the caller has no use for the state of a transfer that is still queued and has never run.
+	// The result for such a transfer may omit the snapshot.
 	SkipQueued bool
 }
 
@@ -95,16 +96,17 @@ func (r *Get) TransferID() string { return r.ID }
 // StopAll stops shards gracefully and persists each transfer. Grace is how long in-flight parts may take to finish.
 type StopAll struct {
 	Grace time.Duration
-	// NodeStays is set if the shard is migrating while the node keeps running. The shard's transfers then keep running
-	// until it is ready for handoff.
+	// NodeStays is set if the shard is migrating while the node keeps running. In that case, the shard's transfers keep
+	// running until the shard is ready for handoff.
 	NodeStays bool
-	// Balancing is set if the migration is optional: the node is neither cordoned nor degraded.
+	// Balancing is set if the shard is moving only to even out the load, rather than because the node is cordoned or
+	// degraded.
 	Balancing bool
 }
 
-// AskPins asks an actor whether it pins its shard to this node because it is running a job that cannot resume. The
-// response is Pins. If Closed is set, the shard is about to migrate, and the actor must not start anything until the
-// next AskPins. Moving is set while a migration is in progress, whether or not the shard is closed yet.
+// AskPins asks an actor whether it pins its shard to this node, that is, whether it is running a job that could not be
+// resumed on another node. The response is Pins. Closed means that the shard is about to migrate, so the actor must not
+// start new work until the next AskPins. Moving is set while a migration is in progress, regardless of Closed.
 type AskPins struct{ Closed, Moving bool }
 
 // Pins is the response to AskPins. Closed is copied from the request.
@@ -121,8 +123,8 @@ type LinksChanged struct{}
 // KeysChanged reports that the node may have new keys for records that it could not decrypt.
 type KeysChanged struct{}
 
-// Numbered wraps a request with a sequence number. When an actor becomes idle, it reports the last number it received.
-// Message may be nil.
+// Numbered wraps a request with a sequence number. An idle actor reports the last number it received, so that its shard
+// does not stop it while another request is still on its way. Message may be nil.
 type Numbered struct {
 	Number  int
 	Message any

@@ -18,7 +18,7 @@ const (
 	CrashWindow = time.Hour
 )
 
-// CrashMessage is the level at which messages to actors are logged.
+// CrashMessage is the log level used for tracing the messages that actors receive.
 const CrashMessage = slog.LevelDebug - 4
 
 // LogCrashes wraps actors to log a panic's original stack, because the actor library passes on only the value. An actor

@@ -10,14 +10,15 @@ import (
 // from the actor's scope. It must not be called inside [Actor.Await].
 type Flush func(ctx context.Context) error
 
-// flush is the message sent by a Flush. It is then queued as the effect that follows the write.
+// flush is the message that a Flush sends to the actor. The actor queues it behind the write, to signal when the write
+// is done.
 type flush struct {
 	scope      *Scope
 	queueWrite func()
 	done       chan struct{}
 }
 
-// Flusher returns a Flush for the actor's goroutines to call. queueWrite runs in the actor.
+// Flusher returns a Flush for the actor's goroutines to call. queueWrite is called from the actor's message loop.
 func (a *Actor) Flusher(ctx actor.Context, queueWrite func()) Flush {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root

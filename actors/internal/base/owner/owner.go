@@ -60,8 +60,9 @@ type (
 		scope *Scope
 		cause *panics.Error
 	}
-	// Reply is a queued response to a request. If Through is set, that actor forwards it, so the caller sees the response only after
-	// that actor has handled its earlier messages.
+	// Reply is a response that is waiting in the actor's queue. If Through is set, the response is relayed by that
+	// actor instead of being sent directly. This guarantees that the relay has processed everything sent to it earlier
+	// by the time the caller gets the response.
 	Reply struct {
 		To, Through *actor.PID
 		Make        func() *message.Result
@@ -124,7 +125,7 @@ func (a *Actor) Reload(ctx actor.Context) {
 	a.logic.Load(ctx)
 }
 
-// supervised propagates panics from the scope's goroutines to the actor.
+// supervised sets up s so that a panic in any of its goroutines is logged and crashes the actor. It returns s.
 func supervised(ctx actor.Context, s *Scope) *Scope {
 	self := ctx.Self()
 	root := ctx.ActorSystem().Root

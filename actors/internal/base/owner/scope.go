@@ -30,8 +30,8 @@ func (s *Scope) Value(key any) any {
 	return s.Context.Value(key)
 }
 
-// WorkOf returns the scope that ctx derives from, and the ID of that scope's record. If there is no such record, it
-// returns ctx and "".
+// WorkOf identifies the actor on whose behalf ctx is used. It returns that actor's scope, which is canceled when the
+// actor stops, and the ID of its record. If ctx does not derive from a scope, it returns ctx and "".
 func WorkOf(ctx context.Context) (context.Context, string) {
 	if s, found := ctx.Value(scopeKey{}).(*Scope); found {
 		return s, s.Record

@@ -15,8 +15,9 @@ type Pool struct {
 	closed bool
 }
 
-// workItem is a job for a pool goroutine. The goroutine already counts as idle when it calls finish, so finish must not
-// block. If finish sends a message to an actor, the same goroutine runs that actor next, which avoids a wakeup.
+// workItem is a job for a pool goroutine, which calls work and then finish. The goroutine is returned to the pool
+// between the two calls, so finish must not block. This way, if finish sends a message to an actor, the pool can run
+// that actor on the same goroutine instead of waking another one.
 type workItem interface {
 	work()
 	finish()

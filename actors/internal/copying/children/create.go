@@ -122,8 +122,7 @@ func (t *Transfers) replace(ctx context.Context, spec *request.Spec) error {
 	return err
 }
 
-// hasLostSource reports whether an upload has failed because it is bound to a different version of
-// the source.
+// hasLostSource reports whether an upload failed because its source changed or disappeared.
 func hasLostSource(s *transfer.State) bool {
 	if s.Phase != transfer.PhaseFailed || s.Spec.Direction != request.Upload || s.Err == nil {
 		return false

@@ -66,7 +66,7 @@ func (t *Transfers) Pause(ctx context.Context, ids []string) {
 }
 
 // Remove cancels and deletes transfers, logging any errors. If keepPartial is set, it keeps transfers that another
-// parent can resume or has already resumed.
+// parent job can resume or has already resumed.
 func (t *Transfers) Remove(ctx context.Context, ids []string, keepPartial bool) {
 	t.commandAll(ctx, ids, "remove", func(ctx context.Context, id string) error {
 		return t.remove(ctx, id, keepPartial)
@@ -104,9 +104,10 @@ func (t *Transfers) remove(ctx context.Context, id string, keepPartial bool) err
 	return err
 }
 
-// isWorthKeeping reports whether a transfer stopped with partial content, or is active because another parent resumed
-// it. A paused transfer that may have begun an upload in its store is also kept, since removing it would wait for that
-// store and block the next parent.
+// isWorthKeeping reports whether a child transfer should be kept when its parent job is cleaned up. That is the case if
+// it has partial content that a later job can resume, or if another job has already resumed it. A paused transfer that
+// may have started an upload to its destination store is also kept, because removing it would have to wait for the
+// store and would block the next job.
 func isWorthKeeping(s *transfer.State) bool {
 	if s.Phase == transfer.PhasePaused || s.Phase == transfer.PhaseFailed {
 		return s.Done() > 0 || (s.Phase == transfer.PhasePaused && s.MaybeBegun)

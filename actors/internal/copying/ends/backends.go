@@ -51,8 +51,9 @@ func (s Stores) SourceStore(spec *request.Spec) backend.PartWriter {
 	return s.storeOf(spec, spec.Source)
 }
 
-// Of returns the store for an auxiliary URL of a transfer, such as its body or spool file, or nil if there is none. No
-// account is used unless the URL is also the source, the destination, or the previous version in the destination store.
+// Of returns the store for any URL that a transfer uses, such as that of its request body or spool file, or nil if
+// there is none. The transfer's accounts are used only for its source, its destination and the previous version of the
+// destination file. Other URLs are accessed without an account.
 func (s Stores) Of(spec *request.Spec, url string) backend.PartWriter {
 	switch url {
 	case spec.Destination.URL():
@@ -69,8 +70,9 @@ func (s Stores) storeOf(spec *request.Spec, end place.End) backend.PartWriter {
 	return s.forTransfer(spec).partsAt(backend.LocationOf(spec, end))
 }
 
-// ForRemoval returns the store to use for removing a download's partial result. A partial file is removed even if the
-// namespace has lost access to its folder.
+// ForRemoval returns the store to use for cleaning up a download's partial result. For a local destination it bypasses
+// the namespace's access rules, so that the partial file can be removed even if the namespace has since lost access to
+// its folder.
 func (s Stores) ForRemoval(spec *request.Spec) backend.PartWriter {
 	if s.Scoped != nil && spec.Destination.Scheme().IsLocal() {
 		if store := s.partsAt(backend.LocationOf(spec, place.EndAt(spec.Destination.URL()))); store != nil {
@@ -95,8 +97,8 @@ func (s Stores) partsAt(at backend.Location) backend.PartWriter {
 	return store
 }
 
-// Source returns a function that opens the source of a transfer or one of its mirrors, which may have
-// other schemes. Only the source has the source's account.
+// Source returns a function that opens a transfer's source or one of its mirrors, which may use different URL schemes.
+// The source's account is never used for a mirror.
 func (s Stores) Source(spec *request.Spec) backend.OpenFunc {
 	s = s.forTransfer(spec)
 	source := backend.LocationOf(spec, spec.Source) // a copy: the caller's spec may change while requests run

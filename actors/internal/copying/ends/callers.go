@@ -13,13 +13,13 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// Callers provides the backends of the commands that share a node, each configured with its command's settings.
+// Callers provides the backends of the CLI commands that share a node, each configured with that command's settings.
 // Implementations must be safe for concurrent use and must not block.
 type Callers interface {
-	// OfRequest returns the backends of the command that made a request.
+	// OfRequest returns the backends of the CLI command that made a request.
 	OfRequest(ctx context.Context) *backend.Resolver
-	// OfTransfer returns the backends of the command that is running a transfer. If there is no such command, it
-	// returns backends without credentials and false.
+	// OfTransfer returns the backends of the CLI command that is running a transfer. If there is no such command, found
+	// is false and the backends have no credentials.
 	OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool)
 	// Release drops the association between a transfer and the commands that ran it.
 	Release(id string)
@@ -32,8 +32,8 @@ func OnBehalfOf(ctx context.Context, spec *request.Spec) context.Context {
 	return context.WithValue(ctx, behalfKey{}, spec)
 }
 
-// workOf returns the spec used to look up the command that runs a transfer. A sync's large-file transfers belong to the
-// command that runs the sync.
+// workOf returns the spec to use when looking up the CLI command that runs a transfer. A transfer created by a sync is
+// attributed to the command that runs the sync.
 func workOf(spec *request.Spec) *request.Spec {
 	name, ok := syncid.SyncOf(spec.ID)
 	if !ok {
@@ -83,7 +83,7 @@ func (s Stores) BackendsOf(spec *request.Spec) *backend.Resolver {
 	return s.forTransfer(spec).Backends.WithLease(s.Lease)
 }
 
-// LacksCredentials reports whether a transfer's destination needs credentials from a command that is not running.
+// LacksCredentials reports whether a transfer's destination needs credentials from a CLI command that is not running.
 func (s Stores) LacksCredentials(spec *request.Spec) bool {
 	if s.Callers == nil || !spec.Destination.Scheme().UsesOwnIdentity() {
 		return false
@@ -92,8 +92,8 @@ func (s Stores) LacksCredentials(spec *request.Spec) bool {
 	return !found
 }
 
-// Release notifies Callers that a completed transfer is done with its backends. Without it, Callers would keep an entry
-// for every line of an input list.
+// Release notifies Callers that a completed transfer no longer needs its backends. Otherwise Callers would accumulate
+// an entry for every transfer in a long input list.
 func (s Stores) Release(id string) {
 	if s.Callers != nil {
 		s.Callers.Release(id)

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// WithCheckTimeout returns the context for checking a new transfer's source or destination. It expires after three
-// quarters of the call's remaining time, so that the call can still report an unresponsive store or queue the transfer.
+// WithCheckTimeout returns a context for checking a new transfer's source or destination. It expires after three
+// quarters of the time left in ctx, which leaves time to report an unresponsive store or queue the transfer.
 func WithCheckTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -25,7 +25,8 @@ func MayQueue(ctx context.Context, spec *request.Spec, err *errcode.Error) bool 
 	if spec.RetryPolicy().Accepts(err) {
 		return true
 	}
-	// Spooled content, such as standard input, would be lost without a transfer that owns it.
+	// Prefer to queue a transfer with spooled content, such as standard input, because the content would be lost if the
+	// transfer were rejected.
 	wanted := spec.Outgoing.Spooled || caller.WantsQueueing(ctx)
 	return wanted && err.Code == errcode.StoreUnavailable && errcode.WorthRetrying(err.Code, err.Reason)
 }

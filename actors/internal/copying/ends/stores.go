@@ -20,7 +20,8 @@ type Stores struct {
 	// Backends, even if Scoped is set.
 	Scoped func(ns string) *backend.Resolver
 	Spool  string
-	// unscoped is the value of Backends before Scoped was applied.
+	// unscoped holds the node's own backends after Backends has been replaced with those of a namespace. They are still
+	// needed to reach the spool folder.
 	unscoped *backend.Resolver
 	// Lease fences writes by the backends. It may be nil.
 	Lease backend.Lease
@@ -75,9 +76,8 @@ func (s Stores) diskOf(p place.Place, name string) request.Disk {
 	return request.Disk{}
 }
 
-// IsFree reports whether an error from Stat means that the object may not exist. That includes a
-// lack of permission: a store that does not reveal whether the object exists will also refuse to
-// replace it.
+// IsFree reports whether err, returned by Stat, allows treating the name as unused. That includes permission errors as
+// well as "not found". This is safe because a store that hides whether an object exists will also refuse to replace it.
 func IsFree(err error) bool {
 	return storage.KindOf(err) == storage.ErrNotFound || errors.Is(err, backend.ErrNotPermitted)
 }

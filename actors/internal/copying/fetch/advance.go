@@ -15,9 +15,9 @@ func (f *fetcher) onAdvance(m advance) {
 	f.reply(m, next, ok)
 }
 
-// release resumes the workers in f.held. Unless all is set, a worker stays held while the worker assigned to the
-// following part is still waiting for a response. If the server rejected that other worker, the resumed worker reads
-// the parts from its own open response.
+// release resumes the workers in f.held, which are keeping their responses open in case the server rejects the
+// connection for the following parts. If it did, the resumed worker takes over those parts and keeps reading. Unless
+// all is set, a worker stays held until the server has answered that other connection.
 func (f *fetcher) release(all bool) {
 	held := f.held
 	f.held = nil
@@ -30,8 +30,8 @@ func (f *fetcher) release(all bool) {
 	}
 }
 
-// working counts the workers that have received a response. The others are not counted because the server may still
-// reject them, and a working connection must not be closed in their favor.
+// working returns the number of workers that have received a response. Workers that are still waiting are excluded
+// because the server may yet reject them, and an established connection must not be closed to make room for them.
 func (f *fetcher) working() int {
 	n := 0
 	for _, w := range f.workers {

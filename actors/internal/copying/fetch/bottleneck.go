@@ -77,11 +77,9 @@ type BottleneckReport struct {
 	PerSecond   int64
 	Connections int
 	Limit       Bottleneck
-	// Link is the name of the link that limits the transfer, or "" if the node's own rate limit
-	// does.
+	// Link is the name of the network link that limits the transfer, or "" if the limit is the node's own rate limit.
 	Link string
-	// Leader is the id of the transfer whose bytes this transfer copies, or "" if this transfer
-	// fetches them itself.
+	// Leader is the ID of another transfer from which this one copies its data, or "" if it downloads the data itself.
 	Leader string
 }
 

@@ -10,8 +10,8 @@ import (
 
 // This file decides how many connections to open and which part each one starts with.
 
-// startFirst starts the first worker. The worker uses the run's open response if that response
-// starts where a part's missing bytes start.
+// startFirst starts the first worker. It reuses the response that is already open if that response starts at the first
+// missing byte of a part.
 func (f *fetcher) startFirst() {
 	if resp := f.run.Take(); resp != nil {
 		f.page = content.IsPage(resp.ContentType)
@@ -37,9 +37,9 @@ func (f *fetcher) partAt(offset int64) (n int, ok bool) {
 	}
 }
 
-// start starts a worker on a run of parts. If connections added later may take over some of the
-// parts, the first request omits those parts, so that no response is cut short. A source that is
-// slow to respond gets one request for the whole run.
+// start starts a worker on a range of consecutive parts. Connections opened later may take over the end of the range,
+// so the first request covers only the beginning; otherwise the response would have to be aborted. If the source has
+// high latency, extra requests cost more than that, and the whole range is requested at once.
 func (f *fetcher) start(id, first, last int, resp *backend.Response) {
 	f.shortenRun(id)
 	last = min(last, f.dispatcher.Last(id))
@@ -56,7 +56,8 @@ func (f *fetcher) startWorker(id int, work assignment, resp *backend.Response) {
 	panics.Go(f.run.ctx, w.work)
 }
 
-// assign returns the assignment for a run of parts, truncated before the next partially stored part.
+// assign returns the assignment for a range of consecutive parts. The range is truncated before the next partially
+// stored part.
 func (f *fetcher) assign(first, last int) assignment {
 	for _, begun := range f.Gen.Ledger.Beginnings() {
 		if first < begun.Number && begun.Number <= last {
@@ -94,7 +95,8 @@ func (f *fetcher) startNext() bool {
 // maxWorkers returns how many connections the transfer may have.
 func (f *fetcher) maxWorkers() int { return f.withinShare(min(f.connectionLimit, f.tuner.Max())) }
 
-// spareWorkers returns how many extra workers may exist temporarily.
+// spareWorkers returns how many connections may be opened briefly above the usual number, so that a waiting reader is
+// served while other connections are still closing. It returns 0 if that could exceed a limit on connections.
 func (f *fetcher) spareWorkers() int {
 	if share := int(f.run.share.Load()); f.Connections > 0 || f.tuner.Max() < f.connectionLimit || (share > 0 && share < f.connectionLimit+spareConnections) {
 		return 0
@@ -102,8 +104,8 @@ func (f *fetcher) spareWorkers() int {
 	return spareConnections
 }
 
-// stopNewest tells the newest connection that no reader is waiting on to stop after storing its bytes, unless a
-// connection is already stopping. It returns the stopping worker, or nil.
+// stopNewest tells the newest worker to store its data and stop, skipping workers that a reader is waiting on. It does
+// nothing if a worker is already stopping. It returns the stopping worker, or nil if there is none.
 func (f *fetcher) stopNewest() *worker {
 	var newest *worker
 	for _, w := range f.workers {
@@ -124,8 +126,8 @@ func (f *fetcher) stopNewest() *worker {
 // target returns the desired number of connections.
 func (f *fetcher) target() int { return f.withinShare(f.tuner.Target()) }
 
-// withinShare limits n to the transfer's share of connections, minus the connections that direct
-// readers use.
+// withinShare caps n at the number of connections that the scheduler has granted to the transfer. Clients that read the
+// download directly from the origin server use up some of those connections.
 func (f *fetcher) withinShare(n int) int {
 	f.run.Connected(len(f.workers) + 1)
 	if f.follows() != nil {

@@ -2,8 +2,8 @@ package fetch
 
 import "time"
 
-// After the connection share drops, the lower value is held for minDamping. The hold time is multiplied by
-// dampingFactor, up to maxDamping, if the share drops again within stableTime after the hold expires.
+// When a download's connection allowance drops, the lower value stays in effect for minDamping. If it drops again
+// within stableTime after that period ends, the period is multiplied by dampingFactor, up to maxDamping.
 const (
 	minDamping    = time.Second
 	maxDamping    = 16 * time.Second
@@ -19,7 +19,8 @@ type damper struct {
 	until time.Time
 }
 
-// fell records that connections must be closed to get down to share.
+// fell records that the download had to close connections because its limit dropped to share. The lower limit stays in
+// effect for a while, and for longer if such drops keep recurring.
 func (d *damper) fell(share int, now time.Time) {
 	switch stable := now.Sub(d.until); {
 	case stable > stableTime:

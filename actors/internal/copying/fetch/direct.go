@@ -12,16 +12,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// An object store cannot read an object before it is published. So readers of a download to such a
-// store get the bytes directly from the origin, each over its own connection, and these bytes are
-// fetched twice.
+// An object cannot be read from an object store until it is published. Clients that read a download in progress
+// therefore get the data directly from the origin, each over its own connection, so that data is fetched twice.
 
 const (
 	// minRequest is the smallest number of bytes per request. It limits how many bytes are fetched
 	// needlessly when a reader leaves.
 	minRequest = 1 << 20
-	// chunkSize is the largest number of bytes per read, chunksAhead how many chunks are buffered
-	// for a reader.
+	// chunkSize is the maximum size of a single read. chunksAhead is the number of chunks buffered for each reader.
 	chunkSize   = 64 << 10
 	chunksAhead = 8
 )
@@ -57,10 +55,10 @@ type chunk struct {
 	err  *errcode.Error
 }
 
-// ReadDirect reads the bytes at the requested offset from the origin, and returns them with the
-// generation that they belong to. data is empty if no bytes arrived before the context ended. gen
-// is nil if this node is not fetching the transfer, or if the transfer's store is readable, in
-// which case [Readers.Await] applies.
+// ReadDirect reads data at the requested offset directly from the origin, and returns it along with the content
+// generation that it belongs to. data is empty if nothing arrived before ctx was done. gen is nil if this node is not
+// fetching the transfer, or if the data can be read from the transfer's store, in which case the caller should use
+// [Readers.Await].
 func (r *Readers) ReadDirect(ctx context.Context, id string, w ReadRequest) (data []byte, gen *transfer.Generation) {
 	s := r.fetcher(id)
 	if s == nil || !s.buffered {
@@ -129,7 +127,8 @@ func (d *directReaders) end() {
 	d.working.Wait()
 }
 
-// begin runs work in a goroutine that end waits for. It returns false if end was already called.
+// begin runs work in a goroutine that is tracked for shutdown. It returns false if [directReaders.end] has already been
+// called.
 func (d *directReaders) begin(ctx context.Context, work func()) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -23,11 +23,11 @@ const (
 	maxConnections = 16
 	// sampleInterval is how often the number of connections is adjusted.
 	sampleInterval = 50 * time.Millisecond
-	// firstSample is the time of the first adjustment if the first response took longer than
-	// sampleInterval, because new connections to such a source are also slow to start.
+	// firstSample is the delay before the connection count is first adjusted, if the first response took longer than
+	// sampleInterval. It is short because new connections to such a source are also slow to start.
 	firstSample = 10 * time.Millisecond
-	// longLatency is the response time above which an extra request costs more than an aborted
-	// response.
+	// longLatency is the response time above which a worker requests all its parts at once. With such a slow server, it
+	// is cheaper to abort a response that turns out too long than to send another request.
 	longLatency = 200 * time.Millisecond
 	// maxHold is how long a worker waits for the server to respond to another worker.
 	maxHold = 2 * time.Second
@@ -37,16 +37,16 @@ const (
 
 // Config is the configuration of a fetcher.
 type Config struct {
-	// Gen is a copy of the generation to fetch; its ledger has the stored parts.
+	// Gen is a copy of the content generation to fetch. Its ledger lists the parts that are already stored.
 	Gen transfer.Generation
 	// Request builds the request for length bytes starting at offset. The fetcher adds the validator.
 	Request func(offset, length int64) backend.Request
 	Source  backend.Opener
 	Store   backend.PartWriter
-	// Connections is the limit for connections, 0 for automatic.
+	// Connections is the maximum number of connections, or 0 to choose automatically.
 	Connections int
-	// MayOpenOnce is set if the server might serve the file only once. A response then stays open until the server
-	// accepts the next request.
+	// MayOpenOnce is set if the server might serve the file only once. In that case, each response is kept open until
+	// the server accepts the next request.
 	MayOpenOnce bool
 	// MayExpire is set if the server might reject later requests while it keeps sending on open connections. Each
 	// connection then requests as much as it can, even if that delays hashing.
@@ -60,21 +60,21 @@ type Config struct {
 	// Digests lists the hash algorithms to compute. Unless Hash or Window is set, the stored bytes are read back and hashed
 	// in the background.
 	Digests []string
-	// Report receives events, in order for each part. It must not block for long.
+	// Report is called with each event. Events for the same part are reported in order. It must not block for long.
 	Report func(transfer.Event)
 	// StoreFailed converts a store error to an event.
 	StoreFailed func(error) transfer.Event
-	// Received and Refetched are called to count bytes. The reason passed to Refetched is "retry"
-	// or "seek".
+	// Received is called with the number of bytes received. Refetched is called with the number of bytes that have to
+	// be downloaded again, and with the reason, either "retry" or "seek".
 	Received  func(n int64)
 	Refetched func(reason string, n int64)
-	// Readers, if not nil, makes the fetcher available to readers of the download with this ID. The
-	// bytes that those readers wait for are fetched first. Serving is called once the fetcher is
-	// available.
+	// Readers, if not nil, lets clients read the download while it is in progress; the fetcher registers there under
+	// ID. Data that a reader is waiting for is fetched first. Serving is called once the fetcher is registered.
 	Readers *Readers
 	ID      string
 	Serving func()
-	// Window, if not nil, limits which parts may be started.
+	// Window, if not nil, restricts the download to a sliding byte range. Parts beyond it are not started until it
+	// advances.
 	Window *Window
 }
 
@@ -94,23 +94,24 @@ type fetcher struct {
 	// connectionLimit is the maximum number of connections. If it is 1, there is no need to measure
 	// whether more connections help.
 	connectionLimit int
-	// share is how many parts each connection fetches if all connections are used.
+	// share is how many parts each connection would fetch if the work were split evenly among the maximum number of
+	// connections.
 	share int
 	// commits is the number of parts being stored in the background.
 	commits int
 	// ended is set when no more parts should be started, because of an error or because all parts are fetched.
 	ended bool
-	// held has the workers that have finished their assigned parts, but whose open response also
-	// covers the following parts. Each waits until the server has responded to the worker that was
-	// assigned those parts.
+	// held lists the workers that have finished their assigned parts but whose open response also covers the parts that
+	// follow. Each one waits until the worker assigned to those parts has received a response.
 	held      []advance
 	heldSince time.Time
-	// inOrder is true if only the first worker has received a response so far and the last part was not already stored
-	// when the fetcher started.
+	// inOrder is true as long as the parts are known to arrive in file order: only the first connection has received a
+	// response, and the last part was not already stored when the fetcher started.
 	inOrder bool
-	// page is true if the content is a web page.
+	// page is true if the file being downloaded is itself a web page. Otherwise, a later response that contains a web
+	// page is treated as an error.
 	page bool
-	// firstBytes are the first bytes of the content, nil if they are not known.
+	// firstBytes holds the first bytes of the content, or nil if they are not known.
 	firstBytes atomic.Pointer[[]byte]
 	// total is the final size of a stream of unknown length, and reported is the size that the server reported. warning
 	// is set if the stream may be incomplete.
@@ -126,13 +127,13 @@ type fetcher struct {
 	buffered bool
 	// appends orders the commits if the store accepts parts only in order, and is nil otherwise.
 	appends *appendQueue
-	// readers has the current readers, by name. tails has the starting offset of each worker that
-	// began in the middle of a part. flushed has the ranges that are readable although their parts
-	// are not stored yet. See readers.go.
+	// readers holds the current readers, keyed by name. tails holds the starting offset of each worker that began in
+	// the middle of a part. flushed lists the ranges that are already readable even though their parts are not stored
+	// yet. See readers.go.
 	readers map[string]*reader
 	tails   map[int]int64
 	flushed []span
-	// direct are the readers that get bytes from the origin.
+	// direct tracks the readers that read directly from the origin server.
 	direct directReaders
 	// began is when the fetcher started, and totalBefore is the number of bytes received before
 	// then.
@@ -141,11 +142,11 @@ type fetcher struct {
 	done        chan struct{}
 }
 
-// Messages from workers to the loop.
+// These messages are sent by workers to the fetcher's main loop.
 type (
 	message interface{}
-	// advance requests the next part in the worker's run. more is true if the open response extends beyond the current
-	// part.
+	// advance is a worker's request for its next part. more is true if the worker's open response extends beyond the
+	// current part.
 	advance struct {
 		worker *worker
 		part   int
@@ -184,22 +185,22 @@ type (
 	panicked struct{ cause *panics.Error }
 )
 
-// assignment describes the parts that a worker must fetch. It is the response to advance.
+// assignment describes the parts that a worker must fetch. It is the reply to an advance message.
 type assignment struct {
-	// part is the first part; one request may fetch all parts up to last.
+	// part and last are the first and last part numbers. The whole range may be fetched with a single request.
 	part, last int
-	// tail, if not 0, is the offset within the content at which fetching of part begins.
+	// tail, if not 0, is the content offset at which to start fetching, in the middle of the first part.
 	tail int64
-	// beginning is the already stored prefix of part.
+	// beginning is the prefix of the first part that is already stored.
 	beginning backend.Part
 	ok        bool
-	// mayWait is true if part may be beyond the window and have to wait. Otherwise the part is fetched even if the
-	// window has shrunk since it was assigned.
+	// mayWait is true if the part may be beyond the sliding window, in which case the worker waits for the window to
+	// reach it. Otherwise the part is fetched even if the window has shrunk since it was assigned.
 	mayWait bool
 }
 
-// Fetch fetches the missing parts, starting with the run's saved response. It returns when all parts are stored, when
-// it has reported a failure and all workers have exited, or when the run is stopped.
+// Fetch downloads the missing parts, starting with the response saved by [Run.Keep]. It returns when all parts are
+// stored, when it has reported a failure and all workers have exited, or when the run is stopped.
 func Fetch(run *Run, cfg Config) {
 	if run.opensOnce() {
 		cfg.Connections = 1

@@ -15,16 +15,16 @@ type Follower interface {
 	Leader() string
 	// Has reports whether the byte at an offset can be copied now.
 	Has(offset int64) bool
-	// Await waits a short time for the byte at an offset to become available; the transfer holds no
-	// memory during the wait. It returns false if other bytes arrived first, or if no bytes
-	// arrived.
+	// Await waits briefly for the byte at offset to become available. The transfer holds no buffers while it waits.
+	// Await returns false if nothing arrives, or if data for a different offset arrives first.
 	Await(ctx context.Context, offset int64) bool
 }
 
-// ErrNotAvailable is returned by the body of a [Follower] that has no more bytes for now.
+// ErrNotAvailable is returned when reading from a [Follower] that has caught up with the transfer it copies from. More
+// data may become available later.
 var ErrNotAvailable = errors.New("no more data available yet")
 
-// follows returns the source if it copies from another transfer, or nil.
+// follows returns the source as a Follower if it is copying from another transfer, and nil otherwise.
 func (f *fetcher) follows() Follower {
 	if follower, ok := f.Source.(Follower); ok && follower.Leader() != "" {
 		return follower
@@ -32,7 +32,7 @@ func (f *fetcher) follows() Follower {
 	return nil
 }
 
-// takeOffered assigns a worker the first missing parts that can currently be copied from the leader.
+// takeOffered assigns to a worker the first missing parts that can currently be copied from the leading transfer.
 func (f *fetcher) takeOffered(worker int) (part int, ok bool) {
 	follower := f.follows()
 	if follower == nil || f.needsOrder() {
@@ -46,8 +46,8 @@ func (f *fetcher) takeOffered(worker int) (part int, ok bool) {
 	return 0, false
 }
 
-// isOffered reports whether the part numbered instead cannot be copied from the leader yet, but
-// some other part can.
+// isOffered reports whether a worker that copies from another transfer should switch to a different part, because that
+// transfer does not have the given part yet but does have another one.
 func (f *fetcher) isOffered(instead int) bool {
 	follower := f.follows()
 	if follower == nil || f.needsOrder() || f.offers(follower, instead) {
@@ -66,8 +66,8 @@ func (f *fetcher) offers(follower Follower, part int) bool {
 	return !f.Gen.Ledger.Has(part) && follower.Has(offset+f.Gen.Ledger.Beginning(part).Size)
 }
 
-// awaitLeader waits for the leader to receive the next bytes, if the worker is copying from a leader and they are not
-// available yet.
+// awaitLeader waits until the leading transfer has received the data that this worker needs next, if the worker is
+// copying from another transfer.
 func (w *worker) awaitLeader() bool {
 	f := w.follows()
 	if f == nil || (w.resp != nil && w.left != 0 && !w.resp.Stored) {

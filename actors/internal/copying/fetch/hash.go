@@ -16,7 +16,8 @@ type Hasher struct {
 	buf  []byte
 }
 
-// NewHasher returns a Hasher that resumes from the generation's hash state, or starts at byte 0 if there is none.
+// NewHasher returns a Hasher for the given algorithms. It resumes from the hash state saved in gen by an earlier
+// attempt, or starts at byte 0 if there is none.
 func NewHasher(digests []string, gen *transfer.Generation) *Hasher {
 	if d := content.NewDigester(digests...); gen.HashedBytes > 0 && d.Restore(gen.Hashed) {
 		return &Hasher{Digester: d, Size: gen.HashedBytes}

@@ -35,8 +35,8 @@ type backgroundHasher struct {
 	upload transfer.UploadRef
 	// storedBefore is the number of bytes that were stored when hashing began.
 	storedBefore int64
-	// end is the offset up to which the file may be hashed, and grown is signaled when it increases. Workers slow down
-	// while the hash has not reached due.
+	// end is the offset up to which the file may be hashed, and grown is signaled when it increases. due is the offset
+	// that hashing should have reached by now; the download is slowed down until it has.
 	end, due atomic.Int64
 	grown    chan struct{}
 	progress atomic.Pointer[hashProgress]
@@ -80,11 +80,13 @@ func (f *fetcher) startHashing() (stop func()) {
 	}
 }
 
-// follow allows hashing up to the end of the generation's stored prefix.
+// follow updates the hasher after more of the download has been stored. It lets hashing continue through the contiguous
+// data at the start of the file.
 func (h *backgroundHasher) follow(gen *transfer.Generation) {
 	stored := gen.Ledger.Bytes()
 	end := min(gen.Ledger.PrefixSize(), (stored-h.storedBefore)*maxCatchUp)
-	// If more remains to be hashed than to be downloaded, hashing is the bottleneck, and slowing down costs no time.
+	// Let the hash lag behind by about as many bytes as remain to be downloaded. Beyond that, hashing is the
+	// bottleneck, so slowing down the download does not delay completion.
 	lag := min(max(gen.Plan.Size-stored, minHashLag), maxHashLag)
 	h.end.Store(end)
 	h.due.Store(end - lag)
@@ -123,9 +125,9 @@ func (f *fetcher) keepsNearHash() bool {
 	return f.background != nil && f.Readers == nil && !f.MayExpire
 }
 
-// hashSpan returns how many bytes to divide among the connections at a time. The span shrinks toward the end of the
-// download, so that little remains to be hashed. Each span costs every connection a request, so it is never shorter than
-// what can be hashed during one.
+// hashSpan returns the size in bytes of the stretch of the file that the connections work on together while it is
+// hashed in the background. It shrinks toward the end of the download, so that little is left to hash afterward. Each
+// new stretch costs every connection a request, so it is never smaller than what can be hashed during one round trip.
 func (f *fetcher) hashSpan() int64 {
 	remaining := f.Gen.Plan.Size - f.Gen.Ledger.Bytes()
 	f.bestLatency = min(f.bestLatency, time.Duration(f.run.latency.Load()))

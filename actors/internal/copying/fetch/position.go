@@ -2,14 +2,14 @@ package fetch
 
 import "sync/atomic"
 
-// Claim registers the sole reader of a windowed download. The reader keeps its current offset in position until it
-// calls Unclaim. Claim returns false if the download already has a reader.
+// Claim registers the only reader of a download that uses a sliding [Window]. The reader keeps position updated with
+// its current offset until it calls Unclaim. Claim returns false if the download already has a reader.
 func (r *Readers) Claim(id string, position *atomic.Int64) bool {
 	_, taken := r.positions.LoadOrStore(id, position)
 	return !taken
 }
 
-// Unclaim undoes Claim. It does nothing for another reader's claim.
+// Unclaim undoes Claim. It does nothing if a different reader holds the claim.
 func (r *Readers) Unclaim(id string, position *atomic.Int64) {
 	r.positions.CompareAndDelete(id, position)
 }

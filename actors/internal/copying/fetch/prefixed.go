@@ -13,11 +13,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// comparedBytes is how many of the last stored bytes are compared with the source.
+// comparedBytes is the number of bytes at the end of the stored data that are compared with the source.
 const comparedBytes = 64 << 10
 
-// Prefixed is a source whose first bytes are already in a store. It reads those bytes from the
-// store after Confirm has checked that they belong to the content.
+// Prefixed is a source whose first bytes have already been downloaded to a store. It reads those bytes from the store
+// once Confirm has checked that they match the source.
 type Prefixed struct {
 	Source backend.Opener
 	// Store holds the already downloaded prefix, at URL.
@@ -25,15 +25,15 @@ type Prefixed struct {
 	URL   string
 	// HasChecksum is true if the finished content will be verified against an expected checksum.
 	HasChecksum bool
-	// Owned is true if the result replaces the stored bytes and must therefore start with them.
+	// Owned is true if the finished download will overwrite the partial file. The source must then begin with the bytes
+	// that the file already holds.
 	Owned bool
 
-	// size is how many bytes are read from the store; answer is the source's response for the
-	// whole content.
+	// size is the number of bytes to read from the store. answer is the source's response for the whole content.
 	size   int64
 	answer backend.Response
-	// single is true if separate responses might return different versions, so one response must both confirm the
-	// stored bytes and deliver the rest.
+	// single is true if separate requests might return different versions of the content. In that case, a single
+	// response must be used both to verify the stored prefix and to fetch the rest.
 	single bool
 }
 
@@ -92,7 +92,7 @@ func (p *Prefixed) openStored(ctx context.Context, offset int64) (io.ReadCloser,
 	req.Growing = true
 	resp, err := p.Store.Open(ctx, req)
 	if errcode.Has(err, errcode.SourceMissing) || errcode.Has(err, errcode.SourceChanged) {
-		// These error codes would wrongly point to the source. The next attempt checks the stored bytes again.
+		// Replace the error, whose code would wrongly blame the source. The next attempt checks the partial file again.
 		return nil, errcode.Errorf(errcode.Reset, "partial file was removed or truncated while it was being read")
 	}
 	if err != nil {
@@ -149,8 +149,8 @@ func (p *Prefixed) openSingle(ctx context.Context, req backend.Request) (*backen
 	return answer, nil
 }
 
-// overlapped reads stored bytes up to start, and then reads from a source. The source's bytes must
-// equal the stored bytes up to end.
+// overlapped reads from the stored data up to offset start, and from the source after that. Between start and end, it
+// verifies that the source matches the stored data.
 type overlapped struct {
 	response       *backend.Response
 	source, stored io.ReadCloser

@@ -16,9 +16,9 @@ import (
 type Readers struct {
 	mu       sync.Mutex
 	fetchers map[string]*fetcher
-	// positions maps a windowed download's ID to its reader's offset, an *atomic.Int64.
+	// positions maps the ID of each download that uses a sliding window to its reader's offset, an *atomic.Int64.
 	positions sync.Map
-	// Windows counts the running windowed downloads, which share the free disk space.
+	// Windows counts the running downloads that use a sliding window, since they share the free disk space.
 	Windows atomic.Int64
 }
 
@@ -30,9 +30,9 @@ type ReadRequest struct {
 	Offset, Ahead int64
 }
 
-// Await waits until the byte at the requested offset can be read from the store, and returns the
-// end of the readable bytes, or 0 if the context ended first. gen is the generation of the bytes,
-// without its ledger, or nil if the transfer is not fetched here.
+// Await waits until the byte at the requested offset can be read from the store. It returns the end offset of the
+// readable range, or 0 if ctx is done first. gen is the content generation that the range belongs to, without its
+// ledger, or nil if this node is not fetching the transfer.
 func (r *Readers) Await(ctx context.Context, id string, w ReadRequest) (end int64, gen *transfer.Generation) {
 	s := r.fetcher(id)
 	if s == nil {
@@ -92,19 +92,19 @@ func (r *Readers) serve(id string, f *fetcher) (end func()) {
 }
 
 const (
-	// maxReaders is how many readers of a transfer get priority; further readers read only the
-	// available bytes.
+	// maxReaders is the maximum number of readers per transfer whose requests are prioritized. Additional readers can
+	// only read data that is already available.
 	maxReaders = 8
-	// readerTimeout is how long a request stays valid unless it is repeated.
+	// readerTimeout is how long a reader's request remains valid unless it is repeated.
 	readerTimeout = 10 * time.Second
 	// spareConnections is how many extra connections may be opened for readers while other
 	// connections are still stopping.
 	spareConnections = 2
-	// maxReadable is the approximate limit on the bytes reported as readable at once.
+	// maxReadable is the approximate maximum number of bytes that are reported as readable at once.
 	maxReadable = 4 << 20
 )
 
-// Messages from readers, and from the workers that readers wait for.
+// These messages are sent by readers and by the workers that fetch data for them.
 type (
 	readRequested struct {
 		ReadRequest
@@ -116,15 +116,14 @@ type (
 		worker *worker
 		span
 	}
-	// tailFetched reports that a worker that began in the middle of a part has reached the part's
-	// end.
+	// tailFetched reports that a worker that started in the middle of a part has reached the end of that part.
 	tailFetched struct{ worker *worker }
 )
 
 // span is a range of bytes.
 type span struct{ from, to int64 }
 
-// reader is a reader of the running download.
+// reader tracks a client that is reading the download while it is in progress.
 type reader struct {
 	ReadRequest
 	// found receives the end offset of the readable bytes. It is nil if the reader is not waiting.
@@ -140,8 +139,8 @@ func (f *fetcher) onReadRequest(m readRequested) {
 	f.serveReaders()
 }
 
-// serveReaders responds to readers whose bytes are available, and fetches the bytes for the other
-// readers.
+// serveReaders responds to readers whose data is available, and starts fetching the data that the remaining readers
+// need.
 func (f *fetcher) serveReaders() {
 	f.updateWanted() // free the workers that served earlier requests
 	for name, r := range f.readers {
@@ -201,7 +200,8 @@ func (f *fetcher) workerSpan(w *worker) span {
 	return span{from, f.Gen.Plan.End(last)}
 }
 
-// deliversSoon reports whether a worker will deliver a byte before a new connection could.
+// deliversSoon reports whether w is close enough to offset that waiting for it is faster than opening a new connection
+// there.
 func (f *fetcher) deliversSoon(w *worker, offset int64) bool {
 	passed := cmp.Or(time.Since(f.began).Seconds(), 1)
 	rate := float64(f.run.total()-f.totalBefore) / passed / float64(max(len(f.workers), 1))
@@ -276,13 +276,14 @@ func (f *fetcher) onFlushed(m bytesFlushed) {
 			return
 		}
 	}
-	// Drop the ranges of stored parts, which the ledger already covers.
+	// Record the newly readable range. Drop ranges whose parts have since been stored completely, because the ledger
+	// already lists those.
 	f.flushed = append(slices.DeleteFunc(f.flushed, func(seen span) bool { return f.Gen.Ledger.Has(f.partOf(seen.from)) }), m.span)
 	f.serveReaders()
 }
 
-// nextReadAhead returns a part that a reader will need soon and that another connection could
-// fetch. The reader with the fewest connections comes first.
+// nextReadAhead returns a part that a reader will need soon and that an additional connection could fetch. It prefers
+// the reader that is served by the fewest connections.
 func (f *fetcher) nextReadAhead() (part int, ok bool) {
 	fewest := 0
 	for _, r := range f.readers {

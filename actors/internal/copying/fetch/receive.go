@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Receive returns a reader for the first size bytes of the saved response, with the usual byte counting and rate
-// limiting. It reports byte counts to received. All errors are of type *errcode.Error.
+// Receive returns a reader for the first size bytes of the response saved by [Run.Keep]. Reads are counted and
+// rate-limited as usual, and each count is passed to received. All errors are of type *errcode.Error.
 func (r *Run) Receive(size int64, received func(n int64)) (io.ReadCloser, error) {
 	resp := r.Take()
 	if resp == nil {
@@ -19,7 +19,7 @@ func (r *Run) Receive(size int64, received func(n int64)) (io.ReadCloser, error)
 	return &receiver{run: r, body: resp.Body, left: size, received: received}, nil
 }
 
-// receiver is the result of [Run.Receive].
+// receiver is the reader returned by [Run.Receive].
 type receiver struct {
 	run      *Run
 	body     io.ReadCloser

@@ -12,8 +12,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// Run is one uninterrupted period of activity of a transfer, from start until it is halted. Stop cancels the run's
-// context, and Wait returns once all its goroutines have finished.
+// Run represents one uninterrupted period during which a transfer is active. Stop cancels the run's context, and Wait
+// returns once all its goroutines have finished.
 type Run struct {
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -29,29 +29,28 @@ type Run struct {
 	// which a sync.WaitGroup does not allow.
 	working int
 	idle    chan struct{}
-	// connected is the number of connections. closed, if not nil, is called once that number no
-	// longer exceeds share.
+	// connected is the number of open connections. closed, if not nil, is called once that number is within the run's
+	// connection limit.
 	connected int
 	closed    func()
 	recent    RecentSamples
 
-	// These fields count received or sent bytes. wire counts the bytes that TakeOnWire has not
-	// returned yet, flight counts the bytes that are not yet stored or confirmed, and ever counts
-	// all bytes.
+	// These fields count the bytes received or sent. wire is the count since the last call to TakeOnWire. flight is the
+	// number of bytes not yet stored or confirmed by the server. ever is the total for the run.
 	wire, flight, ever atomic.Int64
 	// atSource, atLimiter and onPath count the connections that are blocked on the source, the rate limiter and the
 	// network path, respectively.
 	atSource, atLimiter, onPath atomic.Int32
 	// latency is how long the last request waited for its response.
 	latency atomic.Int64
-	// share is how many connections the transfer may open, 0 for no limit.
+	// share is the maximum number of connections that the transfer may open, or 0 for no limit.
 	share atomic.Int32
 	// finishing is set while in-flight parts are being completed. No new parts are started.
 	finishing atomic.Bool
 
 	// limiter is nil until a rate limit is first set.
 	limiter atomic.Pointer[limiter]
-	// path is the network path, nil for no limit.
+	// path is the rate-limited network path, or nil if there is none.
 	path Path
 	// permit blocks until the node is allowed to transfer data. It is nil if there is no such restriction.
 	permit func(context.Context) error
@@ -60,8 +59,8 @@ type Run struct {
 // limiter is the rate limit of a run.
 type limiter struct {
 	*rate.Limiter
-	// A connection holds mutex while waiting for the limit, unless a reader needs the
-	// connection's bytes.
+	// mutex makes connections wait for the rate limiter one at a time. A connection whose data a reader is waiting for
+	// bypasses it, and so gets ahead of the others.
 	mutex chan struct{}
 }
 
@@ -75,12 +74,12 @@ type Path interface {
 	Limited() bool
 }
 
-// minBurst is the smallest burst of a rate limit. It is small because a change of the limit does
-// not apply to bytes that are already waiting.
+// minBurst is the minimum burst size of the rate limiter. It is small because a new limit does not affect reads that
+// are already waiting.
 const minBurst = 4 << 10
 
-// restShare is the divisor that shrinks the burst for bytes that no reader is waiting for, so that
-// a waiting reader gets nearly the whole rate.
+// restShare is the factor by which chunks are made smaller when no reader is waiting for them. Under a rate limit, this
+// leaves nearly all of the bandwidth to the data that a reader does need.
 const restShare = 8
 
 // NewRun returns a run whose context is derived from parent.
@@ -93,7 +92,7 @@ func NewRun(parent context.Context) *Run {
 // Context returns the run's context.
 func (r *Run) Context() context.Context { return r.ctx }
 
-// Begin registers a goroutine of the run. Wait blocks until the goroutine calls Done.
+// Begin registers a goroutine with the run. Wait blocks until that goroutine calls Done.
 func (r *Run) Begin() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -136,7 +135,7 @@ func (r *Run) Take() *backend.Response {
 	return resp
 }
 
-// opensOnce reports whether the saved response is for a file that must not be opened again.
+// opensOnce reports whether the response saved by Keep is for a file that can be opened only once.
 func (r *Run) opensOnce() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -155,8 +154,8 @@ func (r *Run) Stop() {
 	}
 }
 
-// Finish prevents new parts from starting. If the store can resume parts, the parts in flight are
-// stored as they are; otherwise they are completed first. Wait returns once they are stored.
+// Finish prevents new parts from starting. Parts in flight are stored as they are if the store can resume partial
+// parts, and are completed first otherwise. Wait returns once they are stored.
 func (r *Run) Finish() { r.finishing.Store(true) }
 
 // Finishing reports whether Finish was called, in which case nothing new may start.
@@ -170,11 +169,11 @@ func (r *Run) Sent(n int) error {
 	return r.wait(n, true, nil)
 }
 
-// ChunkSize returns how many of n bytes to send at once, so that the rate is even.
+// ChunkSize returns how many of n bytes to send at once to keep the rate smooth.
 func (r *Run) ChunkSize(n int) int { return r.step(n, true) }
 
-// step is like ChunkSize, but returns a smaller size unless wanted is set, which means that a
-// reader is waiting for the bytes.
+// step returns how many of n bytes to transfer at once under the rate limits. wanted means that a reader is waiting for
+// the bytes. Other data moves in smaller chunks, so that it does not hold up such a reader.
 func (r *Run) step(n int, wanted bool) int {
 	if r.path != nil {
 		n = r.path.ChunkSize(n)
@@ -192,8 +191,9 @@ func (r *Run) step(n int, wanted bool) int {
 // Through sets the network path. It must be called before any data is transferred.
 func (r *Run) Through(p Path) { r.path = p }
 
-// Require makes each chunk wait until permit returns. If permit fails, the chunk blocks until the run is stopped.
-// Require must be called before any data is transferred.
+// Require installs a check, such as whether the node still holds its lease, that must pass before each chunk is
+// transferred. If permit returns an error, the chunk blocks until the run is stopped. Require must be called before any
+// data is transferred.
 func (r *Run) Require(permit func(context.Context) error) { r.permit = permit }
 
 // RemoveInFlight subtracts n from the in-flight byte count.
@@ -203,7 +203,7 @@ func (r *Run) RemoveInFlight(n int64) {
 	}
 }
 
-// Connections returns how many connections the transfer may open, 0 for no limit.
+// Connections returns the maximum number of connections that the transfer may open, or 0 for no limit.
 func (r *Run) Connections() int { return int(r.share.Load()) }
 
 // Ended reports whether all of the run's goroutines have finished.
@@ -248,8 +248,8 @@ func (r *Run) OnWire() int64 { return r.wire.Load() }
 // InFlight returns the number of bytes that are not stored or confirmed yet.
 func (r *Run) InFlight() int64 { return r.flight.Load() }
 
-// Share limits the number of connections from now on. closed, if not nil, is called once the run is
-// within the limit, unless the share changes first.
+// Share sets the run's connection limit. If closed is not nil, it is called once any connections above the new limit
+// have been closed, unless the limit changes again first.
 func (r *Run) Share(connections int, closed func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -258,8 +258,8 @@ func (r *Run) Share(connections int, closed func()) {
 	r.checkShare()
 }
 
-// Connected sets the number of connections. A new connection must be counted before Connections is
-// called, because the share may change at any time.
+// Connected records the number of open connections. Because the limit may change at any time, callers must count a new
+// connection here before checking the limit with [Run.Connections].
 func (r *Run) Connected(n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -274,8 +274,9 @@ func (r *Run) checkShare() {
 	}
 }
 
-// wait blocks until the rate limits and the permit allow n bytes. Wanted bytes, which a reader is waiting for, take
-// priority. A signal on hurry, which may be nil, marks the bytes as wanted. wait fails only when the run is stopped.
+// wait blocks until the rate limits and the permit allow n bytes to be transferred. wanted means that a reader is
+// waiting for the data, which gives it priority; a signal on hurry, which may be nil, has the same effect. wait fails
+// only when the run is stopped.
 func (r *Run) wait(n int, wanted bool, hurry <-chan struct{}) error {
 	err := r.awaitLimits(n, wanted, hurry)
 	if err == nil && r.permit != nil && r.permit(r.ctx) != nil {

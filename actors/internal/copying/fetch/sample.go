@@ -7,7 +7,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// AwaitSource adds n to the number of connections that wait for their source.
+// AwaitSource is called with 1 before a connection blocks on the source server and with -1 afterward. The count helps
+// to identify the transfer's bottleneck.
 func (r *Run) AwaitSource(n int32) { r.atSource.Add(n) }
 
 // Open opens a source.

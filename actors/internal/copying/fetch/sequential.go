@@ -13,7 +13,7 @@ func (f *fetcher) needsOrder() bool { return f.Hash || f.appends != nil }
 // appendQueue pipelines commits to a store that accepts parts only in order, so that the next part can download while
 // the previous one is stored. It is owned by the fetcher's single worker.
 type appendQueue struct {
-	// last delivers the result of the latest commit, after the fetcher has received that result.
+	// last receives the result of the most recent commit, once the fetcher's loop has seen that result.
 	last chan error
 }
 

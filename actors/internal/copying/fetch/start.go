@@ -9,13 +9,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// startSize is how many bytes of a response are compared with the start of the content.
+// startSize is the number of bytes at the start of a response that are compared with the beginning of the file.
 const startSize = 512
 
-// Some servers respond to every range request with the first bytes of the content, while their
-// headers claim the requested range. The start of the content is kept to detect this.
+// Some servers answer every range request with the beginning of the file, even though their headers claim the requested
+// range. The fetcher remembers the file's first bytes to detect this.
 
-// readStart reads the start of the content if it is stored already.
+// readStart reads the first bytes of the file from the store, if they are already there.
 func (f *fetcher) readStart(ctx context.Context) {
 	if !f.Gen.Resumable || f.buffered || (!f.Gen.Ledger.Has(1) && f.Gen.Ledger.Beginning(1).Size < startSize) {
 		return
@@ -31,16 +31,15 @@ func (f *fetcher) readStart(ctx context.Context) {
 	}
 }
 
-// setFirstBytes keeps the start of the content, unless those bytes are repetitive, in which case
-// later parts may legitimately start the same way.
+// setFirstBytes remembers the first bytes of the file. It skips repetitive data, since later parts could then
+// legitimately start with the same bytes.
 func (f *fetcher) setFirstBytes(start []byte) {
 	if !bytes.Contains(start[1:], start[:startSize/8]) {
 		f.firstBytes.Store(&start)
 	}
 }
 
-// checkStart rejects a response that begins with the start of the content although a later range
-// was requested.
+// checkStart rejects a response that contains the beginning of the file even though a later range was requested.
 func (f *fetcher) checkStart(resp *backend.Response) *errcode.Error {
 	if resp == nil || resp.Exact || !f.Gen.Resumable {
 		return nil

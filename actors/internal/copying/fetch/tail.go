@@ -8,11 +8,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// errFlushDue interrupts the reading of a part whose bytes a reader waits for.
+// errFlushDue interrupts reading a part so that its data can be flushed for a waiting reader.
 var errFlushDue = errors.New("flush requested by a reader")
 
-// fetchTail fetches a part starting at the byte that a reader waits for. The bytes become readable,
-// but the part is stored only when it is fetched from its beginning.
+// fetchTail fetches the end of a part, starting at the offset that a reader is waiting for. The data becomes readable,
+// but the part does not count as stored until it is fetched again from its beginning.
 func (w *worker) fetchTail() (more bool, err *errcode.Error, storeErr error) {
 	end := w.Gen.Plan.End(w.part)
 	pw, storeErr := w.Store.OpenPart(w.run.ctx, backend.Upload(w.Gen.Upload), w.part, w.tail, end-w.tail)

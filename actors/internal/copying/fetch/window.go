@@ -7,7 +7,8 @@ import (
 	"godwit/internal/retry"
 )
 
-// windowPollInterval is how often a waiting worker checks the window. The reader has a full window to read meanwhile.
+// windowPollInterval is how often a blocked worker checks whether the sliding window has advanced. In the meantime, the
+// reader has a full window of data to consume.
 const windowPollInterval = 5 * time.Millisecond
 
 // Window restricts a download's connections to a sliding byte range, which its owner advances. Parts are assigned in
@@ -52,8 +53,9 @@ func (f *fetcher) isBeyondWindow(part int) bool {
 	return offset-start >= f.Window.size || offset > max(start, f.Window.limit.Load())
 }
 
-// shortenRun releases the tail of a worker's run of parts, so that all connections fit in the window or stay near the
-// hashed prefix.
+// shortenRun limits how many consecutive parts a worker is assigned, and frees the rest for other workers. This keeps
+// all connections close together in the file, so that they fit in the sliding window or the background hasher can keep
+// up.
 func (f *fetcher) shortenRun(id int) {
 	const noWorker = -1
 	var size int64
@@ -84,7 +86,9 @@ func (f *fetcher) startInOrder(id int) bool {
 	return true
 }
 
-// mustYield reports whether a worker must exit instead of waiting for the window to reach a part.
+// mustYield reports whether a worker whose next part is beyond the sliding window must exit rather than wait. Only the
+// last remaining worker may wait, and only if no earlier part is missing; otherwise it could keep that part from being
+// fetched.
 func (f *fetcher) mustYield(part int) bool {
 	_, earlier := f.dispatcher.Missing(1, part-1)
 	return earlier || len(f.workers) > 1

@@ -17,41 +17,41 @@ import (
 )
 
 const (
-	// minBeforeReopen is how many bytes a broken connection must have delivered to be reopened
+	// minBeforeReopen is the number of bytes that a connection must deliver before breaking in order to be reopened
 	// without reporting a failure.
 	minBeforeReopen = 64 << 10
-	// storeInterval is how often the received bytes of an incomplete part are stored, which limits
-	// the loss in a crash. Each such step stores at least minStored bytes, and a part has at most
-	// maxSteps steps, so that the store's journal stays short.
+	// storeInterval is how often an incomplete part is saved, which limits how much is lost in a crash. To keep the
+	// store's journal short, each save writes at least minStored bytes, and a part is saved at most maxSteps times.
 	storeInterval = 500 * time.Millisecond
 	minStored     = 32 << 10
 	maxSteps      = 50
-	// shortRest is the maximum number of remaining bytes for which a retired worker still completes its part, as long
-	// as its current step has taken less than slowStep.
+	// shortRest is the remaining size in bytes up to which a worker that was told to stop still finishes its part,
+	// provided that less than slowStep has passed since it started or last saved the part.
 	shortRest = 16 << 10
 	slowStep  = 5 * time.Second
 )
 
-// errStoreDue interrupts the reading of a part whose bytes must be stored.
+// errStoreDue interrupts reading a part so that the data received so far can be stored.
 var errStoreDue = errors.New("read interrupted to flush buffered data")
 
-// worker is one connection. It fetches a run of parts, one after another. If the store can resume
-// parts, the worker stores a slow part in several steps.
+// worker fetches a range of consecutive parts over a single connection. If the store can resume partial parts, a slow
+// part is saved incrementally.
 type worker struct {
 	*fetcher
 	id int
 	assignment
 	next chan assignment
 	resp *backend.Response
-	// left is the number of unread bytes in the open response, and gained is the number read from it so far.
+	// left is the number of unread bytes in the open response. gained is the number of bytes read from it so far.
 	left, gained int64
 	// unstored is the number of bytes received since stepBegan and not yet stored.
 	unstored  int64
 	stepBegan time.Time
-	// keptTokens is the number of the fetcher's tokens that are withheld because the part size has grown.
+	// keptTokens is the number of tokens that this worker has taken from the semaphore for in-flight parts without
+	// using them. Holding them lowers the number of parts in flight as the parts get larger.
 	keptTokens int
-	// extra is true if the worker was started alongside others and has not sent a request yet. declined is true if it
-	// exited because no connection to the host was available.
+	// extra is true if the worker was added while others were already running and has not sent its first request yet.
+	// declined is true if the worker exited because that request found no free connection to the host.
 	extra, declined bool
 	// These fields are owned by the fetcher's loop. answered is set once the server responds to this worker, and begun
 	// once the worker finishes a part. partBegan is when the worker started its current part.
@@ -63,8 +63,8 @@ type worker struct {
 	at, wanted atomic.Int64
 	unflushed  int64
 	retired    atomic.Bool
-	// displaced is set if a reader is waiting for this retired worker to exit. The worker then does not complete its
-	// part.
+	// displaced is set if the worker was told to stop and a reader is waiting for it to exit. In that case, the worker
+	// does not finish its current part.
 	displaced atomic.Bool
 	// urgent is signaled to give the worker's current bytes precedence at the rate limiter.
 	urgent chan struct{}
@@ -138,14 +138,15 @@ func (w *worker) closeAnswer() {
 	}
 }
 
-// fetchPart fetches one part, or a step of it, and reports whether there is more to do.
+// fetchPart fetches one part, or the next increment of it, and reports whether there is more to do.
 func (w *worker) fetchPart() (more bool, err *errcode.Error, storeErr error) {
 	ctx := w.run.ctx
 	if !w.awaitLeader() || (w.mayWait && !w.awaitWindow()) {
 		return false, nil, nil
 	}
 	offset, size := w.Gen.Plan.Part(w.part)
-	// A stream has a single worker. As the parts grow, it withholds tokens so that fewer parts are in flight.
+	// The parts of a stream of unknown length get larger over time. To keep the bytes in flight bounded, the stream's
+	// only worker takes tokens from the semaphore and holds them, so that fewer parts are in flight.
 	for ; w.Gen.Plan.Growing && cap(w.tokens)-w.keptTokens > w.partsInFlight(size); w.keptTokens++ {
 		w.tokens <- struct{}{}
 	}
@@ -282,8 +283,9 @@ func (w *worker) open(offset int64) *errcode.Error {
 	return nil
 }
 
-// openRun sends the request for open. An extra worker does not wait for its first connection, because the preceding
-// worker would be holding that connection in the meantime; see fetcher.held.
+// openRun sends the range request for [worker.open]. The first request of a newly added worker fails instead of waiting
+// if no connection to the host is free. Waiting could stall the download, because the worker with the preceding parts
+// keeps its connection open until this request is answered; see fetcher.held.
 func (w *worker) openRun(offset int64) (resp *backend.Response, err *errcode.Error) {
 	length := w.Gen.Plan.End(w.last) - offset
 	if !w.extra {
@@ -317,14 +319,15 @@ func (f *fetcher) openAt(ctx context.Context, offset, length int64) (*backend.Re
 	return resp, nil
 }
 
-// fullAnswerError returns the error for a range request that received the whole content.
+// fullAnswerError returns the error for a range request that was answered with the whole file.
 func (f *fetcher) fullAnswerError(resp *backend.Response) *errcode.Error {
 	change := f.Gen.Validator.Change(resp.Validator)
 	switch {
 	case content.IsPage(resp.ContentType) && !f.page:
 		return content.PageError(resp.Redacted.StatusCode)
 	case resp.Validator.Empty() && resp.Size < webpage.HeadSize:
-		// This may be an error page, so keep the stored bytes until the transfer has checked the next response.
+		// A short response without a validator may be an error page, so do not conclude that the file changed. Keep the
+		// downloaded data until the transfer has checked the next response.
 	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != f.Gen.Plan.Size:
 		return errcode.Errorf(errcode.SourceChanged, "file changed since the transfer started")
 	case change != "":
@@ -355,8 +358,8 @@ func (w *worker) commit(pw backend.PartSink, offset int64) {
 	panics.Go(w.run.ctx, func() { w.messages <- w.store(pw, done, size) })
 }
 
-// commitBeginning stores the bytes of an incomplete part, and reports whether the worker may
-// continue with it.
+// commitBeginning stores the data received so far for an incomplete part, and reports whether the worker may continue
+// fetching that part.
 func (w *worker) commitBeginning(pw backend.PartSink) bool {
 	done := w.store(pw, committed{beginning: true}, w.unstored)
 	w.beginning = done.part
@@ -382,7 +385,7 @@ func (w *worker) store(pw backend.PartSink, done committed, size int64) (out com
 	return out
 }
 
-// isDue reports whether the bytes of the part must be stored before more is read.
+// isDue reports whether the part's received data must be stored before reading more.
 func (w *worker) isDue() bool {
 	if w.buffered {
 		return false
@@ -393,8 +396,8 @@ func (w *worker) isDue() bool {
 	return w.run.finishing.Load() || leaves || (w.tail == 0 && w.unstored >= enough && time.Since(w.stepBegan) >= storeInterval)
 }
 
-// completesSoon reports whether so little of the part remains that closing the response might drain it anyway to reuse
-// the connection.
+// completesSoon reports whether the part is almost complete. If so, stopping early may save nothing, because closing
+// the response might drain the remaining bytes anyway to reuse the connection.
 func (w *worker) completesSoon() bool {
 	return w.tail == 0 && w.Gen.Plan.End(w.part)-w.at.Load() <= shortRest && time.Since(w.stepBegan) < slowStep
 }

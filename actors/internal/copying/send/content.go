@@ -24,16 +24,17 @@ const pieceSize = 1 << 20
 type Content struct {
 	segments []segment
 	size     int64
-	// serverFile is the source if it is on a server.
+	// serverFile is the source file if it is on a remote server, and nil otherwise.
 	serverFile *ServerFile
 	pieceSize  int64
-	// verify, if not nil, must succeed before the last bytes are sent.
+	// verify, if not nil, is called before the last bytes are sent. If it fails, they are withheld so that the server
+	// cannot complete the upload.
 	verify func(context.Context) error
 	// run counts and rate-limits the bytes sent. onSent is also called with each count.
 	run    *fetch.Run
 	onSent func(n int64)
 
-	// latest is the reader that was opened last, or nil.
+	// latest is the most recently opened reader, or nil.
 	latest atomic.Pointer[reader]
 
 	mu   sync.Mutex
@@ -49,9 +50,8 @@ type segment struct {
 
 // Source is a specific version of a file to upload: a [Pinned] or a [ServerFile].
 type Source interface {
-	// OpenRange returns length bytes from offset on. The reader's errors are of type
-	// *errcode.Error. If the file has changed, the reader withholds its last bytes, so that no
-	// server completes the upload.
+	// OpenRange returns a reader for length bytes starting at offset. The reader's errors are of type *errcode.Error.
+	// If the file has changed, the reader withholds the final bytes so that the server cannot complete the upload.
 	OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error)
 	// Lost returns the reason why this version has become unreadable, or nil if it is still readable.
 	Lost() *errcode.Error
@@ -71,7 +71,8 @@ func NewContent(run *fetch.Run, segments []request.Segment, sourceOf func(reques
 			at.source = sourceOf(s)
 		}
 		if serverFile, ok := at.source.(*ServerFile); ok {
-			// Checksum every read separately, because rereading would cost a request.
+			// Keep a separate checksum for every read, however small. Otherwise, if the destination confirms only part
+			// of a range, that part would have to be fetched from the source server again to compute its checksum.
 			c.serverFile = serverFile
 			c.pieceSize = 1
 		}
@@ -95,7 +96,7 @@ func (c *Content) mode() fs.FileMode {
 	return 0
 }
 
-// Lost returns the reason why the content has become unsendable, or nil if it can still be sent.
+// Lost returns the reason why the content can no longer be sent, or nil if it still can.
 func (c *Content) Lost() *errcode.Error {
 	for i := range c.segments {
 		if p := c.segments[i].source; p != nil && p.Lost() != nil {
@@ -152,7 +153,7 @@ type rawReader struct {
 	body    io.ReadCloser // current segment's reader; nil for text or none
 }
 
-// next moves to the segment with the next byte.
+// next advances to the segment that contains the next byte.
 func (r *rawReader) next() error {
 	r.close()
 	for r.index < len(r.content.segments) {
@@ -220,17 +221,17 @@ func (r *rawReader) close() {
 type reader struct {
 	content *Content
 	cancel  context.CancelFunc
-	// sent is the number of bytes sent, counted from offset start.
+	// start is the offset at which the reader began. sent is the number of bytes sent since then.
 	start int64
 	sent  atomic.Int64
 
 	mu     sync.Mutex
 	raw    *rawReader
 	closed bool
-	// failed is the error of Content.verify.
+	// failed is the error returned by Content.verify, if any.
 	failed error
-	// at is the offset of the current piece. size and crc are the length and the checksum of the
-	// piece's bytes read so far.
+	// at is the offset of the range currently being checksummed. size and crc are the length and checksum of the data
+	// read from that range so far.
 	at, size int64
 	crc      uint64
 }
@@ -294,7 +295,7 @@ func (r *reader) WriteTo(w io.Writer) (total int64, err error) {
 	}
 }
 
-// addSum records the checksum of the current piece and starts the next one.
+// addSum records the checksum of the current range and starts a new range.
 func (r *reader) addSum() {
 	r.content.mu.Lock()
 	r.content.sums.add(piece{offset: r.at, size: r.size, crc: r.crc})
@@ -304,7 +305,7 @@ func (r *reader) addSum() {
 	r.crc = 0
 }
 
-// Close implements io.Closer. It records the checksum of the current piece.
+// Close implements io.Closer. It records the checksum of the last range read.
 func (r *reader) Close() error {
 	r.cancel()
 	r.mu.Lock()
@@ -317,8 +318,8 @@ func (r *reader) Close() error {
 	return nil
 }
 
-// crc64 returns the CRC-64/NVME of size bytes from offset on. Bytes without a checksum are read
-// again, which is neither counted nor limited.
+// crc64 returns the CRC-64/NVME of size bytes starting at offset. Ranges without a cached checksum are read again;
+// those reads are not counted or rate-limited.
 func (c *Content) crc64(ctx context.Context, offset, size int64) (crc uint64, err error) {
 	c.mu.Lock()
 	pieces := c.sums.cover(offset, offset+size)
@@ -355,7 +356,7 @@ func (c *Content) copy(ctx context.Context, w io.Writer, offset, size int64) err
 	return err
 }
 
-// forget removes the checksums of a range that the server has confirmed.
+// forget drops the cached checksums of a range. They are no longer needed once the server has confirmed the range.
 func (c *Content) forget(offset, size int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -25,7 +25,7 @@ type Pinned struct {
 	Store backend.Opener
 	URL   string
 	Pin   request.Pin
-	// Growing accepts a file that was appended to. Only the recorded size is read.
+	// Growing allows the file to have grown since its version was recorded. Only the recorded size is read.
 	Growing bool
 	// What describes the content in error messages, for example "the source".
 	What string
@@ -70,8 +70,8 @@ type pinnedRange struct {
 }
 
 func (r pinnedRange) Read(p []byte) (int, error) {
-	// Another read, for a checksum, may have found a different version. Stop before the server gets a file that cannot
-	// be verified.
+	// A concurrent checksum read may have found that the file changed. Stop now, before the server receives a file that
+	// cannot be verified.
 	if lost := r.source.Lost(); lost != nil {
 		return 0, lost
 	}
@@ -105,5 +105,5 @@ func (p *Pinned) markLost(why string) *errcode.Error {
 	return e
 }
 
-// Lost returns the reason why the content has become unsendable, or nil if it can still be sent.
+// Lost returns the reason why the content can no longer be sent, or nil if it still can.
 func (p *Pinned) Lost() *errcode.Error { return p.lost.Load() }

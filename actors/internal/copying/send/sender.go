@@ -32,8 +32,7 @@ type Sender struct {
 	content  *Content
 	upload   upload.Upload
 	report   func(transfer.Event)
-	// expected is the CRC of the content, if it is known; mismatch is the error for a different
-	// CRC.
+	// expected is the content's CRC, if known. mismatch is the error to report once the actual CRC is found to differ.
 	expected content.Checksum
 	mismatch atomic.Pointer[errcode.Error]
 	// completed is set once the server accepts the whole content.
@@ -46,9 +45,9 @@ type Sender struct {
 	refs    int
 }
 
-// NewSender returns a sender of content. It sets Open, OpenQuietly, Finishing and Size of the upload,
-// and Mode unless the caller has set it. report receives events while requests run, and must not
-// block for long.
+// NewSender returns a Sender for content. It sets the upload's Open, OpenQuietly, Finishing and Size fields, and also
+// Mode unless it is already set. report is called with events while requests are in progress, and must not block for
+// long.
 func NewSender(far backend.StreamWriter, run *fetch.Run, content *Content, upload upload.Upload, report func(transfer.Event)) *Sender {
 	upload.Open = content.Open
 	upload.Finishing = run.Finishing
@@ -96,13 +95,12 @@ func (s *Sender) Find(ctx context.Context) transfer.Event {
 	case found.Answer != nil:
 		return s.answered(ctx, found.Answer)
 	}
-	// If the server has more bytes than recorded, an interrupted request delivered them. Count them
-	// as progress.
+	// If the server has more bytes than were recorded, they came from an interrupted request. Count them as progress.
 	s.confirmed(ctx, found.Offset, found.Expires, false)
 	return transfer.SessionFound{Offset: found.Offset, Expires: found.Expires}
 }
 
-// Send sends the bytes that the server does not have.
+// Send sends the data that the server has not received yet.
 func (s *Sender) Send(ctx context.Context, from int64) transfer.Event {
 	s.run.Connected(1)
 	defer s.run.Connected(0)
@@ -118,8 +116,8 @@ func (s *Sender) Send(ctx context.Context, from int64) transfer.Event {
 	return s.answered(ctx, answer)
 }
 
-// MayHaveDelivered reports whether the last effect may have written the destination itself, as opposed to a session
-// or a temporary file.
+// MayHaveDelivered reports whether the last operation may have written to the final destination, as opposed to an
+// upload session or a temporary file.
 func (s *Sender) MayHaveDelivered() bool {
 	return s.completed || (s.upload.Outgoing.InPlace && s.content.latest.Load() != nil)
 }
@@ -132,7 +130,7 @@ func (s *Sender) CRC64(ctx context.Context, n int64) (uint64, error) {
 	return s.content.crc64(ctx, 0, n)
 }
 
-// Failed returns the event for an error that prevented the caller from sending.
+// Failed converts an error that occurred before anything was sent into the event to report to the transfer.
 func (s *Sender) Failed(ctx context.Context, err error) transfer.Event {
 	return s.failed(ctx, &upload.Failure{Err: backend.AsError(err)})
 }
@@ -200,8 +198,9 @@ func (s *Sender) compare(crc uint64, outcome string) *errcode.Error {
 	return errcode.Errorf(errcode.Mismatch, "source checksum is %s, expected %s; %s", found, s.expected, outcome)
 }
 
-// failed returns the event for a failure: BodyLost if the content has changed, nil if the request
-// was never started.
+// failed converts a failed request into the event to report to the transfer. The event is BodyLost if the source
+// content has changed. It returns nil if there is nothing to report because the run was stopped or the request was
+// never started.
 func (s *Sender) failed(ctx context.Context, f *upload.Failure) transfer.Event {
 	lost := cmp.Or(s.mismatch.Load(), s.content.Lost())
 	switch {
@@ -271,7 +270,7 @@ func withPart(parts []outgoing.SessionPart, p outgoing.SessionPart) []outgoing.S
 	return append(append(out, p), parts...)
 }
 
-// answered returns the event for a complete upload.
+// answered returns the event that reports the server's response to a completed upload.
 func (s *Sender) answered(ctx context.Context, a *upload.Answer) transfer.Event {
 	s.completed = true
 	crc, err := s.checksum(ctx)
@@ -284,8 +283,8 @@ func (s *Sender) answered(ctx context.Context, a *upload.Answer) transfer.Event 
 	return transfer.Answered{Response: a.Redacted, Body: a.Body, BodySize: a.Size, CRC64: crc}
 }
 
-// checksum returns the CRC-64/NVME of the content, combined from confirmed ranges and bytes that were
-// read since.
+// checksum returns the CRC-64/NVME of the whole content. It combines the saved checksums of the ranges that the server
+// has confirmed with those of the remaining ranges.
 func (s *Sender) checksum(ctx context.Context) (uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// minBeforeReopen is how many bytes a broken connection must have delivered to be reopened
-	// immediately. The request to the destination then continues.
+	// minBeforeReopen is the number of bytes that a source connection must deliver before breaking in order to be
+	// reopened immediately, without interrupting the request to the destination.
 	minBeforeReopen = 64 << 10
-	// minRechecked is the minimum file size for rechecking the version after the file is read over HTTP.
+	// minRechecked is the minimum size at which a file read over HTTP is checked for changes afterward.
 	minRechecked = 256 << 10
 )
 
@@ -26,7 +26,7 @@ type ServerFile struct {
 	Backend backend.Opener
 	// Request holds the URL, the credentials, and the expected size and validator.
 	Request backend.Request
-	// Run may hold an open response for the whole file.
+	// Run is the transfer's current run. It may already hold an open response for the whole file.
 	Run *fetch.Run
 	// Received is called with the number of bytes read.
 	Received func(n int64)
@@ -102,8 +102,8 @@ func (s *ServerFile) open(ctx context.Context, offset, length int64) (*backend.R
 	return nil, err
 }
 
-// recheck fails if the file was rewritten while the range up to end was being read. If the server rejects the check, as
-// it does for a single-use link, the bytes are still considered valid.
+// recheck returns an error if the file was modified while it was being read up to offset end. If the server rejects the
+// check, as it does for a single-use link, the data is assumed to be valid.
 func (s *ServerFile) recheck(ctx context.Context, end int64) error {
 	last := end == s.Request.Size
 	if place.SchemeOf(s.Request.URL).ReadsUnchecked() || s.Request.Validator.FromFileServer() {
@@ -136,7 +136,7 @@ func (s *ServerFile) checkVersion(ctx context.Context, offset, length int64) err
 	return nil
 }
 
-// serverRange reads the bytes from at up to end.
+// serverRange reads the byte range [at, end) of a file on a server.
 type serverRange struct {
 	ctx     context.Context
 	source  *ServerFile
@@ -175,7 +175,7 @@ func (r *serverRange) Read(p []byte) (n int, err error) {
 	return n, r.err
 }
 
-// read reads from the open response, or else from a new one.
+// read reads from the current response, sending a new request first if none is open.
 func (r *serverRange) read(p []byte) (int, error) {
 	if r.body == nil {
 		if err := r.open(); err != nil {

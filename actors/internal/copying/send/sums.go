@@ -7,7 +7,7 @@ import (
 	"godwit/storage/backend"
 )
 
-// piece is a range of the content with its CRC-64/NVME, or a gap without one.
+// piece is a range of the content along with its CRC-64/NVME, or a gap whose checksum is unknown.
 type piece struct {
 	offset, size int64
 	crc          uint64

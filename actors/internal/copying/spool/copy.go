@@ -23,7 +23,7 @@ func (s *Spool) URLFor(t *transfer.State) string {
 }
 
 // Copy is the spooled source of a server-to-server copy. Its name and token are derived from the transfer, so that a
-// new owner can find data left by a previous one.
+// node that takes over the transfer can find data left by the previous owner.
 type Copy struct {
 	spool      *Spool
 	store      backend.PartWriter
@@ -55,7 +55,7 @@ func (c *Copy) Write(ctx context.Context, r io.Reader) (request.Pin, error) {
 	return send.PinOf(info), err
 }
 
-// Remove removes the content, complete or not.
+// Remove deletes the spooled content, even if it is incomplete.
 func (c *Copy) Remove(ctx context.Context) error {
 	at := backend.At(c.url)
 	// Call Begin again with the same token, to find an upload that was started but not recorded.

@@ -53,8 +53,8 @@ func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Er
 	return record.CheckSize(spec)
 }
 
-// CheckStored rejects a new transfer whose source does not exist. It accepts an existing transfer, which may be done
-// with its source.
+// CheckStored rejects a new transfer whose source does not exist. An existing transfer is accepted, because it may no
+// longer need its source.
 func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
 	if !spec.Source.Scheme().IsStore() || spec.Stream || spec.Piped() {
 		return nil
@@ -88,8 +88,8 @@ func sameSources(a, b *request.Spec) bool {
 	return sameParts && (y.Boundary == "" || x.Boundary == y.Boundary)
 }
 
-// TakePins copies the pinned source versions from an existing transfer to spec. If that transfer has different sources,
-// it does nothing and returns false.
+// TakePins makes a repeated upload request refer to the same source versions as the existing transfer, by copying the
+// recorded versions to spec. If the two have different sources, it does nothing and returns false.
 func TakePins(spec, existing *request.Spec) bool {
 	if !sameSources(existing, spec) {
 		return false
@@ -117,8 +117,8 @@ func (s *Spool) RenewPins(ctx context.Context, spec *request.Spec) *errcode.Erro
 	return s.pinSources(ctx, spec)
 }
 
-// OnlyStatusDiffers reports whether the sources of an upload have the same versions in before and now, except for
-// the status change times of local files.
+// OnlyStatusDiffers reports whether two upload specs refer to the same source versions, ignoring the status change time
+// (ctime) of local files.
 func OnlyStatusDiffers(before, now *request.Spec) bool {
 	return slices.EqualFunc(before.Content(), now.Content(), func(a, b request.Segment) bool {
 		sameFile := a.Pin.ETag == b.Pin.ETag || (a.Source.Scheme().IsLocal() && backend.SameFile(a.Pin.ETag, b.Pin.ETag))
@@ -150,7 +150,7 @@ func (s *Spool) pinSource(ctx context.Context, spec *request.Spec) (request.Pin,
 	return pin(ctx, s.Stores.For(ctx).SourceStore(spec), spec.Source.URL(), "source")
 }
 
-// pin returns the version of a source in a store, which may be nil.
+// pin returns the current version of a source in store. The store may be nil.
 func pin(ctx context.Context, store backend.PartWriter, source, field string) (request.Pin, *errcode.Error) {
 	if store == nil {
 		e := errcode.Errorf(errcode.URLScheme, "this node has no storage backend for %s:// sources", place.SchemeOf(source).Name)
@@ -179,8 +179,8 @@ func pin(ctx context.Context, store backend.PartWriter, source, field string) (r
 	return request.Pin{}, &e
 }
 
-// checkSpooled rejects a spooled source outside the spool folder, because a spooled source is deleted along with its
-// transfer.
+// checkSpooled rejects an upload that marks its source as spooled although the source is outside the spool folder. A
+// spooled source is deleted along with its transfer, so such a request could delete an arbitrary file.
 func (s *Spool) checkSpooled(spec *request.Spec) *errcode.Error {
 	if !spec.Outgoing.Spooled || s.Owns(spec) {
 		return nil
@@ -194,8 +194,8 @@ func (s *Spool) checkSpooled(spec *request.Spec) *errcode.Error {
 	}
 }
 
-// unclaimedTimeout is how long spooled content is kept until a transfer claims it. After that, it
-// may be deleted at any time.
+// unclaimedTimeout is how long spooled content is kept if no transfer claims it. After that, it may be deleted at any
+// time.
 const unclaimedTimeout = 12 * time.Hour
 
 // checkAge rejects a new transfer whose content was spooled too long ago. The spool time is encoded in the content's

@@ -16,21 +16,23 @@ import (
 	"godwit/transfer/request"
 )
 
-// A pipe is a source that does not fit on disk. Its start is spooled, and the rest is read from a command while the
-// transfer runs. It exists only in the node's memory. Its URL does not refer to any file, so the start can never be
-// published on its own, even after a crash or by an older version.
+// A pipe is a source that is too large to spool to disk. Its first part is spooled, and the rest is read from a CLI
+// command while the transfer runs. A pipe exists only in the node's memory. Its URL does not refer to any file, so the
+// spooled prefix can never be published by itself, even after a crash or by an older version.
 type pipe struct {
 	start *os.File
 	rest  io.Reader
-	// interrupt makes current and future reads of rest fail.
+	// interrupt causes current and future reads of the unspooled remainder to fail.
 	interrupt func()
-	// claimed is set by the only reader that may read rest. Until then, a new attempt can read the start again.
+	// claimed is set once an attempt starts reading rest, which can be read only once. Until then, a failed attempt can
+	// start over, because the beginning of the content is on disk.
 	claimed atomic.Bool
 }
 
-// AddPipe registers a source that consists of the spooled content at start followed by rest. The source's URL ends with
-// [request.PipeSuffix]. Reads from rest must return [io.EOF] only at the true end of the content, and must fail after
-// interrupt is called. The caller must call remove, which frees the spooled content's disk space.
+// AddPipe registers a source that consists of the spooled content at the URL start, followed by the data read from
+// rest. The source's URL ends with [request.PipeSuffix]. Reads from rest must return [io.EOF] only at the true end of
+// the content, and must fail after interrupt is called. The caller must call remove to free the spooled content's disk
+// space.
 func (s *Spool) AddPipe(start string, rest io.Reader, interrupt func()) (remove func(), err error) {
 	if name, below := strings.CutPrefix(start, s.Folder); !below || strings.Contains(name, "/") || !place.SchemeOf(start).IsLocal() {
 		return nil, errors.New("start is not in the spool folder")
@@ -50,8 +52,8 @@ func (s *Spool) AddPipe(start string, rest io.Reader, interrupt func()) (remove 
 	}, nil
 }
 
-// OpenPipe opens a source from [Spool.AddPipe] as a response without a size or ranges. It fails with source.input_lost
-// if the source is gone, or if an earlier attempt read more than its start.
+// OpenPipe opens a source registered with [Spool.AddPipe]. The response has no size and does not support ranges.
+// OpenPipe fails with source.input_lost if the source is gone, or if an earlier attempt read past the spooled prefix.
 func (s *Spool) OpenPipe(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	found, _ := s.pipes.Load(req.URL)
 	p, ok := found.(*pipe)
@@ -67,7 +69,8 @@ func (s *Spool) OpenPipe(ctx context.Context, req backend.Request) (*backend.Res
 type pipeReader struct {
 	*pipe
 	ctx context.Context
-	// offset is the read position in the spooled start. inRest is set once this reader has claimed the rest.
+	// offset is the read position within the spooled prefix. inRest is set once this reader has claimed the unspooled
+	// remainder.
 	offset int64
 	inRest bool
 }

@@ -36,10 +36,10 @@ type Spool struct {
 	pipes sync.Map
 }
 
-// Keep stores content for an upload under a random name in the namespace of ctx, and returns its
-// URL and its length in bytes. A transfer that has the content as a spooled source removes it when
-// the transfer completes, is canceled, or is deleted. Keep fails with field.unsupported if this
-// node has no spool folder, with net.reset if r fails, and with errors of the store.
+// Keep stores content for an upload under a random name in ctx's namespace, and returns its URL and size in bytes. A
+// transfer that uses the content as its spooled source removes it when the transfer completes or is canceled or
+// deleted. Keep fails with field.unsupported if this node has no spool folder, and with net.reset if reading r fails.
+// It also returns any store error.
 func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	url, e := s.NewURL(ctx)
 	if e != nil {
@@ -88,8 +88,8 @@ func (s *Spool) write(ctx context.Context, store backend.PartWriter, url, token 
 	return upload.PublishFrom(ctx, r)
 }
 
-// dropSpooled synchronously removes content after a failed write, even if it was published and only the response was
-// lost.
+// dropSpooled cleans up after a failed write to the spool folder. It aborts the upload and also removes the finished
+// object, in case the write succeeded and only its response was lost.
 func (s *Spool) dropSpooled(ctx context.Context, store backend.PartWriter, url string, up backend.Upload) {
 	ctx, cancel := context.WithTimeout(ctx, s.DropTimeout)
 	defer cancel()

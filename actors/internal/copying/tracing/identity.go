@@ -7,18 +7,18 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// identityKey is the context key for the ids of the next span.
+// identityKey is the context key for the IDs to use for the next span.
 type identityKey struct{}
 
 func withIdentity(ctx context.Context, id trace.SpanContext) context.Context {
 	return context.WithValue(ctx, identityKey{}, id)
 }
 
-// IDs generates the ids of spans. It reuses the ids that an owner recorded before it was killed,
-// and otherwise returns random ids. A tracer provider for [Spans] must use it.
+// IDs is a span ID generator. It reuses the IDs that a transfer's previous owner recorded before being killed, and
+// otherwise generates random ones. Tracer providers used with [Spans] must be configured with it.
 type IDs struct{}
 
-// NewIDs returns the ids of a span without a parent.
+// NewIDs returns the trace and span IDs for a root span.
 func (IDs) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
 	id, _ := ctx.Value(identityKey{}).(trace.SpanContext)
 	traceID := id.TraceID()
@@ -28,7 +28,7 @@ func (IDs) NewIDs(ctx context.Context) (trace.TraceID, trace.SpanID) {
 	return traceID, IDs{}.NewSpanID(ctx, traceID)
 }
 
-// NewSpanID returns the id of a span in a trace.
+// NewSpanID returns the ID for a new span in an existing trace.
 func (IDs) NewSpanID(ctx context.Context, _ trace.TraceID) trace.SpanID {
 	id, _ := ctx.Value(identityKey{}).(trace.SpanContext)
 	spanID := id.SpanID()

@@ -40,8 +40,8 @@ func (r *Runs) Traceparent(run *syncs.Run) string {
 	return format(span.SpanContext())
 }
 
-// End exports the span of a finished run; cause may be nil. A run that waited for approval finishes a second time,
-// which exports a child span for its deletions.
+// End exports the span of a finished run. cause may be nil. If the run's deletions needed approval, End is called again
+// after they finish and exports a child span for them.
 func (r *Runs) End(run *syncs.Run, cause *errcode.Error) {
 	if r.Tracer == nil {
 		return

@@ -34,7 +34,9 @@ type Spans struct {
 	export func()
 }
 
-// TakeOver ends the previous owner's span and starts a new one unless held is set.
+// TakeOver is called when this node takes over a transfer that has an open trace span. It ends that span, marking it as
+// interrupted unless the previous owner released the transfer cleanly. It then starts a new span, unless held indicates
+// that the transfer will not resume yet.
 func (s *Spans) TakeOver(rec *record.Transfer, state *transfer.State, held bool) {
 	last := rec.Body.GetSpan()
 	if s.Tracer == nil || last.GetStart() == nil {
@@ -116,7 +118,7 @@ func closeSpan(rec *record.Transfer) {
 	rec.Body.Span = &recordpb.Span{Traceparent: last.GetTraceparent(), Previous: last.GetPrevious()}
 }
 
-// start creates the span that a record describes.
+// start recreates a span from the data in a transfer's record.
 func (s *Spans) start(recorded *recordpb.Span, state *transfer.State, node string) trace.Span {
 	ctx := trace.ContextWithRemoteSpanContext(context.Background(), parse(state.Spec.Traceparent))
 	start := recorded.GetStart().AsTime()
@@ -139,7 +141,7 @@ func (s *Spans) start(recorded *recordpb.Span, state *transfer.State, node strin
 	return span
 }
 
-// end exports a span of this node. done is how many bytes have reached the destination.
+// end exports a span that was started on this node. done is the number of bytes that have reached the destination.
 func (s *Spans) end(recorded *recordpb.Span, state *transfer.State, done int64, at time.Time) {
 	span := s.start(recorded, state, s.Node)
 	span.SetAttributes(attribute.String("godwit.transfer.status", state.Phase.Status()), attribute.Int64("godwit.transfer.bytes", done))

@@ -14,7 +14,7 @@ import (
 // header is the name of the W3C Trace Context header.
 const header = "traceparent"
 
-// Normalize returns a traceparent in the form in which it is propagated, or "" if it is invalid.
+// Normalize returns the canonical form of a traceparent header, or "" if it is invalid.
 func Normalize(traceparent string) string { return format(parse(traceparent)) }
 
 // Carry adds a traceparent to the headers of a webhook, unless the headers already have one or

@@ -20,7 +20,7 @@ type Rules interface {
 	Check(ctx context.Context, spec *request.Spec) *errcode.Error
 	// CheckURL checks a new URL for an existing transfer.
 	CheckURL(url string) *errcode.Error
-	// CheckTask checks a task, which may be nil.
+	// CheckTask returns an error if the rules do not permit the task. spec may be nil.
 	CheckTask(spec *task.Spec) *errcode.Error
 }
 
@@ -28,7 +28,7 @@ type Rules interface {
 // not block.
 type Namespaces func(ns string) Rules
 
-// Of returns the rules for the record with a qualified id.
+// Of returns the rules for the namespace of the given qualified record ID.
 func (rules Namespaces) Of(id string) Rules { return rules(namespace.Of(id)) }
 
 // CheckTask checks a task against the rules of namespace ns.
@@ -44,7 +44,7 @@ func CheckNewURL(rules Rules, url *string) *errcode.Error {
 	return rules.CheckURL(*url)
 }
 
-// Resolver rejects a resolver's URL if a user would not be allowed to set that URL.
+// Resolver wraps a URL resolver and rejects any resulting URL that a user would not be allowed to set.
 type Resolver struct {
 	Unchecked interface {
 		Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error)

@@ -45,20 +45,21 @@ type NodeStatus struct {
 	Shards, Running, Queued int
 	// WarningDetails maps the node's warning names to descriptions. It is empty if the node does not respond.
 	WarningDetails map[string]string
-	// Finishing describes the jobs that planned shard moves are waiting for. It may name records in any namespace.
+	// Finishing describes the jobs that must finish before the node's shards can move. It may name records in any
+	// namespace.
 	Finishing []string
 	// Load is the node's last reported load, or nil.
 	Load *placement.Load
 	// Rate is in bytes per second, or nil if the node does not respond. History holds past rates.
 	Rate    *int64
 	History lists.RateHistory
-	// Since is when this node saw the member enter its state.
+	// Since is when this node saw the member enter its current state.
 	Since time.Time
 	// Former is set for a dead node that is known only from its lease.
 	Former bool
 }
 
-// drainPoll is the interval for checking a draining node.
+// drainPoll is the interval at which a draining node is polled.
 const drainPoll = 200 * time.Millisecond
 
 // roleWait is how long Cordon waits for the topology to show the new role.
@@ -107,7 +108,7 @@ func (a *Nodes) fillStatus(ctx context.Context, n *NodeStatus) {
 		}
 		return
 	}
-	// A node that does not respond may still own shards.
+	// The node did not respond, so count its shards from the ownership table instead.
 	for _, row := range a.Owners.Table() {
 		if row.Owner.Node == n.Name {
 			n.Shards++
@@ -121,7 +122,8 @@ func (a *Nodes) Cordon(ctx context.Context, name string, cordoned bool) (NodeSta
 	if err := a.assign(ctx, name, ownership.Role{Cordoned: cordoned}); err != nil {
 		return NodeStatus{}, err
 	}
-	// The new role arrives by gossip. A node that is stopping stays draining, so the wait is bounded.
+	// Wait for the new role to arrive by gossip. The wait is bounded because a node that is shutting down never leaves
+	// the draining state.
 	for range roleWait / drainPoll {
 		m, err := a.Router.Member(name)
 		shown := m.Cordoned == cordoned && !m.Draining && m.State != placement.Draining

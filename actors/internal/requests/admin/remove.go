@@ -10,14 +10,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Remove marks the lease of a dead or stopped node as removed. It never deletes the lease: a paused process must
-// still find it revoked, and the next process must continue its epoch.
+// Remove marks the lease of a dead or stopped node as removed. It never deletes the lease, because a suspended process
+// must still see that it was revoked, and the node's next process must continue from its epoch number.
 func (a *Nodes) Remove(ctx context.Context, name string) error {
 	m, notFound := a.Router.Member(name)
 	serves := notFound == nil && m.Serves()
 	lease, version, err := ownership.ReadLeaseRecord(ctx, a.Records, name)
 	if !serves && lease != nil && !lease.GetReleased() {
-		// The node is either behind a partition, or died without shards. IsHeld revokes the lease if it expires.
+		// The node is not serving but has not released its lease: it is either cut off by a network partition, or died
+		// without owning any shards. Call IsHeld for its side effect of revoking the lease once it expires.
 		_, _ = ownership.IsHeld(ctx, a.Records, lease)
 		lease, version, err = ownership.ReadLeaseRecord(ctx, a.Records, name)
 	}

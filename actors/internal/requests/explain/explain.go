@@ -24,7 +24,7 @@ import (
 // Explainer collects the reasons from a transfer's shard, from admission and from the transfer's
 // group. It is safe for concurrent use.
 type Explainer struct {
-	// Node is the name of this node, and Slots is its actor that grants slots.
+	// Node is the name of this node. Slots is the actor that grants its transfer slots.
 	Node   string
 	Slots  message.Asker
 	Router *router.Router
@@ -34,8 +34,8 @@ type Explainer struct {
 	GateLimit func(*request.Spec) string
 }
 
-// Explain returns the reasons why a transfer does not run, the most important first. For a running
-// transfer, it returns the speed and the limiting factor.
+// Explain returns the reasons why a transfer is not running, most important first. For a running transfer, it describes
+// the speed and the limiting factor.
 func (e *Explainer) Explain(ctx context.Context, id string) (*record.View, []string, error) {
 	res, err := e.Router.Explain(ctx, id, e.here)
 	if err != nil {
@@ -47,8 +47,8 @@ func (e *Explainer) Explain(ctx context.Context, id string) (*record.View, []str
 	return res.View, append(res.Reasons, e.troubles(id)...), nil
 }
 
-// troubles describes the degraded nodes, for explaining the job with the given ID. Causes are included only for the
-// default namespace, because they may reveal other namespaces' servers and folders.
+// troubles returns a sentence about each degraded node, for use in explaining the job with the given ID. Causes are
+// included only for jobs in the default namespace, because they may reveal other namespaces' servers and folders.
 func (e *Explainer) troubles(id string) (sentences []string) {
 	t := e.Router.Topology()
 	if t == nil {
@@ -70,7 +70,7 @@ func (e *Explainer) Serve(ctx context.Context, c *clusterpb.ExplainCall) (*clust
 	return e.Router.ServeExplain(ctx, c, e.here)
 }
 
-// here explains a transfer on this node.
+// here returns the explanation for a transfer that this node owns.
 func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 	res := e.Router.Local(ctx, &message.Get{ID: id})
 	if res.Err != nil {
@@ -103,7 +103,8 @@ func (e *Explainer) here(ctx context.Context, id string) *message.Result {
 	return &message.Result{View: res.View, Reasons: sentences}
 }
 
-// whyNoPermit returns why a queued transfer does not request a slot.
+// whyNoPermit explains why a queued transfer is not yet allowed to request a slot: either it is delayed until a later
+// time, or its transfer group is holding it back. It returns "" if neither applies.
 func (e *Explainer) whyNoPermit(ctx context.Context, state *transfer.State) string {
 	now := time.Now()
 	if state.NotBefore.After(now) {

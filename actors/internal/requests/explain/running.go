@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// limitedBy begins the sentence about the limiting factor.
+// limitedBy is the prefix of the message that names a transfer's bottleneck.
 const limitedBy = "the speed is limited by "
 
 // progress describes the progress of a running transfer.
@@ -67,7 +67,7 @@ func connections(n int) string {
 	return fmt.Sprintf("%d connections", n)
 }
 
-// limit describes the factor that limits the transfer, and a remedy.
+// limit describes the transfer's bottleneck and suggests a remedy.
 func (r progress) limit(s *transfer.State) string {
 	upload := s.Spec.Direction == request.Upload
 	server := "the server " + r.Host + " or the network path to it"

@@ -65,7 +65,7 @@ func (e *Explainer) openBatches(ctx context.Context, name string) (ids []string)
 	return ids
 }
 
-// largeFiles returns a sample of a sync's waiting and running transfers.
+// largeFiles returns the IDs of a few of the queued, paused and running transfers that copy a sync's large files.
 func (e *Explainer) largeFiles(ctx context.Context, name string) (ids []string) {
 	prefix := syncid.Prefix(name)
 	for _, phase := range []transfer.Phase{transfer.PhaseQueued, transfer.PhasePaused, transfer.PhaseRunning} {
@@ -105,7 +105,7 @@ func (e *Explainer) limitsOfTransfer(ctx context.Context, id string) []string {
 	return slices.DeleteFunc(reasons, func(reason string) bool { return !strings.HasPrefix(reason, limitedBy) })
 }
 
-// collect returns the limits for all ids, in their order.
+// collect calls limitsOf for each ID in parallel and concatenates the results in order.
 func collect(ctx context.Context, ids []string, limitsOf func(context.Context, string) []string) []string {
 	found := make([][]string, len(ids))
 	panics.ForEach(ctx, entity.ParallelRequests, ids, func(i int, id string) { found[i] = limitsOf(ctx, id) })

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// reasons explains the state of a transfer, with the binding constraint first. waiting is the
-// reason why a queued transfer does not run, or "" if unknown. now describes a running transfer.
+// reasons explains the state of a transfer, most important reason first. waiting is the reason why a queued transfer is
+// not running, or "" if unknown. now describes the progress of a running transfer.
 func reasons(s *transfer.State, waiting string, now progress) []string {
 	var out []string
 	if waiting != "" && s.Phase != transfer.PhaseQueued {

@@ -23,8 +23,8 @@ func (s *Requests) CreateCompletion(ctx context.Context, spec completion.Spec) (
 	return s.createCompletion(ctx, message.OpCreate, completion.State{Spec: spec})
 }
 
-// RecreateCompletion is like CreateCompletion, but replaces a finished group. If the group is only waiting for a
-// failing task, that task first gets an extra attempt.
+// RecreateCompletion is like CreateCompletion, but replaces a finished group. If the group is unfinished only because
+// its task keeps failing, the task is first retried once more.
 func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
 	c, created, err := s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
 	if !errcode.Has(err, errcode.State) {
@@ -40,8 +40,8 @@ func (s *Requests) RecreateCompletion(ctx context.Context, spec completion.Spec)
 	return c, created, err
 }
 
-// attemptWait is how long RecreateCompletion waits for an extra attempt. It is shorter than the client's request
-// timeout.
+// attemptWait is how long RecreateCompletion waits for a failing task to be retried. It is shorter than the client's
+// request timeout.
 const attemptWait = 20 * time.Second
 
 // attemptFailingTask retries a group's task once if its last attempt failed. It returns the updated group and whether
@@ -117,8 +117,8 @@ func (s *Requests) CancelCompletion(ctx context.Context, id string) (Completion,
 	return Completion{}, err
 }
 
-// cancelWaitingTask cancels a group's command if it is still waiting for its first permit, and reports whether the
-// group finished.
+// cancelWaitingTask cancels a group's task if it is a command that is still waiting for permission to start. It reports
+// whether the group finished as a result.
 func (s *Requests) cancelWaitingTask(ctx context.Context, id string) bool {
 	t, err := s.askTask(ctx, completion.TaskID(id, ""), message.OpCancelWaiting)
 	to, report := EndOfTask(&t.State)
@@ -154,7 +154,8 @@ func (s *Requests) DeleteCompletion(ctx context.Context, id string, force bool) 
 	return entity.Ask(ctx, s.cluster, completionAt(id), message.OpDelete, &clusterpb.DeleteCompletionCall{Force: force}, nil)
 }
 
-// withTask fills in the group's task, if it exists and is readable.
+// withTask returns c with the state of its task added. A missing or quarantined task is left out rather than reported
+// as an error.
 func (s *Requests) withTask(ctx context.Context, c Completion) (Completion, error) {
 	if c.State.TaskID == "" {
 		return c, nil

@@ -26,8 +26,8 @@ func Join(ctx context.Context, through entity.Requester, completion, id string) 
 	return askLoaded(ctx, through, completion, message.OpJoin, id, nil)
 }
 
-// ResumeJoin is like Join, for a transfer whose creation may have been interrupted. A transfer that is older than the
-// group was meant for an earlier group with the same ID, and runs without joining.
+// ResumeJoin is like Join, but for a transfer whose creation may have been interrupted. A transfer that is older than
+// the group does not join it, because it was meant for an earlier group with the same ID.
 func ResumeJoin(ctx context.Context, through entity.Requester, completion, id string, created time.Time) *errcode.Error {
 	switch g, err := lookUp(ctx, through, completion, id); {
 	case err != nil:

@@ -45,7 +45,8 @@ func (s *Requests) AddMember(ctx context.Context, id, member string) error {
 		}
 		return refused
 	}
-	// The group ignored any report that came before the join.
+	// If the transfer has already finished, tell the group now. The group ignored any report that was sent before the
+	// transfer became a member.
 	view, err := s.cluster.Get(ctx, member)
 	if err == nil && view.State.Phase.Terminal() {
 		_ = ReportMember(ctx, s.cluster, id, member, view.State.Phase) // on error, enabling the group rechecks all members
@@ -53,8 +54,8 @@ func (s *Requests) AddMember(ctx context.Context, id, member string) error {
 	return err
 }
 
-// SetGroup sets the completion group in a transfer's record, unless another group still waits for that
-// transfer. It returns the state before the change, even with an error, or nil if that is unknown.
+// SetGroup sets the completion group in a transfer's record, unless another group is still waiting for that transfer.
+// It returns the transfer's state before the change, even on error, or nil if the state could not be read.
 func SetGroup(ctx context.Context, through entity.Requester, id, member string) (*transfer.State, error) {
 	res, err := through.Request(ctx, &message.Get{ID: member})
 	if err != nil {
@@ -75,7 +76,7 @@ func SetGroup(ctx context.Context, through entity.Requester, id, member string) 
 	return t, err
 }
 
-// CheckNew rejects a new transfer that its groups would not accept, before the transfer is written.
+// CheckNew verifies, before a new transfer is written, that its groups would accept it.
 func CheckNew(ctx context.Context, s *Requests, spec *request.Spec) error {
 	if spec.Group != "" {
 		if err := s.ensureGroup(ctx, spec.Group); err != nil {
@@ -100,8 +101,8 @@ func CheckNew(ctx context.Context, s *Requests, spec *request.Spec) error {
 	return withFieldName(err, "completionGroup")
 }
 
-// MustJoin reports whether an existing transfer names a completion group that does not have it as a member,
-// usually because the group was replaced. It fails if that group is closed.
+// MustJoin reports whether an existing transfer still has to join the completion group named in its spec, usually
+// because the group was replaced. It returns an error if that group is closed to new members.
 func MustJoin(ctx context.Context, s *Requests, spec *request.Spec) (bool, error) {
 	switch g, err := lookUp(ctx, s.cluster, spec.CompletionGroup, spec.ID); {
 	case g.Phase == "", g.HasMember(spec.ID):
@@ -128,7 +129,8 @@ func lookUp(ctx context.Context, through entity.Requester, id, member string) (c
 	return completion.State{}, nil
 }
 
-// undecidedError returns the error for removing a member from a group that has not triggered its task yet.
+// undecidedError returns the error for an attempt to remove a transfer that its completion group still needs, because
+// the group has not triggered its task yet.
 func undecidedError(op string, t *transfer.State) error {
 	return &errcode.Error{
 		Code:    errcode.State,

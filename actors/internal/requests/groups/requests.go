@@ -23,7 +23,7 @@ type Requests struct {
 	// checkTask rejects a new or updated task if the access rules forbid it or some node does not support its record
 	// format.
 	checkTask func(ns string, spec *task.Spec, format uint32) *errcode.Error
-	// timeout is how long a request waits for an entity that is migrating.
+	// timeout is how long a request waits for an entity that is migrating to another node.
 	timeout time.Duration
 }
 
@@ -49,7 +49,7 @@ type Cluster interface {
 	Members(ctx context.Context, of record.Address) ([]message.Member, *errcode.Error)
 }
 
-// listPage is the page size of listBrief.
+// listPage is the page size used by listBrief.
 const listPage = 1000
 
 // listBrief returns the transfers that match a query for a completion group, without reading their records.

@@ -11,16 +11,16 @@ import (
 	"godwit/transfer/task"
 )
 
-// IsHeld reports whether an expired transfer must be kept for its completion group. It also returns true
-// if the group does not respond.
+// IsHeld reports whether a transfer must be kept past its retention period because its completion group may still need
+// the record. To be safe, it also returns true if the group does not respond.
 func IsHeld(ctx context.Context, through entity.Requester, group, id string, finished time.Time) bool {
 	g, err := lookUp(ctx, through, group, id)
 	return err != nil || (g.HasMember(id) && g.HoldsMember(finished, time.Now()))
 }
 
-// PreparePurge rejects deleting a transfer that its completion group still needs. Once the group has recorded its
-// members' outcomes, users may delete them, unless the task submits transfers for them. If the group's event is not
-// delivered yet, PreparePurge saves the transfer details that the event needs.
+// PreparePurge returns an error if a transfer cannot be deleted because its completion group still needs it. Members
+// may be deleted once the group has recorded their outcomes, unless the group's task submits new transfers based on
+// them. If the group's event has not been delivered yet, PreparePurge saves the transfer details that the event needs.
 func PreparePurge(ctx context.Context, s *Requests, records *record.Store, id string) error {
 	view, err := s.cluster.Get(ctx, id)
 	if err != nil {

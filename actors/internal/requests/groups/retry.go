@@ -18,18 +18,20 @@ import (
 )
 
 const (
-	// maxMemberReads is how many members are read at a time.
+	// maxMemberReads is the maximum number of members read concurrently.
 	maxMemberReads = 64
-	// groupPoll is the polling interval for a group that is adopting members or attempting its task.
+	// groupPoll is how often a request polls a completion group while waiting for it to take over the members of a
+	// retried group, or to finish an attempt of its task.
 	groupPoll = 25 * time.Millisecond
-	// completedWait is how long a retry waits for completed members to move to the new group.
+	// completedWait is how long RetryCompletion waits for already completed members to move to the new group.
 	completedWait = 2 * time.Second
 )
 
 // RetryCompletion creates a new group that retries a finished one; see [completion.RetrySpec]. Repeated calls return
 // the same group.
 func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, error) {
-	// Read the members first, because a concurrent call may create the retry group and move them there.
+	// Read the members before looking for an existing retry group. A concurrent call may create that group at any time
+	// and move the members out of this one.
 	parent, current, err := s.retrySource(ctx, id)
 	if err != nil {
 		return Completion{}, err
@@ -55,12 +57,12 @@ func (s *Requests) retrySource(ctx context.Context, id string) (g completion.Sta
 	return g, current, err
 }
 
-// currentStates returns the states of a group's unsuccessful members. An outage or a deadline can fail thousands of
-// them, so large numbers are read from the index.
+// currentStates returns the states of a group's unsuccessful members. An outage or a missed deadline can cause
+// thousands of members to fail, so if there are many, their states are read from the index instead of their records.
 func (s *Requests) currentStates(ctx context.Context, g *completion.State) (completion.Current, error) {
 	current := completion.Current{}
 	if len(g.Unsuccessful) > maxMemberReads {
-		// The first members are still read in full, because a message may name their files.
+		// Still read the full records of the first few members, because a message may need their file names.
 		after := index.Cursor{ID: g.Unsuccessful[maxMemberReads-1]}
 		listed, err := s.listBrief(ctx, index.Query{CompletionGroup: g.Spec.ID, Order: index.ByID, After: after})
 		if err != nil {
@@ -86,7 +88,7 @@ func (s *Requests) currentStates(ctx context.Context, g *completion.State) (comp
 	return current, nil
 }
 
-// retryOf finds or creates the group that retries a parent.
+// retryOf finds or creates the group that retries the given parent group.
 func (s *Requests) retryOf(ctx context.Context, parent *completion.State, current completion.Current) (Completion, error) {
 	last, err := s.Completion(ctx, completion.RetryID(parent.Spec))
 	op := message.OpCreate
@@ -111,8 +113,9 @@ func (s *Requests) retryOf(ctx context.Context, parent *completion.State, curren
 	return c, err
 }
 
-// adopted waits until a group has adopted its members and enabled itself, or until the timeout. Unsuccessful members
-// move first. If there are many completed members, they finish moving in the background.
+// adopted waits until a retry group has taken over its members and enabled itself, or until the timeout expires.
+// Unsuccessful members are moved first. If there are many completed members, they continue to be moved in the
+// background.
 func (s *Requests) adopted(ctx context.Context, c Completion, unsuccessful int) (Completion, error) {
 	began := time.Now()
 	retryCtx, cancel := context.WithTimeout(ctx, s.timeout)
@@ -130,9 +133,9 @@ func (s *Requests) adopted(ctx context.Context, c Completion, unsuccessful int) 
 	return c, nil
 }
 
-// noteRetry notifies a failed group if its retry group exists, so that it stops needing attention. Every read does
-// this, because the retry's creator may have crashed first or may run an older release. Errors are ignored because the
-// next read tries again.
+// noteRetry checks whether a failed group has a retry group and, if so, notifies the failed group so that it no longer
+// needs attention. It is called on every read, because the node that created the retry group may have crashed before
+// doing this or may be running an older release. Errors are ignored because the next read tries again.
 func (s *Requests) noteRetry(ctx context.Context, g *completion.State) {
 	if !g.AwaitsRetry() {
 		return

@@ -34,7 +34,7 @@ func ReadTask(ctx context.Context, through entity.Requester, id string) (task.St
 	return DecodeTask(&res).State, nil
 }
 
-// TryTaskAgain requests an extra attempt; see [task.TryAgain].
+// TryTaskAgain requests one more attempt of a task; see [task.TryAgain].
 func TryTaskAgain(ctx context.Context, through entity.Requester, id string) error {
 	at := record.Address{Kind: record.KindTask, ID: id}
 	return entity.Ask(ctx, through, at, message.OpTryAgain, &clusterpb.Empty{}, nil)
@@ -117,7 +117,7 @@ func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 	return entity.Ask(ctx, s.cluster, record.Address{Kind: record.KindTask, ID: t.ID}, message.OpDelete, &clusterpb.Empty{}, nil)
 }
 
-// askTask sends a request to a task. "task_NAME" is also accepted for the task of the current
+// askTask sends a request to a task. The ID may also have the form "task_NAME", which refers to the current task of
 // completion group NAME.
 func (s *Requests) askTask(ctx context.Context, id, op string) (Task, error) {
 	var res clusterpb.TaskState
@@ -142,9 +142,9 @@ func (s *Requests) Tasks(ctx context.Context, after string, limit int) ([]Task, 
 	})
 }
 
-// EndOfTask returns the address of a task's group and the outcome report to send to it. The report is nil if no group
-// is waiting for the task, or if the task is unfinished, which happens when it was redelivered after the report was
-// queued.
+// EndOfTask returns the address of a task's completion group and the report that tells the group the task's outcome.
+// The report is nil if no group is waiting for the task or if the task is unfinished. The latter happens when the task
+// is redelivered after the report was queued.
 func EndOfTask(t *task.State) (record.Address, *recordpb.Task) {
 	if !t.Phase.Ended() || t.CompletionGroup == "" || t.Spec.Kind == task.Notification {
 		return record.Address{}, nil
@@ -156,7 +156,8 @@ func EndOfTask(t *task.State) (record.Address, *recordpb.Task) {
 	return completionAt(t.CompletionGroup), ended
 }
 
-// TaskCreator creates tasks for actors that then record that the tasks exist.
+// TaskCreator creates tasks for an actor that must record that it has done so. It keeps a state store rollback from
+// losing the task while the actor's record still says that it was created.
 type TaskCreator struct {
 	Config  *entity.Config
 	Cluster entity.Requester

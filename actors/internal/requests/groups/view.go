@@ -15,23 +15,24 @@ import (
 	"godwit/transfer/task"
 )
 
-// Completion is a completion group without secrets.
+// Completion describes a completion group, with secrets removed.
 type Completion struct {
 	State completion.State
 	ETag  string
 	// Total, Completed, Failed and Canceled are member counts. WaitingOn lists some of the unfinished members.
 	Total, Completed, Failed, Canceled int
 	WaitingOn                          []string
-	// Task is nil before the group has fired, and if the group has no task.
+	// Task is nil if the group has no task or has not triggered it yet.
 	Task *Task
-	// MemberError and MemberWarning describe the first member with an error and with a warning; see
+	// MemberError describes the first member with an error, and MemberWarning the first member with a warning; see
 	// [Requests.CompletionResult].
 	MemberError, MemberWarning *errcode.Error
 	// RollbackWarning is set by [Completion.CheckRollbacks].
 	RollbackWarning *errcode.Error
 }
 
-// CheckRollbacks sets RollbackWarning if the group, or one that it retries, was open when the state store lost writes.
+// CheckRollbacks sets RollbackWarning if the state store lost writes while the group was open. For a retry group, it
+// also checks the original group.
 func (c *Completion) CheckRollbacks(ctx context.Context, through entity.Requester, rollbacks *record.Rollbacks) {
 	switch s := &c.State; {
 	case s.Created.IsZero(), s.WasCanceled():
@@ -52,7 +53,7 @@ func (c *Completion) Attention() *errcode.Error {
 	return c.State.Attention(c.Total, c.Completed+c.Failed+c.Canceled)
 }
 
-// Task is a task without secrets.
+// Task describes a task, with secrets removed.
 type Task struct {
 	State task.State
 	ETag  string
@@ -72,7 +73,7 @@ type Group struct {
 	Err *errcode.Error
 }
 
-// DecodeCompletion decodes the response of a group's owner.
+// DecodeCompletion decodes a response from the node that owns a completion group.
 func DecodeCompletion(res *clusterpb.CompletionState) Completion {
 	return Completion{
 		State:     record.DecodePublicCompletion(res.GetGroup()),
@@ -85,7 +86,7 @@ func DecodeCompletion(res *clusterpb.CompletionState) Completion {
 	}
 }
 
-// DecodeTask decodes the response of a task's owner.
+// DecodeTask decodes a response from the node that owns a task.
 func DecodeTask(res *clusterpb.TaskState) Task {
 	return Task{State: record.DecodePublicTask(res.GetTask()), ETag: res.GetEtag(), Sync: res.GetSync()}
 }

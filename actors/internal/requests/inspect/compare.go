@@ -36,7 +36,7 @@ type Comparison struct {
 	Unchanged bool
 	// Source is nil if the source was not queried.
 	Source *current.Source
-	// Response is the response that describes Source.
+	// Response is the server response from which Source was derived.
 	Response content.Response
 }
 
@@ -55,7 +55,8 @@ func (in *Inspector) Compare(ctx context.Context, spec request.Spec, remembered 
 	return in.CompareWith(ctx, &spec, there, remembered, policy)
 }
 
-// CompareWith is like Compare for a destination that is already described. It applies no access rules.
+// CompareWith is like Compare, but takes the destination's metadata as an argument instead of looking it up. It does
+// not apply access rules.
 func (in *Inspector) CompareWith(ctx context.Context, spec *request.Spec, there current.Destination, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
 	if spec.Size >= 0 && !there.Hidden && spec.Size != there.Size {
 		return Comparison{}, nil
@@ -75,7 +76,8 @@ func (in *Inspector) CompareWith(ctx context.Context, spec *request.Spec, there 
 	return e.compare(remembered, policy)
 }
 
-// Destination describes the destination of a download, if it exists or may exist.
+// Destination returns the metadata of a download's destination. exists is also true if a permission error hides whether
+// the file exists.
 func (in *Inspector) Destination(ctx context.Context, spec *request.Spec) (there current.Destination, exists bool) {
 	if in.Stores.At(spec.Destination.URL()) == nil {
 		return there, false
@@ -140,8 +142,8 @@ func readChecksums(ctx context.Context, f filemove.File, etag string, declared [
 	return sums, nil
 }
 
-// askSources queries the source and its mirrors, and describes the first of them that responds. If
-// none does, it returns the error of the source, not of a mirror.
+// askSources queries the source and its mirrors, and returns the metadata from the first one that responds. If none
+// responds, it returns the source's error rather than a mirror's.
 func (in *Inspector) askSources(ctx context.Context, spec *request.Spec, suffices func(*current.Source) bool) (Comparison, error) {
 	var first error
 	for _, url := range slices.Concat([]string{spec.Source.URL()}, place.URLs(spec.Mirrors)) {
@@ -183,13 +185,14 @@ func (in *Inspector) askSource(ctx context.Context, spec *request.Spec, url stri
 	return c, err
 }
 
-// tellsSize reports whether a response to HEAD has a positive size, or no size but an entity tag. A
-// size of 0 is not trusted, because some servers report the length of the empty HEAD response.
+// tellsSize reports whether a HEAD response describes the file well enough to do without a GET: it must have a positive
+// size, or no size but an ETag. A size of 0 is not trusted, because some servers report the length of the empty HEAD
+// response.
 func tellsSize(source *current.Source) bool {
 	return source.Size > 0 || (source.Size < 0 && source.Validator.ETag != "")
 }
 
-// describeSource makes one request and discards its body.
+// describeSource sends a single request to the source and discards the response body.
 func (in *Inspector) describeSource(ctx context.Context, spec *request.Spec, req backend.Request) (Comparison, error) {
 	resp, err := in.Stores.For(ctx).Source(spec).Open(ctx, req)
 	if err != nil {

@@ -41,7 +41,8 @@ func (in *Inspector) Inspect(ctx context.Context, spec request.Spec, known conte
 		head := spec
 		head.Method = http.MethodHead
 		found, err := in.inspect(hostgate.BeforeGET(ctx), head, known, 0)
-		// Opening a file on an SFTP server reveals nothing more, and a delete-on-read server would delete the file.
+		// Skip the GET if the HEAD response was enough. Always skip it for SFTP: opening the file would reveal nothing
+		// more, and some servers delete a file once it has been read.
 		if err == nil && (spec.Source.Scheme().SSH || found.Unchanged || found.Name != "" || (!known.Empty() && !found.Validator.Empty())) {
 			return found, nil
 		}
@@ -73,8 +74,8 @@ func (in *Inspector) inspect(ctx context.Context, spec request.Spec, known conte
 	return found, nil
 }
 
-// isKnown reports whether resp has the version that known identifies by entity tag and date. The
-// caller's copy is assumed to be intact, and the time when it was fetched is unknown.
+// isKnown reports whether resp matches the ETag and date of the caller's copy, given in known. It assumes that the copy
+// is intact and that the time it was fetched is unknown.
 func isKnown(known content.Validator, resp *backend.Response) bool {
 	known.Date = resp.Validator.Date
 	known.Encoding = resp.Validator.Encoding

@@ -31,7 +31,7 @@ func (in *Inspector) CheckResult(ctx context.Context, spec *request.Spec, done *
 	return nil
 }
 
-// checkMoved rejects a completed move if there is a new file at its source.
+// checkMoved returns a conflict error if a new file has appeared at the source of a completed move.
 func (in *Inspector) checkMoved(ctx context.Context, spec *request.Spec, done *transfer.State) error {
 	if !spec.RemoveSource || done.Skipped {
 		return nil
@@ -63,8 +63,8 @@ func (in *Inspector) checkFile(ctx context.Context, spec *request.Spec, done *tr
 		return conflict(done, "the destination file no longer exists; use a different id")
 	case skips && done.Skipped && (spec.Direction == request.Upload || !done.ExaminesKept()):
 		return nil
-	// An upload-only web server may return metadata for one of its own pages. See TestStreamToAWebServer in
-	// node/systemtest.
+	// A web server that only accepts uploads may respond with the metadata of one of its own web pages instead of the
+	// file's. See TestStreamToAWebServer in node/systemtest.
 	case file.At.Scheme().TakesHTTPOptions() && there.Size != done.Done() && !servesFile(ctx, file):
 		return nil
 	case otherSize:
@@ -96,7 +96,7 @@ func conflict(done *transfer.State, why string) *errcode.Error {
 	return errcode.Invalid(errcode.IDConflict, "id", "transfer %s already completed, but %s", done.Spec.ID, why)
 }
 
-// servesFile reports whether a web server responds with a stored file, rather than with a page or a status.
+// servesFile reports whether a web server responds with a stored file, rather than with a web page or a status message.
 func servesFile(ctx context.Context, f filemove.File) bool {
 	resp, err := f.Backend.Open(ctx, f.At.Request())
 	if err != nil {
@@ -128,7 +128,7 @@ func readResult(ctx context.Context, spec *request.Spec, f filemove.File, there 
 	return nil
 }
 
-// HasChecksums reads the destination of a download, and reports whether it has the declared checksums.
+// HasChecksums reads a download's destination file and reports whether it matches the checksums in the spec.
 func (in *Inspector) HasChecksums(ctx context.Context, spec *request.Spec, etag string) bool {
 	sums, err := readChecksums(ctx, in.downloadedFile(ctx, spec), etag, spec.Checksums())
 	return err == nil && slices.Equal(sums[1:], spec.Checksums())
@@ -145,8 +145,8 @@ func (in *Inspector) downloadedFile(ctx context.Context, spec *request.Spec) fil
 	return filemove.File{Backend: in.Stores.For(ctx).DestinationStore(spec), At: backend.At(spec.Destination.URL())}
 }
 
-// ResultMissing reports whether the file written by the completed transfer done is known to be gone. spec has the same
-// destination and carries the credentials.
+// ResultMissing reports whether the file written by a completed transfer is known to be gone. spec must have the same
+// destination as that transfer, and provides the credentials.
 func (in *Inspector) ResultMissing(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
 	result, err := in.resultFile(ctx, spec, done)
 	if err != nil {

@@ -13,14 +13,14 @@ import (
 
 // Versions up to 0.6.0 could save a web page in place of the requested file, sometimes without a warning.
 
-// IsSuspicious reports whether the result of the completed transfer done may have the wrong content, and so cannot
-// satisfy the repeated request spec.
+// IsSuspicious reports whether the file written by a completed transfer may have the wrong content, in which case it
+// cannot satisfy a repeated request.
 func (in *Inspector) IsSuspicious(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
 	return done.HasContentWarning() || in.judgeSaved(ctx, spec, done) != webpage.Accept
 }
 
-// Disproves is like [Inspector.IsSuspicious], but requires definite evidence that the content is wrong. A repeated
-// request that cannot replace the result fails only in that case.
+// Disproves is like [Inspector.IsSuspicious], but requires definite evidence that the content is wrong. Only such
+// evidence fails a repeated request that is not allowed to overwrite the file.
 func (in *Inspector) Disproves(ctx context.Context, spec *request.Spec, done *transfer.State) bool {
 	warning := done.Warning()
 	return (warning != nil && warning.Code.DisprovesContent()) || in.judgeSaved(ctx, spec, done) == webpage.Refuse
@@ -33,8 +33,8 @@ func (in *Inspector) judgeSaved(ctx context.Context, spec *request.Spec, done *t
 	return webpage.JudgeSaved(spec, done.Response, in.savedHead(ctx, spec))
 }
 
-// IsUnrecordedSuspicious is like Disproves, for a result of the given size whose record has expired. If the result is
-// HTML, it queries the source to check whether HTML is expected.
+// IsUnrecordedSuspicious is like Disproves, but for a file of the given size whose transfer record has expired. If the
+// file is HTML, it queries the source to check whether HTML is expected.
 func (in *Inspector) IsUnrecordedSuspicious(ctx context.Context, spec *request.Spec, size int64) bool {
 	if size > webpage.MaxSize {
 		return false

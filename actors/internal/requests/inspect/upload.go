@@ -20,9 +20,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// CompareUpload uses [current.Compare] to check whether the result of the completed upload last is what
-// spec would send. The stored sources of spec must have their current versions; sourceMissing reports
-// that the source is known to be gone. It applies no access rules.
+// CompareUpload uses [current.Compare] to check whether an earlier completed upload, last, already delivered what spec
+// would send. spec must record the current versions of its stored sources. sourceMissing indicates that the source is
+// known to be gone. CompareUpload does not apply access rules.
 func (in *Inspector) CompareUpload(ctx context.Context, spec *request.Spec, last *transfer.State, sourceMissing bool, strictness current.Strictness) (bool, error) {
 	policy := current.Policy{Strictness: strictness, Overwrite: strictness == current.ByVersion, TrustHidden: !last.WritesFile()}
 	copied, err := in.uploadedFile(ctx, spec, last)
@@ -104,8 +104,8 @@ func describeResult(ctx context.Context, f filemove.File) (current.Destination, 
 	return current.Destination{}, err
 }
 
-// isRefusal reports whether err means that the server denies access to a file. An upload-only web server may respond
-// with any status.
+// isRefusal reports whether err means that the server does not let us read a file. Any HTTP error status counts,
+// because web servers that only accept uploads reject reads with all kinds of statuses.
 func isRefusal(err error, scheme place.Scheme) bool {
 	e := backend.AsError(err)
 	if scheme.TakesHTTPOptions() && e.Status != 0 {
@@ -121,7 +121,7 @@ func readUploaded(ctx context.Context, f filemove.File, there *current.Destinati
 		return err
 	}
 	unreadable := err != nil
-	// Some servers remove a file once it has been read.
+	// Look up the file again, because some servers remove a file once it has been read.
 	if *there, err = describeResult(ctx, f); err != nil {
 		return err
 	}

@@ -31,8 +31,9 @@ func (in *Intake) Command(ctx context.Context, id string, ev transfer.Event, eta
 	return in.Router.Command(ctx, id, ev, etag)
 }
 
-// checkNotSuperseded rejects retrying an upload if another upload has written the same file since it failed. A failed
-// transfer does not reserve its destination, and background transfers are retried automatically.
+// checkNotSuperseded rejects a retry of a failed upload if another upload has since written the same file. This can
+// happen because a failed transfer does not reserve its destination, and background transfers are retried
+// automatically.
 func (in *Intake) checkNotSuperseded(ctx context.Context, id string) error {
 	rec, unread := in.Records.Read(ctx, id)
 	if unread != nil {

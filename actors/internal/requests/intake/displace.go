@@ -22,13 +22,14 @@ import (
 	"godwit/transfer/warm"
 )
 
-// A transfer is canceled when a later one needs its destination, if [transfer.State.DisplacementBy] allows it. The same
-// applies to a stream that would wait for content forever because its client was killed or rejected by a proxy.
+// A transfer is canceled when a newer one needs its destination, provided that [transfer.State.DisplacementBy] allows
+// it. This includes a stream that would otherwise wait forever for its content because its client was killed or was
+// rejected by a proxy.
 
 // displaceDelay gives a new stream's client time to start its request, and an interrupted request time to finish.
 const displaceDelay = time.Second
 
-// displacePoll is the time between two attempts to cancel a stalled upload.
+// displacePoll is the interval between attempts to cancel a stalled upload.
 const displacePoll = 100 * time.Millisecond
 
 // maxDisplaced limits how many transfers one request cancels. Each cluster node may have its own transfer for the same
@@ -39,8 +40,8 @@ const maxDisplaced = 8
 // canceled, or "", and whether retrying the creation may succeed. requested is true if t comes from a client rather
 // than from a task, sync or warm set.
 func (in *Intake) freeDestination(ctx context.Context, t *transfer.State, requested bool) (displaced string, again bool) {
-	// The URL may be a tus endpoint, which accepts many files. Without the probe, uploading one file would reject or
-	// cancel the upload of another. See TestUploadsShareAnEndpoint in node/systemtest.
+	// Probe the URL first, because it may be a tus endpoint, which accepts many files. Otherwise an upload of one file
+	// would reject or cancel the upload of another. See TestUploadsShareAnEndpoint in node/systemtest.
 	if t.Spec.Outgoing.Protocol == outgoing.ProtocolAuto && !t.Spec.Destination.Scheme().ServesFiles() {
 		session, err := in.Inspector.Probe(ctx, &t.Spec)
 		if err != nil && !in.isKnownAsFile(ctx, t) {
@@ -69,7 +70,8 @@ func (in *Intake) freeDestination(ctx context.Context, t *transfer.State, reques
 	return displaced, true // the conflicting transfer may also have finished by now
 }
 
-// isKnownAsFile reports whether an earlier upload found that t's URL refers to a single file.
+// isKnownAsFile reports whether an earlier upload has shown that t's destination URL names a single file, rather than
+// an endpoint that accepts many files.
 func (in *Intake) isKnownAsFile(ctx context.Context, t *transfer.State) bool {
 	q := sameDestination(t)
 	q.Descending = true
@@ -82,8 +84,9 @@ func sameDestination(t *transfer.State) index.Query {
 	return index.Query{Namespace: namespace.Of(t.Spec.ID), Direction: t.Spec.Direction, Destination: index.DestinationKey(t)}
 }
 
-// displace cancels the transfer with the given ID if later may displace it, and reports whether it did. It retries
-// while a stalled upload rejects the cancellation because it still expects a response.
+// displace cancels the transfer with the given ID if the newer transfer is allowed to take over its destination, and
+// reports whether it did. It keeps retrying while a stalled upload rejects the cancellation because it is still waiting
+// for a response.
 func (in *Intake) displace(ctx context.Context, id string, later *transfer.State, requested bool) bool {
 	deadline := time.Now().Add(message.DisplaceGrace + displaceDelay)
 	for {
@@ -94,7 +97,7 @@ func (in *Intake) displace(ctx context.Context, id string, later *transfer.State
 	}
 }
 
-// tryDisplace is one attempt of [Intake.displace].
+// tryDisplace makes a single attempt on behalf of [Intake.displace].
 func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.State, requested bool) (bool, error) {
 	view, err := in.Router.Get(ctx, id)
 	if err != nil {
@@ -113,8 +116,8 @@ func (in *Intake) tryDisplace(ctx context.Context, id string, later *transfer.St
 		cancel.Reason = "it was paused"
 	case why == transfer.DisplacedStalled:
 		cancel.Reason = "it was making no progress"
-		// Every attempt changes the ETag, as does resuming after a crash, so have the transfer recheck the condition
-		// instead.
+		// The ETag is no use here, because it changes with every attempt and on recovery from a crash. Have the
+		// transfer itself check that it is still stalled instead.
 		cancel.IfStalled = true
 		etag = ""
 	default:

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// A user who did not choose a file's name cannot know that another URL resolves to the same name. The policy for
-// existing files therefore does not apply to a file downloaded from that other URL.
+// When a file name is chosen automatically, the user cannot know that another URL resolves to the same name. The policy
+// for existing files therefore does not apply to a file that was downloaded from a different URL.
 
 // AskName returns the file name suggested by the source server, or "" if there is none.
 func (in *Intake) AskName(ctx context.Context, spec request.Spec) (string, error) {
@@ -85,9 +85,9 @@ func (in *Intake) LockName(destination string) (unlock func()) {
 	}
 }
 
-// Name assigns spec's destination to a running download, after the same checks as for a new download. If another URL in
-// the same list already uses that name, Name adds a hash to it. ordered is the time from the download's
-// [transfer.State.Submission].
+// Name assigns spec's destination to a running download, after applying the same checks as for a new download. If
+// another URL in the same list already uses that file name, Name adds a hash to the name. ordered is the download's
+// submission time; see [transfer.State.Submission].
 func (in *Intake) Name(ctx context.Context, spec request.Spec, ordered time.Time) error {
 	other, err := in.claimName(ctx, spec, ordered)
 	if other == nil || spec.ListID == "" || other.Spec.ListID != spec.ListID {
@@ -138,7 +138,8 @@ func (in *Intake) claimName(ctx context.Context, spec request.Spec, ordered time
 	return in.checkLateName(ctx, spec)
 }
 
-// checkLateName is like checkName, but accepts a collision if the download may overwrite the file of another URL.
+// checkLateName is like checkName, for a download whose file name is chosen only after it has started. It does not
+// report a collision if the download is allowed to overwrite a file that came from a different URL.
 func (in *Intake) checkLateName(ctx context.Context, spec request.Spec) (*transfer.State, error) {
 	other, err := in.checkName(ctx, spec)
 	if other != nil && spec.Replaces() && !spec.KeepOtherURL {

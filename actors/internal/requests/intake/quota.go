@@ -21,10 +21,9 @@ import (
 // recountAfter is how long a node caches a namespace's count of waiting transfers.
 const recountAfter = time.Second
 
-// Quota limits the number of waiting transfers per namespace. A node requests the counts of
-// all nodes, and adds the transfers that it creates itself. The limit is therefore exact for calls
-// to one node; calls to other nodes are noticed after recountAfter. Nothing is written to the
-// store.
+// Quota limits the number of waiting transfers per namespace. Each node fetches the counts from all nodes and adds the
+// transfers that it has created since. The limit is therefore exact for requests to a single node, while transfers
+// created on other nodes are noticed after recountAfter. Nothing is written to the store.
 type Quota struct {
 	Namespaces namespace.Directory
 	// Counts returns the transfer counts for the namespace in ctx.
@@ -57,7 +56,8 @@ type backlog struct {
 	// creations.
 	creating   *semaphore.Weighted
 	inProgress atomic.Int64
-	// exactCounts counts the calls of countExactly.
+	// exactCounts counts the calls to countExactly. It lets concurrent requests share one exact count instead of each
+	// making its own.
 	exactCounts atomic.Int64
 }
 
@@ -112,8 +112,8 @@ func (b *backlog) reserve(ctx context.Context, limit int, count func() (int, err
 	if b.waiting < limit && time.Since(b.counted) >= recountAfter {
 		err = b.estimate(count)
 	}
-	// Count exactly before rejecting, unless another call has started an exact count since this
-	// call began.
+	// The estimate may be too high, so get an exact count before rejecting the transfer. Skip that if another call has
+	// started an exact count since this call began.
 	if err == nil && b.waiting >= limit && b.exactCounts.Load() == countsBefore {
 		err = b.countExactly(ctx, count)
 	}

@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// An upload or a move is compared with the transfer that has its id, because several of them may have
-// the same destination.
+// An upload or move is compared with the earlier transfer that has the same ID. It cannot be looked up by destination,
+// because several transfers may share one.
 
 // findRepeated implements [Intake.FindResult] for an upload or a move.
 func (in *Intake) findRepeated(ctx context.Context, spec *request.Spec) (Result, error) {
@@ -37,7 +37,8 @@ func (in *Intake) findRepeated(ctx context.Context, spec *request.Spec) (Result,
 	return Result{Current: last}, nil
 }
 
-// unfinishedDownload returns the stored spec of the unfinished download with spec's derived ID, or nil.
+// unfinishedDownload returns the stored spec of an unfinished download that has the same ID as spec, or nil if there is
+// none. It applies only to IDs that were derived from the request rather than chosen by the user.
 func (in *Intake) unfinishedDownload(ctx context.Context, spec *request.Spec) *request.Spec {
 	if spec.Direction == request.Upload || !spec.HasDerivedID() {
 		return nil
@@ -61,8 +62,9 @@ func (in *Intake) sourceChanged(ctx context.Context, spec *request.Spec, last *r
 	if in.Spool.RenewPins(ctx, spec) != nil {
 		return false
 	}
-	// After a chmod, a command with a derived ID starts over with a new transfer. A transfer with a user-chosen ID
-	// cannot be replaced.
+	// If only the source's ctime changed, as after a chmod, the content is probably the same. Keep a transfer with a
+	// user-chosen ID if possible, since it cannot be replaced. A transfer whose ID was derived from the request simply
+	// starts over as a new one.
 	repins := !spec.HasDerivedID() && last.State.CanRepin() && spool.OnlyStatusDiffers(&last.State.Spec, spec)
 	return !repins && last.State.SendsOtherVersion(spec)
 }
@@ -94,7 +96,8 @@ func (in *Intake) isUploaded(ctx context.Context, spec *request.Spec, last *reco
 	return unchanged, nil
 }
 
-// isRepetition reports whether spec sends its content in the same way as an earlier upload.
+// isRepetition reports whether spec asks for the same upload as earlier, to the same server, ignoring the options that
+// a repeated request is allowed to change.
 func isRepetition(spec, earlier *request.Spec) bool {
 	same := earlier.WithOptionsOf(spec)
 	if !spec.HasDerivedID() {
@@ -103,8 +106,8 @@ func isRepetition(spec, earlier *request.Spec) bool {
 	return !place.IsOtherSite(earlier.Site, spec.Site) && record.SameSpec(spec, &same)
 }
 
-// isMoved reports whether a completed move already satisfies spec. If the source exists, it counts as a new file, even
-// if it looks identical to the moved one.
+// isMoved reports whether a completed move already satisfies spec. If a file exists at the source, it is treated as a
+// new file, even if it looks identical to the one that was moved.
 func (in *Intake) isMoved(ctx context.Context, spec *request.Spec, last *record.View) (bool, error) {
 	moved := &last.State
 	sameEnds := moved.Spec.Source.Place == spec.Source.Place && moved.Spec.Destination.Place == spec.Destination.Place

@@ -26,15 +26,14 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// A transfer's result outlives its record. The token stored with the result contains a hash of the request, so that an
-// identical request can recognize the result.
+// A downloaded file outlives its transfer's record. The token stored with the file contains a hash of the request, so
+// that an identical request can recognize the file later.
 
 // hashSize is the length of a request hash in bytes.
 const hashSize = 9
 
-// newNonce returns the nonce of a new transfer, which contains the hash of its request. The hash
-// is keyed, because every reader of the result can read its token, and the URL may contain a
-// password.
+// newNonce returns the nonce for a new transfer, which contains a hash of its request. The hash is keyed because the
+// URL may contain a password, and anyone who can read the downloaded file can also read the token stored with it.
 func (in *Intake) newNonce(spec *request.Spec) string {
 	if spec.RemoveSource { // a later request for this source refers to a different file
 		return record.NewNonce() + in.markOf(spec)
@@ -42,7 +41,9 @@ func (in *Intake) newNonce(spec *request.Spec) string {
 	return record.NewNonce() + hashRequest(in.ResultKeys()[0], spec) + in.markOf(spec)
 }
 
-// markOf returns the nonce suffix that lets a sync recognize the partial file of a lost transfer, or "".
+// markOf returns a tag to append to the nonce of a sync's download to a local folder. The tag lets the sync recognize
+// the partial file if a state store rollback loses the transfer's record. markOf returns "" for transfers that need no
+// tag.
 func (in *Intake) markOf(spec *request.Spec) string {
 	_, ofSync := syncid.SyncOf(spec.ID)
 	if !ofSync || in.ClusterID == "" || !spec.Destination.Scheme().IsLocal() {
@@ -57,14 +58,14 @@ func hashRequest(key []byte, spec *request.Spec) string {
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil)[:hashSize])
 }
 
-// requestHash returns the hash in a nonce or token, "" if there is none.
+// requestHash extracts the request hash from a nonce or token. It returns "" if there is none.
 func requestHash(token string) string {
 	nonce, _, _ := strings.Cut(token, ".")
 	return nonce[min(len(nonce), record.NonceSize):]
 }
 
-// findResult marks the new transfer t as completed if the object at its destination is the result
-// of an earlier transfer with the same request. It leaves t unfinished if t will verify that object itself.
+// findResult marks the new transfer t as completed if the object at its destination was written by an earlier transfer
+// with the same request. It leaves t unfinished if t is going to verify that object itself.
 func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backend.Info) bool {
 	matches := func(key []byte) bool { return hashRequest(key, &t.Spec) == requestHash(there.Token) }
 	if !slices.ContainsFunc(in.ResultKeys(), matches) || !t.Spec.BodySource.IsZero() {
@@ -101,7 +102,8 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 		return true // the token proves only the size, and a large file takes too long to read here
 	}
 	if byToken {
-		// No server is queried here; callers that need that check use FindResult.
+		// The token stored with the file shows that an identical request wrote it, so accept the file without querying
+		// the server. Callers that need to know whether the source has changed use [Intake.FindResult].
 		t.FindResult(inspect.AsDestination(there), content.Response{}, content.Validator{})
 		t.Gen.Warning = warning
 		return true
@@ -115,8 +117,8 @@ func (in *Intake) findResult(ctx context.Context, t *transfer.State, there backe
 	return true
 }
 
-// wroteForOtherUser reports whether the last download to spec's destination read its source as a different user. A
-// result's token does not include the user.
+// wroteForOtherUser reports whether the last download to spec's destination read its source as a different user. The
+// token stored with the file cannot show this, because it does not include the user.
 func (in *Intake) wroteForOtherUser(ctx context.Context, spec *request.Spec) (bool, error) {
 	key := spec.Source.UserKey()
 	if key == "" {
@@ -128,7 +130,7 @@ func (in *Intake) wroteForOtherUser(ctx context.Context, spec *request.Spec) (bo
 
 // Result is the outcome of [Intake.FindResult].
 type Result struct {
-	// Current is the completed transfer whose result is current, or nil if the content must be copied.
+	// Current is the completed transfer whose result is still up to date, or nil if the content must be copied.
 	Current *record.View
 	// SourceChanged is true if the transfer with this ID is unfinished and is either an upload whose source has changed
 	// or a download from a different source.
@@ -162,8 +164,8 @@ func (in *Intake) FindResult(ctx context.Context, spec request.Spec, adopt bool)
 	return Result{Current: found}, err
 }
 
-// findIdentical returns the transfer with the id of spec if it kept an existing file that still equals the source. Such
-// a transfer records no versions, so the files are compared again.
+// findIdentical returns the transfer with spec's ID if it skipped an existing file that is still identical to the
+// source. Such a transfer does not record file versions, so the files have to be compared again.
 func (in *Intake) findIdentical(ctx context.Context, spec *request.Spec) *record.View {
 	last, err := in.Router.Get(ctx, spec.ID)
 	if err != nil || !last.State.Skipped || last.State.Spec.Destination.Place != spec.Destination.Place {
@@ -199,7 +201,7 @@ func (in *Intake) FindIntact(ctx context.Context, spec request.Spec) (Result, er
 	return Result{Current: last}, nil
 }
 
-// findDownload returns the completed download that wrote the destination of spec, if its result is current.
+// findDownload returns the completed download that wrote spec's destination, if the file is still up to date.
 func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt bool) (*record.View, error) {
 	msg := in.NewRequest(spec, false)
 	t := &msg.State
@@ -220,8 +222,8 @@ func (in *Intake) findDownload(ctx context.Context, spec request.Spec, adopt boo
 	if !spec.BodySource.IsZero() || (last != nil && !transfer.SameRequest(&last.State.Spec, &spec)) {
 		return nil, nil
 	}
-	// Without an ETag, the files at export?day=1 and export?day=2 are indistinguishable if they have the same name,
-	// size and date.
+	// If the URL has changed and there is no ETag, download the file again. Two URLs such as export?day=1 and
+	// export?day=2 may serve different files with the same name, size and date.
 	lacksTag := last != nil && last.State.Gen.Validator.ETag == ""
 	if policy.Overwrite && lacksTag && !place.IsRenewal(last.State.Spec.Source.URL(), spec.Source.URL()) {
 		return nil, nil
@@ -265,17 +267,18 @@ func (in *Intake) changesHeaders(ctx context.Context, spec *request.Spec, last *
 	return written.NoMetadata != spec.NoMetadata || !slices.Equal(written.ObjectHeaders, spec.ObjectHeaders)
 }
 
-// rememberedOf describes the result of a download that lastDownload has returned.
+// rememberedOf returns the recorded metadata of a download found by lastDownload.
 func rememberedOf(last *record.View) *current.Remembered {
 	remembered := last.State.Remembered()
 	remembered.Requested = backend.Identify(last.State.Spec.Source.URL())
-	// A result that findResult recognized by its token has a known origin, so it does not count as
-	// adopted.
+	// Adopted normally means that the file already existed and its origin is unknown. With IfExistsFail, however,
+	// findResult recognized the file by its token, so it is known to come from this source.
 	remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
 	return remembered
 }
 
-// downloadStrictness returns how strictly to check whether the result of download lastID satisfies spec.
+// downloadStrictness returns how much evidence is needed that the file written by the earlier download lastID is still
+// up to date, so that spec does not have to download it again.
 func downloadStrictness(spec *request.Spec, lastID string, adopt bool) current.Strictness {
 	switch derived := spec.HasDerivedID(); {
 	case adopt, !onlyReads(spec):
@@ -291,8 +294,8 @@ func downloadStrictness(spec *request.Spec, lastID string, adopt bool) current.S
 // onlyReads reports whether a download's request is safe to repeat just to compare the response.
 func onlyReads(spec *request.Spec) bool { return spec.Method == "" || spec.Method == http.MethodGet }
 
-// lastDownload returns the newest completed download that has the destination of spec and a
-// recorded version, or nil.
+// lastDownload returns the newest completed download to spec's destination that recorded a file version, or nil if
+// there is none.
 func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record.View, error) {
 	q := index.Query{
 		Namespace:   namespace.Of(spec.ID),
@@ -305,10 +308,10 @@ func (in *Intake) lastDownload(ctx context.Context, spec *request.Spec) (*record
 	return in.first(ctx, q, func(s *transfer.State) bool { return s.Remembered() != nil })
 }
 
-// KeptFile returns the state of a completed download from the same list as spec, or nil. It prefers one from the same
-// host.
+// KeptFile returns the state of a completed download from the same URL list as spec, or nil if there is none. It
+// prefers downloads from the same host.
 func (in *Intake) KeptFile(ctx context.Context, spec *request.Spec) *transfer.State {
-	// The index cannot filter by list, so only the newest downloads are searched.
+	// The index cannot filter by URL list, so search only the newest downloads.
 	q := index.Query{Namespace: namespace.Of(spec.ID), Statuses: []string{transfer.PhaseCompleted.Status()}, Order: index.ByEnd, Descending: true, Limit: 100}
 	isOfList := func(s *record.View) bool { return spec.ListID != "" && s.State.Spec.ListID == spec.ListID }
 	for _, search := range []string{"//" + spec.Source.Host() + "/", ""} {
@@ -324,7 +327,7 @@ func (in *Intake) KeptFile(ctx context.Context, spec *request.Spec) *transfer.St
 	return nil
 }
 
-// firstPage is the page size used by first. The first transfer is nearly always the match.
+// firstPage is the page size used by [Intake.first]. It is small because the first result almost always matches.
 const firstPage = 4
 
 // first returns the first transfer in the results of q that satisfies matches, or nil.

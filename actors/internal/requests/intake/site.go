@@ -31,7 +31,7 @@ func (in *Intake) NewRequest(spec request.Spec, start bool) *message.Create {
 	return msg
 }
 
-// initialize fills in the state of a new transfer, of which only the spec is set.
+// initialize fills in the state of a new transfer. Only t.Spec is set on entry.
 func (in *Intake) initialize(t *transfer.State, start bool) {
 	now := time.Now().UTC()
 	t.Nonce = in.newNonce(&t.Spec)

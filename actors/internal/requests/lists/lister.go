@@ -30,13 +30,14 @@ type Config struct {
 	Records  *record.Store
 	// StoreOverNetwork is true if Records is remote, so that each request has network latency.
 	StoreOverNetwork bool
-	// OnDemand is set on a CLI command's node, which decodes summaries lazily.
+	// OnDemand is set if the node runs inside a CLI command. Such a node decodes its summaries of finished transfers
+	// lazily.
 	OnDemand   bool
 	Stores     ends.Stores
 	Throughput *Throughput
 	// Recent caches listed transfers. It must be notified of every write to Records. It may be nil.
 	Recent *Recent
-	// Warnings returns the descriptions of the node's warnings by name. It may be nil.
+	// Warnings returns the node's warning messages, keyed by name. It may be nil.
 	Warnings func() map[string]string
 	// Timeout is how long a list request waits for transfers that are moving between nodes.
 	Timeout time.Duration
@@ -54,7 +55,7 @@ type Cluster interface {
 type Lister struct {
 	cfg  Config
 	past pastRates
-	// collected queues the rate reports that this node still has to forward.
+	// collected queues the rate reports that this node has yet to forward to the other nodes.
 	collected chan *clusterpb.RateReport
 }
 
@@ -79,7 +80,7 @@ func fromAll[P any](
 	if topology == nil {
 		return nil, record.NotHere("")
 	}
-	// Skip outdated nodes, which would omit the records that they cannot decode.
+	// Skip nodes running an older version, since they would omit records that they cannot decode.
 	others := slices.DeleteFunc(topology.Others(l.cfg.Node), func(m placement.Member) bool {
 		return m.Impairment == placement.Outdated && topology.Sidelined(&m)
 	})
@@ -103,14 +104,14 @@ func fromAll[P any](
 	return parts, nil
 }
 
-// found holds one node's results and the shards that it searched.
+// found holds the results of a cluster-wide query from one node, along with the shards that those results cover.
 type found[T any] struct {
 	values []T
 	shards index.ShardSet
 }
 
-// findAll is like fromAll, but fails if any shard is not covered by a response, because its entries would appear to be
-// missing. The error names op.
+// findAll is like fromAll, but fails if the responses do not cover every shard, since the missing entries would appear
+// not to exist. op is used in the error message.
 func findAll[T any](
 	ctx context.Context,
 	l *Lister,

@@ -18,12 +18,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file builds the local node's part of a list.
+// This file lists the transfers that belong to the local node.
 
-// parallelReads is how many records one list reads in parallel.
+// parallelReads is the number of records that a list request reads concurrently.
 const parallelReads = 16
 
-// listHere returns this node's part of a page.
+// listHere returns this node's contribution to a page of results.
 func (l *Lister) listHere(ctx context.Context, q index.Query) (part, error) {
 	var out part
 	for {
@@ -53,7 +53,7 @@ func (l *Lister) listHere(ctx context.Context, q index.Query) (part, error) {
 	}
 }
 
-// views returns the views for entries, with the fields that the query needs.
+// views returns a view for each entry, containing the fields that the query needs.
 func (l *Lister) views(ctx context.Context, q *index.Query, entries []*index.Entry) ([]*record.View, error) {
 	if !q.Brief || q.Destination != "" {
 		return l.getAll(ctx, entries)
@@ -85,7 +85,8 @@ func (l *Lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.
 	return out, group.Wait()
 }
 
-// recall is like read, but caches transfers that are not running.
+// recall is like read, but serves transfers that are not running from the cache of recently listed transfers, and adds
+// them to it on a miss.
 func (l *Lister) recall(ctx context.Context, e *index.Entry) (*record.View, *errcode.Error) {
 	if e.Runs() || e.Fault != nil || l.cfg.Recent == nil {
 		return l.read(ctx, e)
@@ -115,8 +116,9 @@ func (l *Lister) read(ctx context.Context, e *index.Entry) (*record.View, *errco
 	return res.View, nil
 }
 
-// recorded returns a transfer's stored state. It returns nil if the shard may have a newer state, because the transfer
-// is running, its command was killed, or another node wrote the record.
+// recorded reads a transfer's state directly from its stored record. It returns nil if the record may be out of date
+// and the shard must be asked instead: the transfer is running, the CLI command that ran it was killed, or another node
+// wrote the record.
 func (l *Lister) recorded(ctx context.Context, e *index.Entry) *record.View {
 	if e.Runs() || e.Fault != nil {
 		return nil

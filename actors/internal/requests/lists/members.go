@@ -32,8 +32,8 @@ func (l *Lister) Members(ctx context.Context, of record.Address) ([]message.Memb
 // nodes.
 const membersPage = 10_000
 
-// allPages returns the members on one node, and the shards that the node owned during every page
-// request.
+// allPages reads all pages of a group's members from one node. The result also lists the shards that the node owned
+// throughout.
 func allPages(of record.Address, read func(*shardactor.Members) (*shardactor.FoundMembers, error)) (found[message.Member], error) {
 	var all found[message.Member]
 	for after := ""; ; {

@@ -8,8 +8,8 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Each node keeps the rate history of all nodes, so that a node's history survives its death. Nothing is written to the
-// state store.
+// Each node keeps the rate history of every node, so the history remains available after a node dies. Nothing is
+// written to the state store.
 
 const (
 	// rateInterval is the time covered by one sample in a history.
@@ -73,7 +73,7 @@ func (p *pastRates) add(report *clusterpb.RateReport) {
 	}
 }
 
-// history returns the rate that pick selects from each interval.
+// history returns a rate history, calling pick to select the rate for each interval.
 func (p *pastRates) history(pick func(*intervalRates) int64) RateHistory {
 	last := intervalAt(time.Now().Add(-reportDelay))
 	first := max(last-keptIntervals, intervalAt(p.began)) + 1

@@ -19,9 +19,9 @@ import (
 // a chart.
 
 const (
-	// collectTime is how long a collector waits for more reports after the first.
+	// collectTime is how long the collecting node waits for more reports after receiving the first.
 	collectTime = reportDelay / 2
-	// maxCollected is how many reports may wait to be forwarded.
+	// maxCollected is the maximum number of reports queued for forwarding.
 	maxCollected = 1024
 	// reportTimeout is the timeout for a call to the collector, and for a whole broadcast to all nodes.
 	reportTimeout = rateInterval / 3

@@ -7,12 +7,12 @@ import (
 	"godwit/actors/record"
 )
 
-// maxRecent is the capacity of a [Recent], in transfers.
+// maxRecent is the maximum number of transfers in a [Recent] cache.
 const maxRecent = 2000
 
-// Recent caches the transfers read by list requests, so that repeating a request reads no records. A cached transfer is
-// evicted when this node writes its record, and is ignored once its index entry changes, for example after its shard
-// was on another node. The zero value is ready to use and safe for concurrent use.
+// Recent caches the transfers read by list requests, so that a repeated request does not have to read any records. A
+// cached transfer is evicted when this node writes its record. It is also ignored once its index entry changes, for
+// example because its shard moved to another node and back. The zero value is ready to use and safe for concurrent use.
 type Recent struct {
 	mu    sync.Mutex
 	byKey map[string]*recentTransfer

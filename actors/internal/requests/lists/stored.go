@@ -17,9 +17,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// Transfers on lost or unreachable nodes are listed from their stored records, without claiming or writing anything.
+// Transfers on dead or unreachable nodes are listed by reading their stored records. This does not take ownership of
+// the records or write anything.
 
-// storedReads is how many records are read in parallel.
+// storedReads is the number of records read concurrently.
 const storedReads = 32
 
 // listStored returns the first transfers in the given shards that match q, in order. It returns at most q.Limit+1
@@ -75,9 +76,8 @@ func (l *Lister) addStored(ctx context.Context, page []*record.View, ids []strin
 	return page[:min(len(page), q.Limit+1)], nil
 }
 
-// storedIDs lists the ids of the transfers in the given shards. Transfers with a verified summary
-// are returned in ended if they match q, in the order of q. All transfers without a verified
-// summary are returned in ids.
+// storedIDs lists the IDs of the transfers in the given shards. ended holds the finished transfers that have a verified
+// summary and match q, in q's sort order. ids holds all transfers without a verified summary.
 func (l *Lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (ids, ended []string, _ *errcode.Error) {
 	ctx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
 	defer cancel()

@@ -26,10 +26,10 @@ type Summary struct {
 	Received, Sent int64
 	// Rates holds the bytes per second for each [request.Kind].
 	Rates map[string]int64
-	// History is the history of the combined Rates.
+	// History holds the past values of the sum of Rates.
 	History RateHistory
-	// Complete reports whether every shard was counted and no count is based on an unverified
-	// summary.
+	// Complete is true if the counts are exact. It is false if some shard could not be counted, or if some finished
+	// transfers were counted from cached summaries that may be out of date.
 	Complete bool
 }
 
@@ -93,7 +93,7 @@ func (l *Lister) Status(ctx context.Context, m placement.Member, ns string) (*cl
 	return res, l.cfg.Cluster.Call(ctx, m, router.KindStatus, call, res)
 }
 
-// ServeStatus returns the counts of this node.
+// ServeStatus handles another node's request for this node's transfer counts.
 func (l *Lister) ServeStatus(ctx context.Context, c *clusterpb.StatusCall) (*clusterpb.StatusResult, error) {
 	ns := c.GetNamespace()
 	res, err := message.Ask[*clusterpb.StatusResult](ctx, l.cfg.Registry, &shardactor.Status{Namespace: ns})

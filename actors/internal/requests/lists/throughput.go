@@ -50,8 +50,8 @@ const window = 5
 // rateMeter counts bytes per second. The zero value is ready to use and safe for concurrent use.
 type rateMeter struct {
 	mu sync.Mutex
-	// seconds holds the most recent seconds and the current one, indexed by time modulo the array
-	// length.
+	// seconds is a ring buffer with the counts for the last few seconds, including the current one. It is indexed by
+	// Unix time modulo its length.
 	seconds [window + 1]second
 }
 
@@ -95,7 +95,7 @@ func (r *namespaceRates) add(ns string, n int64) {
 	m.(*rateMeter).add(n)
 }
 
-// perSecond returns the rate of one namespace, or of all if ns is "".
+// perSecond returns the rate for namespace ns, or for all namespaces if ns is "".
 func (r *namespaceRates) perSecond(ns string) (sum int64) {
 	for name, m := range r.meters.Range {
 		if ns == "" || name == ns {

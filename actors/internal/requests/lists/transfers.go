@@ -16,21 +16,21 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// storeFallbackDelay is how long a list waits for the owner of some transfers before it reads their
-// stored records.
+// storeFallbackDelay is how long a list request waits for an unavailable node before reading that node's transfers from
+// the store.
 const storeFallbackDelay = time.Second
 
-// part is the contribution of one or more nodes to a page.
+// part holds the results that one or more nodes contribute to a page.
 type part struct {
 	views  []*record.View
 	more   bool
 	shards index.ShardSet
 }
 
-// List returns a page of transfers from all nodes. Limit must be at least 1. If the query selects a
-// node, a page may be short or empty although more follow.
+// List returns a page of transfers from all nodes. q.Limit must be at least 1. If the query filters by node, a page may
+// be short or empty even though more pages follow.
 func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err error) {
-	// Brief views do not include the owner, which the Node filter needs.
+	// Filtering by node requires full results, because brief ones do not say which node owns a transfer.
 	q.Brief = q.Brief && q.Node == ""
 	if l.cfg.OnDemand { // decode the summaries first: this may exceed the timeout, which is meant for other nodes
 		if _, err := l.cfg.Registry.Ask(ctx, &shardactor.List{Query: q}); err != nil {
@@ -57,7 +57,7 @@ func (l *Lister) List(ctx context.Context, q index.Query) (page index.Page, err 
 	return page, err
 }
 
-// notListed returns the error for transfers that no node's response covers.
+// notListed returns the error to report when some transfers are not covered by any node's response.
 func notListed() *errcode.Error {
 	e := record.NotHere("")
 	e.Op = "list transfers"
@@ -67,7 +67,7 @@ func notListed() *errcode.Error {
 
 func pageOf(all part, q *index.Query) index.Page {
 	index.Sort(all.views, q)
-	// A transfer that moved meanwhile may be listed twice.
+	// A transfer that moved between nodes during the request may be listed twice.
 	all.views = slices.CompactFunc(all.views, func(a, b *record.View) bool { return a.State.Spec.ID == b.State.Spec.ID })
 	page := index.Page{Transfers: all.views}
 	if len(page.Transfers) > q.Limit {
@@ -83,7 +83,7 @@ func pageOf(all part, q *index.Query) index.Page {
 	return page
 }
 
-// listAll requests every node's part. The result includes the shards that the responses cover.
+// listAll requests results from every node. It also reports which shards the responses cover.
 func (l *Lister) listAll(ctx context.Context, q index.Query) (part, *errcode.Error) {
 	here := func(ctx context.Context) (part, error) { return l.listHere(ctx, q) }
 	there := func(ctx context.Context, to placement.Member) (part, error) { return l.listAt(ctx, to, q) }
@@ -100,7 +100,7 @@ func (l *Lister) listAll(ctx context.Context, q index.Query) (part, *errcode.Err
 	return all, nil
 }
 
-// listAt requests another node's part of a page.
+// listAt requests another node's results for a page.
 func (l *Lister) listAt(ctx context.Context, to placement.Member, q index.Query) (part, error) {
 	var res clusterpb.ListResult
 	if err := l.cfg.Cluster.Call(ctx, to, router.KindList, listCall(q), &res); err != nil {
@@ -116,7 +116,7 @@ func (l *Lister) listAt(ctx context.Context, to placement.Member, q index.Query)
 	return out, nil
 }
 
-// prefixPage is how many transfers WithPrefix lists at a time.
+// prefixPage is the page size used by WithPrefix.
 const prefixPage = 500
 
 // WithPrefix returns the qualified IDs of all transfers that start with prefix. On error, it also returns the IDs found

@@ -19,7 +19,7 @@ type Content struct {
 	Tag string
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
-	// Name is the last element of the destination.
+	// Name is the last element of the destination path.
 	Name string
 	// Type is the media type from the source, or "".
 	Type string
@@ -63,17 +63,18 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 	}
 }
 
-// tagOf returns a generation's tag, which is derived from its unique object token.
+// tagOf returns the tag for one version of the content, derived from that version's unique object token.
 func tagOf(g *transfer.Generation) string {
 	return fmt.Sprintf("%d-%x", g.Number, sha256.Sum256([]byte(g.Token)))[:34]
 }
 
-// publishedTag returns the tag of the object at the destination. That is the tag of the fetched
-// content, unless the object was replaced or changed since.
+// publishedTag returns the tag of the object at the destination. It equals the tag of the downloaded content unless the
+// object has since been replaced or modified.
 func publishedTag(s *transfer.State, info backend.Info) string {
 	ours := info.Token == s.Gen.Token && s.Gen.Token != "" && info.Size == s.Gen.Plan.Size
 	if s.Spec.Destination.Scheme().IsLocal() {
-		// Files can be changed in place, and some file systems keep no token.
+		// Also check the modification time, because local files can be modified in place and some file systems cannot
+		// store our token.
 		untouched := !info.ModTime.After(s.Finished) || info.ModTime.Equal(s.ResultMetadata().ModTime)
 		ours = (ours || (info.Token == "" && info.Size == s.Gen.Plan.Size)) && untouched
 	}

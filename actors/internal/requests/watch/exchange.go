@@ -23,7 +23,7 @@ const (
 	maxViews = 256
 	// retryDelay is the delay after a failed request.
 	retryDelay = 250 * time.Millisecond
-	// followerExpiry is how long a follower is kept after its last request.
+	// followerExpiry is how long the state for a polling node is kept after its last request.
 	followerExpiry = 10 * time.Second
 )
 
@@ -103,8 +103,8 @@ func newFollowers(own *feed[*record.View], sealer record.Sealer) *followers {
 	return &followers{own: own, sealer: sealer, all: map[string]*follower{}}
 }
 
-// Serve responds to a poll from another node as soon as there are changes. The first response to a
-// new follower has no changes and sets Fresh, because earlier changes are not known.
+// Serve handles a long poll from another node, responding as soon as there are changes. The first response to a new
+// poller contains no changes and sets Fresh, because earlier changes are unknown.
 func (h *Hub) Serve(ctx context.Context, from string, c *clusterpb.FollowCall) *clusterpb.FollowResult {
 	return h.followers.serve(ctx, from+" "+c.GetReader())
 }
@@ -131,8 +131,8 @@ func (f *followers) serve(ctx context.Context, key string) *clusterpb.FollowResu
 	return out
 }
 
-// begin returns the follower with a key, creating it if necessary. It returns nil while another
-// request of that follower is being served.
+// begin returns the follower for key, creating it if necessary. It returns nil if another request from that follower is
+// already being served.
 func (f *followers) begin(key string) (r *follower, fresh bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

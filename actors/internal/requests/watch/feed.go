@@ -47,7 +47,8 @@ func (f *feed[T]) subscribe(keys ...string) *reader[T] {
 	return r
 }
 
-// onlyBatched reports whether all readers of key, if any, collect their values in batches.
+// onlyBatched reports whether every subscriber to key receives its values in batches, so that none needs an update
+// immediately. It is also true if there are no subscribers.
 func (f *feed[T]) onlyBatched(key string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -85,13 +86,13 @@ func (r *reader[T]) offer(key string, v T) {
 	}
 }
 
-// batched reports whether the reader has so many keys that its values are collected in batches.
+// batched reports whether the reader subscribes to enough keys that it receives values in batches.
 func (r *reader[T]) batched() bool { return len(r.keys) >= batchMinimum }
 
 // Ready returns a channel that is signaled when poll may have a value.
 func (r *reader[T]) Ready() <-chan struct{} { return r.ready }
 
-// Next waits for a new value and returns it, or the error of ctx.
+// Next waits for a new value and returns it. If ctx is done first, it returns ctx's error.
 func (r *reader[T]) Next(ctx context.Context) (T, error) {
 	for {
 		if v, ok := r.poll(); ok {

@@ -48,17 +48,19 @@ type Hub struct {
 	cfg Config
 	// own carries updates for this node's transfers, and all carries updates from all nodes.
 	own, all *feed[*record.View]
-	// queued stays empty in a cluster, where a transfer may change on another node.
+	// queued tracks the transfers that have not changed since they were created, so that watches can avoid reading
+	// them. It stays empty in a cluster, where another node may change a transfer without this hub noticing.
 	queued justQueued
-	// followers are the hubs of other nodes.
+	// followers tracks the other nodes' hubs that poll this one.
 	followers *followers
 
 	mu      sync.Mutex
 	closed  bool
 	watches map[*Watch]*interest
-	// demand counts the watched transfers by the name of their owner.
+	// demand maps each node name to the number of watched transfers that the node owns.
 	demand map[string]int
-	// nodes lists the other nodes. pollers holds each poller's cancel function, keyed by node name and incarnation.
+	// nodes lists the other nodes. pollers holds the cancel function of each poller, keyed by the name and incarnation
+	// ID of the node it polls.
 	nodes   []placement.Member
 	pollers map[string]context.CancelFunc
 }
@@ -97,15 +99,15 @@ func (h *Hub) Publish(id string, s *record.View) {
 	h.all.publish(id, s)
 }
 
-// Postpone reports whether publishing a local transfer's change may be delayed, which is the case if all its watches
-// deliver changes in batches. It also removes the transfer from the just-queued set, so that a later watch reads its
-// current state.
+// Postpone reports whether the caller may delay publishing a change to a local transfer, which is the case if everyone
+// watching it receives changes in batches anyway. It also notes that the transfer has changed since it was created, so
+// that a later watch reads its current state.
 func (h *Hub) Postpone(id string) bool {
 	h.queued.remove(id)
 	return h.own.onlyBatched(id) && h.all.onlyBatched(id)
 }
 
-// SetNodes updates the list of other nodes. Transfers may have moved, so all watches reread them.
+// SetNodes updates the list of other nodes. All watches then reread their transfers, which may have moved.
 func (h *Hub) SetNodes(others []placement.Member) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -15,7 +15,7 @@ type interest struct {
 	reread chan<- struct{}
 }
 
-// allNodes stands for the owner of allKeys. No node has this name.
+// allNodes is the placeholder owner used by a watch on all transfers. No real node has this name.
 const allNodes = "*"
 
 func (in *interest) markStale(id string) {
@@ -84,14 +84,14 @@ func (h *Hub) lowerDemand(node string) {
 	}
 }
 
-// OwnersChanged makes the watches follow their transfers to other nodes.
+// OwnersChanged updates all watches after transfers have moved to other nodes.
 func (h *Hub) OwnersChanged() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.relocate()
 }
 
-// relocate looks up the owners of all followed transfers. The caller holds mu.
+// relocate looks up the current owner of every watched transfer. The caller must hold mu.
 func (h *Hub) relocate() {
 	for _, in := range h.watches {
 		for id, before := range in.owners {

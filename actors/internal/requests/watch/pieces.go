@@ -11,18 +11,18 @@ import (
 	"godwit/storage/backend"
 )
 
-// A download with random access is read in pieces from the node that fetches it.
+// Readers of a random-access download request its data in small pieces from the node that is fetching it.
 
 const (
 	// minReadAhead and maxReadAhead limit how many bytes are fetched ahead of a reader.
 	minReadAhead = 1 << 20
 	maxReadAhead = 64 << 20
-	// cancelTimeout is the timeout for notifying a node that a reader left.
+	// cancelTimeout is the timeout for notifying the fetching node that a reader was closed.
 	cancelTimeout = time.Second
 )
 
-// nextPiece requests the bytes at Offset from the fetching node. It returns false if that node is not fetching the
-// transfer.
+// nextPiece requests the bytes at Offset from the node that is running the download. It returns false if that node is
+// unreachable or no longer runs it.
 func (r *stream) nextPiece() (bool, error) {
 	call := &clusterpb.PieceCall{Id: r.id, Reader: r.name, Offset: r.Offset}
 	if inRow := r.Offset - r.first; inRow > 0 {
@@ -44,7 +44,7 @@ func (r *stream) nextPiece() (bool, error) {
 	return true, nil
 }
 
-// cancelReadAhead notifies the fetching node that this reader left.
+// cancelReadAhead notifies the fetching node that this reader no longer needs data.
 func (r *stream) cancelReadAhead() {
 	if r.asked == "" {
 		return

@@ -14,14 +14,14 @@ import (
 	"godwit/transfer/place"
 )
 
-// A reader with random access to a download requests pieces of the content from the node that runs
-// the download. These requests tell that node which bytes readers need, and let it deliver bytes
-// that the transfer's record does not list yet.
+// A reader of a random-access download requests pieces of the content from the node that is running the download. The
+// requests tell that node which data to fetch first, and let it deliver data that is not yet listed in the transfer's
+// record.
 
 const (
-	// pieceSize is the largest size of a piece.
+	// pieceSize is the maximum number of bytes returned for a single piece request.
 	pieceSize = 256 << 10
-	// pieceTimeout is how long a request waits for a piece before it is repeated.
+	// pieceTimeout is how long a request waits for data before it is retried.
 	pieceTimeout = time.Second
 )
 

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer"
 )
 
-// maxJustQueued is the capacity of a justQueued.
+// maxJustQueued is the maximum number of transfers in a justQueued set.
 const maxJustQueued = 1 << 14
 
 // justQueued is the set of recently created transfers that have had no update since their creation. A watch that skips
@@ -17,7 +17,9 @@ type justQueued struct {
 	ids map[string]struct{}
 }
 
-// update must be called before a view is published, so that a watch that missed the view reads the transfer.
+// update adds a transfer to the set if it is newly queued and can run without an attached client, and removes it
+// otherwise. It must be called before the view is published, so that a watch that misses the view still reads the
+// transfer.
 func (q *justQueued) update(id string, s *record.View) {
 	st := &s.State
 	isNew := s.Sequence == 1 && st.Phase == transfer.PhaseQueued && st.Attempts == 0 && st.Err == nil

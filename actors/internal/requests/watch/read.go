@@ -20,7 +20,7 @@ import (
 
 // ReadOptions are the options for reading a transfer.
 type ReadOptions struct {
-	// Offset is the first byte.
+	// Offset is the offset of the first byte to read.
 	Offset int64
 	// Tag is the expected content tag (see [Content]), or "" to accept any content.
 	Tag string
@@ -29,15 +29,14 @@ type ReadOptions struct {
 	PausedTimeout time.Duration
 }
 
-// NoTimeout is a PausedTimeout without a limit.
+// NoTimeout is the PausedTimeout value that waits indefinitely.
 const NoTimeout time.Duration = -1
 
-// Read streams the result of a transfer. While the transfer runs, stored bytes are delivered
-// immediately if the store can read an unpublished object, and after publishing otherwise. Read
-// fails with result.not_ready if the transfer ends without a result, with transfer.paused after
-// PausedTimeout, with source.changed if the delivered bytes are no longer part of the content, and
-// with offset.invalid if the offset is beyond the end. For an upload it returns the body of the
-// server's response, once the upload has ended with a response.
+// Read streams the result of a transfer. While the transfer is running, data is delivered as soon as it is stored if
+// the store can read unpublished objects, and only after publishing otherwise. Read fails with result.not_ready if the
+// transfer ends without a result, with transfer.paused after PausedTimeout, with source.changed if the content changes
+// after some of it was delivered, and with offset.invalid if the offset is past the end. For an upload, Read waits for
+// the server's response and returns its body.
 func (h *Hub) Read(ctx context.Context, id string, what ReadOptions) (io.ReadCloser, error) {
 	r := h.stream(ctx, id, what)
 	if err := r.openNext(); err != nil {
@@ -70,7 +69,7 @@ func beyondEnd(s *transfer.State, size int64) *errcode.Error {
 	}
 }
 
-// changedContent returns the error for a reader whose bytes are no longer part of the content.
+// changedContent returns the error to report when the content changes after a reader has consumed part of it.
 func changedContent(id string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.SourceChanged,
@@ -90,7 +89,8 @@ func (h *Hub) openResult(ctx context.Context, state *transfer.State, offset int6
 		return resp.Body, resp.File, nil
 	}
 	if storage.KindOf(err) == storage.ErrInvalid {
-		// The object may differ from the fetched content, so use the object's own size.
+		// The offset may be past the end. Check it against the size of the stored object rather than the size that was
+		// downloaded, since the two may differ.
 		if info, statErr := store.Stat(ctx, at); statErr == nil && offset > info.Size {
 			return nil, info, beyondEnd(state, info.Size)
 		}
@@ -110,16 +110,17 @@ type stream struct {
 	// the end of the content.
 	body io.ReadCloser
 	last bool
-	// first is the initial offset. fetchedBy is the node that fetches the transfer for its readers,
-	// or "" if there is none. asked is the node to which this reader last sent a request, and name
-	// identifies the reader to that node.
+	// first is the offset at which reading began. fetchedBy is the node that is fetching the transfer and serving its
+	// readers, or "" if there is none. asked is the node that received this reader's last request, and name identifies
+	// the reader to that node.
 	first            int64
 	fetchedBy, asked string
 	name             string
 	size             int64
-	// pausedSince is when the transfer was found paused or idle, zero if it is neither.
+	// pausedSince is when the transfer was first seen to be paused or idle. It is zero if the transfer is neither.
 	pausedSince time.Time
-	// claimed is true if this is the sole reader of a windowed download. The window follows position.
+	// claimed is true if this stream has registered as the only reader of a download that uses a sliding window.
+	// position tells the download how far the reader has come, so that the window can advance.
 	claimed  bool
 	position atomic.Int64
 }
@@ -196,7 +197,7 @@ func (r *stream) awaitBody() error {
 	return nil
 }
 
-// openNext waits for the transfer's next state and opens the bytes that are available.
+// openNext waits for the transfer's next state change and opens whatever data is available.
 func (r *stream) openNext() error {
 	if r.fetchedBy != "" && r.Offset < r.size {
 		if asked, err := r.nextPiece(); asked || err != nil {
@@ -211,7 +212,9 @@ func (r *stream) openNext() error {
 	if s.Spec.Direction == request.Upload {
 		return r.openAnswer(s)
 	}
-	// A service that takes over the data folder does not use a window, but the start of the file is already discarded.
+	// A download with a sliding window allows only one reader, because it discards data that has been read. Check
+	// Discarded too: a server that takes over the data folder continues the download without a window, but the start of
+	// the file is already gone.
 	if (s.Window() > 0 || s.Gen.Discarded > 0) && !r.claimed {
 		if err := r.claim(); err != nil {
 			return err
@@ -232,14 +235,16 @@ func (r *stream) openNext() error {
 	return r.openPartial(s)
 }
 
-// claim makes r the sole reader of a windowed download. It fails if the bytes at Offset were discarded.
+// claim makes r the only reader of a download that uses a sliding window. It fails if the data at Offset has been
+// discarded.
 func (r *stream) claim() error {
 	r.position.Store(r.Offset)
 	r.claimed = r.hub.cfg.Readers.Claim(r.id, &r.position)
 	if !r.claimed {
 		return &errcode.Error{Code: errcode.State, Op: "read transfer", Subject: r.id, Message: "download to standard output already has a reader"}
 	}
-	// Read the state after claiming, because until then the actor could discard bytes on behalf of an earlier reader.
+	// Read the state only after registering as the reader. Until then, the transfer's actor could discard data on
+	// behalf of an earlier reader.
 	view, err := r.hub.get(r.ctx, r.id, false)
 	if err == nil && r.Offset < view.State.Gen.Discarded {
 		return &errcode.Error{Code: errcode.Offset, Op: "read transfer", Subject: r.id, Message: "requested bytes were already read and discarded"}
@@ -289,7 +294,7 @@ func paused(id string) *errcode.Error {
 	}
 }
 
-// openResult opens the published object, if it has the content that was read so far.
+// openResult opens the published object. It fails if the object is not the version that has been read so far.
 func (r *stream) openResult(s *transfer.State) error {
 	body, info, err := r.hub.openResult(r.ctx, s, r.Offset)
 	if err != nil {
@@ -304,11 +309,11 @@ func (r *stream) openResult(s *transfer.State) error {
 	return nil
 }
 
-// openPartial opens the stored bytes of an unpublished object from Offset on.
+// openPartial opens the stored data of an unpublished object, starting at Offset.
 func (r *stream) openPartial(s *transfer.State) error {
 	end := storedUntil(&s.Gen.Ledger, r.Offset)
-	// Content combined from responses of different versions is readable only after its digest is checked, unless the
-	// download cannot finish without its reader.
+	// If the content was assembled from responses with different versions, it must not be read until its digest is
+	// verified. The exception is a download with a sliding window, which cannot finish without its reader.
 	if end <= r.Offset || s.Gen.Upload == (transfer.UploadRef{}) || (s.Gen.Mixed && s.Window() == 0) {
 		return nil
 	}

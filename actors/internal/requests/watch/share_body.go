@@ -15,11 +15,11 @@ import (
 	"godwit/transfer/parts"
 )
 
-// maxPart is the size in bytes of the largest part that can be copied from a leader, since parts are verified in
-// memory.
+// maxPart is the size in bytes of the largest part that can be copied from another transfer, since parts are verified
+// in memory.
 const maxPart = 32 << 20
 
-// readTimeout is how long reading a stored part is retried.
+// readTimeout is how long to keep retrying the read of a stored part.
 const readTimeout = 2 * time.Second
 
 // body reads the stored bytes of another transfer.
@@ -27,9 +27,9 @@ type body struct {
 	ctx    context.Context // canceled when the request ends
 	source *source
 	leader string
-	// at and end are offsets in the content.
+	// at and end are the current and final offsets in the content.
 	at, end int64
-	// content reads the leader's result starting at offset. It is nil if not open.
+	// content reads the result of the leading transfer, starting at offset. It is nil if the result is not open.
 	content io.ReadCloser
 	offset  int64
 	// buffer holds a part, and ready is its unread remainder. hasBuffer is true while the transfer holds one of the
@@ -38,8 +38,8 @@ type body struct {
 	hasBuffer     bool
 }
 
-// Read implements [io.Reader]. It does not wait for missing bytes, because its caller holds
-// memory.
+// Read implements [io.Reader]. If the next bytes are not available yet, it returns fetch.ErrNotAvailable instead of
+// blocking, so that the caller can free its buffers while it waits.
 func (b *body) Read(p []byte) (int, error) {
 	if b.at == b.end {
 		return 0, io.EOF
@@ -83,9 +83,9 @@ func (b *body) release() {
 	}
 }
 
-// next reads the part that contains the next byte, and returns false if the part is not available
-// now. It retries, because during publishing the result is briefly at neither its unpublished nor
-// its final location.
+// next reads the part that contains the next byte, and returns false if that part is currently unavailable. It retries
+// on failure, because while the result is being published it briefly exists at neither its temporary nor its final
+// location.
 func (b *body) next() bool {
 	for began, attempt := time.Now(), 1; b.ctx.Err() == nil; attempt++ {
 		v := b.source.leaderState.Load()
@@ -143,7 +143,7 @@ func (b *body) closeContent() {
 	}
 }
 
-// open opens the leader's result, or the stored part of it, at the beginning of a part.
+// open opens the leading transfer's complete or partial result at a part boundary.
 func (b *body) open(v *leaderState, part parts.Part) (io.ReadCloser, error) {
 	if v.completed() {
 		req := backend.At(v.Spec.Destination.URL()).Request()

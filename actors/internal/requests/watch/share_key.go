@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/place"
 )
 
-// maxChanges is how many times a transfer may restart and still share a download. After that it fetches on its own, so
-// that it cannot fail because of other transfers' wrong checksums.
+// maxChanges is the number of times a transfer may restart and still share a download with others. After that it
+// downloads the content itself, so that another transfer's bad checksum cannot make it fail.
 const maxChanges = 1
 
 // keyOf returns a key for a transfer's request, such that transfers with equal keys get the same

@@ -13,16 +13,16 @@ import (
 )
 
 const (
-	// minPollInterval and maxPollInterval limit the time until an unchanged record is read again.
+	// minPollInterval and maxPollInterval bound the interval at which an unchanged record is polled.
 	minPollInterval = 10 * time.Millisecond
 	maxPollInterval = 500 * time.Millisecond
-	// pollsPerCheckpoint limits how often the leader's record is read per checkpoint interval,
-	// which saves reads if progress is rarely recorded.
+	// pollsPerCheckpoint is the maximum number of times the leading transfer's record is read per checkpoint interval.
+	// This saves reads when progress is recorded infrequently.
 	pollsPerCheckpoint = 20
 	// awaitTimeout limits a single call to Await, so that a transfer can be stopped.
 	awaitTimeout = time.Second
-	// stuckTimeout is how long a leader may make no progress. If progress is recorded less often,
-	// the limit is stuckCheckpoints times that interval.
+	// stuckTimeout is how long the leading transfer may go without progress before it is considered stuck. If progress
+	// is recorded less often than that, the limit is stuckCheckpoints checkpoint intervals instead.
 	stuckTimeout     = 10 * time.Second
 	stuckCheckpoints = 3
 )
@@ -57,7 +57,7 @@ func (s *source) readLeader(ctx context.Context, leader string) bool {
 	was := s.leaderState.Load()
 	rec, err := s.cfg.Records.Read(ctx, leader)
 	if err != nil {
-		// The leader may continue while the state store is not available.
+		// Do not give up on the leader because of a temporary state store error, since it may still be making progress.
 		return err.Code.Class() == errcode.Transient && !s.isStuck(was)
 	}
 	state := rec.State()

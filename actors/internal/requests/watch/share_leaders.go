@@ -10,8 +10,8 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// If several transfers have the same URL, one node tracks which of them is the leader that fetches it. That node is
-// chosen by hashing the URL.
+// When several transfers download the same URL, only one of them, the leader, fetches it. The node that keeps track of
+// the leader is chosen by hashing the URL.
 
 // leadTimeout is the timeout for looking up a leader. If the lookup fails, the transfer fetches the URL itself.
 const leadTimeout = 500 * time.Millisecond
@@ -38,7 +38,7 @@ func (s *Sharing) ServeLead(_ context.Context, c *clusterpb.LeadCall) (*clusterp
 	return &clusterpb.LeadResult{Id: s.leaders.lead(c.GetKey(), c.GetId(), c.GetLost())}, nil
 }
 
-// maxLeaders is the maximum number of known leaders. When it is reached, all leaders are forgotten.
+// maxLeaders is the maximum number of leaders to track. When it is reached, the table is cleared.
 const maxLeaders = 10_000
 
 // leaders maps each key to its leading transfer. The zero value is ready to use and safe for concurrent use.
@@ -47,8 +47,8 @@ type leaders struct {
 	byKey map[string]string
 }
 
-// lead returns the leader for key. lost is a leader that the caller could not use, if any. If the key has no leader or
-// its leader is lost, the transfer with the given id becomes the leader.
+// lead returns the leading transfer for key. lost, if not empty, is a leader that the caller was unable to use. If key
+// has no leader yet, or its leader equals lost, the transfer with the given ID becomes the leader.
 func (l *leaders) lead(key []byte, id, lost string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// probeBytes is how many bytes a transfer fetches itself before it follows another one, to learn
-// the server's response and to identify the content. Smaller content is not shared.
+// probeBytes is the number of bytes that a transfer downloads itself before copying from another transfer, in order to
+// see the server's response and identify the content. Smaller files are not shared.
 const probeBytes = 64 << 10
 
 // SharingConfig is the configuration of a Sharing.
@@ -25,11 +25,10 @@ type SharingConfig struct {
 	// Node is the name of this node.
 	Node   string
 	Router *router.Router
-	// Records is used to read the leaders' progress.
+	// Records is used to read the progress of leading transfers.
 	Records *record.Store
 	Stores  ends.Stores
-	// Checkpoint is the shortest time between two writes of progress to the record, for any
-	// destination.
+	// Checkpoint is the minimum interval between progress writes to a transfer's record, regardless of its destination.
 	Checkpoint time.Duration
 }
 
@@ -60,31 +59,31 @@ type source struct {
 	onCopying func(bool)
 	// grows is true if the transfer's own result is readable while it is being written.
 	grows bool
-	// maxSize is the size above which the transfer may need a window, and must therefore fetch its parts in order.
+	// maxSize is the file size above which the transfer may need a sliding window, in which case it must fetch its
+	// parts in order.
 	maxSize int64
 
-	// leaderState is the leader's record as last read, nil if it was not read.
+	// leaderState is the most recently read state of the leading transfer, or nil.
 	leaderState atomic.Pointer[leaderState]
-	// progressAt is when the leader last made progress, in nanoseconds since 1970.
+	// progressAt is when the leading transfer last made progress, in Unix nanoseconds.
 	progressAt atomic.Int64
 	// choosing is a semaphore that is held while the leader is looked up.
 	choosing chan struct{}
 	mu       sync.Mutex // guards the fields below
-	// leader is the id of the leading transfer. It is this transfer's own id if it fetches for
-	// itself, and "" if the leader is not known. dropped has the leaders that could not be used,
-	// and lastDropped is the latest of them.
+	// leader is the ID of the leading transfer, or "" if unknown. It is this transfer's own ID if it fetches the
+	// content itself. dropped is the set of leaders that could not be used, and lastDropped is the most recent of them.
 	leader, lastDropped string
 	dropped             map[string]bool
 	// answer is the origin's response, or nil if it has not arrived.
 	answer *backend.Response
-	// copying is the last value that onCopying was called with.
+	// copying is true while data is being copied from another transfer, as last reported to onCopying.
 	copying bool
 	// failure, if set, is returned by the next request because the copied bytes may be wrong.
 	failure *errcode.Error
 }
 
-// Source returns the source for a transfer with the given origin. copies is called with true before bytes are copied
-// from another transfer, and with false when copying stops.
+// Source returns the source that a transfer should read from, wrapping origin if the download can be shared. The
+// callback is called with true before data is copied from another transfer, and with false when copying stops.
 func (h *Sharing) Source(s *transfer.State, origin backend.Opener, copies func(bool)) backend.Opener {
 	key := keyOf(s)
 	if key == nil {
@@ -173,8 +172,8 @@ func (s *source) current() (leader, last string, answer *backend.Response) {
 	return s.leader, s.lastDropped, s.answer
 }
 
-// probeOrigin fetches the first bytes of the transfer from the origin. The remaining bytes may be
-// copied if the content is certainly the same.
+// probeOrigin fetches the first bytes of the content from the origin. The rest may be copied from another transfer if
+// the response identifies the content unambiguously.
 func (s *source) probeOrigin(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	some := req
 	if req.Length < 0 || req.Length > probeBytes {

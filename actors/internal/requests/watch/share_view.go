@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/parts"
 )
 
-// leaderState is the leader's record as last read.
+// leaderState is a snapshot of the leading transfer's record.
 type leaderState struct {
 	*transfer.State
 	store backend.PartWriter
@@ -19,9 +19,8 @@ func newLeaderState(s *transfer.State, store backend.PartWriter) *leaderState {
 	return &leaderState{State: s, store: store, parts: s.Gen.Ledger.Parts()}
 }
 
-// part returns the part that contains an offset, and whether the part can be copied. The last part
-// can be copied only from a completed leader, because until then the leader's checksum may turn out
-// to be wrong.
+// part returns the part that contains the given offset, and reports whether it can be copied. The last part can be
+// copied only after the leading transfer has completed, because until then its checksum may turn out to be wrong.
 func (v *leaderState) part(at int64) (parts.Part, bool) {
 	i := sort.Search(len(v.parts), func(i int) bool { return v.parts[i].Offset+v.parts[i].Size > at })
 	if i == len(v.parts) || v.parts[i].Offset > at {

@@ -26,15 +26,15 @@ const (
 	rereadRate     = 200
 )
 
-// A watch on many transfers batches changes briefly, so that most small files are delivered only once, when they are
-// complete. It checks every batchStep whether all of them have finished.
+// A watch on many transfers briefly batches changes, so that most small files are reported only once, when they
+// complete. While batching, it checks every batchStep whether all transfers have finished.
 const (
 	batchMinimum = 64
 	batchDelay   = 200 * time.Millisecond
 	batchStep    = 10 * time.Millisecond
 )
 
-// parallelReads is how many transfers a watch reads in parallel.
+// parallelReads is the number of transfers that a watch reads concurrently.
 const parallelReads = 32
 
 type readResult struct {
@@ -42,22 +42,22 @@ type readResult struct {
 	err  error
 }
 
-// Watch delivers the current state of transfers and all changes. It is not safe for concurrent
-// use.
+// Watch delivers the current state of a set of transfers, followed by all changes to them. It is not safe for
+// concurrent use.
 type Watch struct {
 	hub    *Hub
 	reader *reader[*record.View]
-	// unread are the ids whose current state must be read.
+	// unread lists the IDs of the transfers whose current state has yet to be read.
 	unread []string
 	// read holds results that were read but not yet delivered.
 	read []readResult
 	// skipQueued allows omitting queued transfers among the unread IDs.
 	skipQueued bool
-	// unfinished are the ids that are not terminal yet; nil if all transfers are watched.
+	// unfinished is the set of watched transfers that have not finished yet. It is nil if all transfers are watched.
 	unfinished map[string]struct{}
 	all        bool
-	// list has the transfers that were read but not delivered yet. next reads more of them, and is
-	// nil once all have been read.
+	// list holds the transfers that have been read but not yet delivered. next fetches the next page, and is nil once
+	// there are no more.
 	list []*record.View
 	next func(context.Context) ([]*record.View, error)
 	// seen holds the time of each transfer's last delivered view, because views from different nodes may arrive out of
@@ -68,11 +68,13 @@ type Watch struct {
 	timer  *time.Ticker
 	// began is when the watch was created, and lastRead is when it last started reading its transfers.
 	began, lastRead time.Time
-	// keepsRunning is true if a watched transfer runs only while it is watched, so its node must be notified regularly.
+	// keepsRunning is true if one of the watched transfers runs only as long as a client is watching it. The watch must
+	// then regularly tell that transfer's node that the client is still there.
 	keepsRunning bool
 }
 
-// Watch follows the named transfers, or all transfers if there are none. It must be closed.
+// Watch starts watching the given transfers, or all transfers if ids is empty. The caller must close the returned
+// Watch.
 func (h *Hub) Watch(ids []string) *Watch {
 	w := &Watch{
 		hub:      h,
@@ -102,8 +104,8 @@ func (h *Hub) Watch(ids []string) *Watch {
 	return w
 }
 
-// SkipQueued lets the watch omit the first state of transfers that wait for their first slot. It
-// must be called before Next.
+// SkipQueued lets the watch omit the initial state of transfers that are still waiting for their first slot. It must be
+// called before Next.
 func (w *Watch) SkipQueued() { w.skipQueued = true }
 
 // Next waits for the next update. It returns io.EOF once the final states of all named transfers have been delivered. A
@@ -187,7 +189,7 @@ func (w *Watch) allEnded() bool {
 	return true
 }
 
-// nextUnread returns the current state of the next transfer that must be read, nil if there is none.
+// nextUnread returns the current state of the next unread transfer, or nil if there is none.
 func (w *Watch) nextUnread(ctx context.Context) (*record.View, error) {
 	for len(w.read)+len(w.unread) > 0 {
 		if len(w.read) == 0 {
@@ -235,20 +237,20 @@ func (w *Watch) isPublished(id string) bool {
 	return ok && !view.State.Spec.WhileAttached
 }
 
-// rereadDue reports whether the transfers must be read at this tick of the timer.
+// rereadDue reports whether the watched transfers must be reread on this timer tick.
 func (w *Watch) rereadDue() bool {
 	return w.keepsRunning || len(w.unfinished) < batchMinimum ||
 		time.Since(w.lastRead).Seconds()*rereadRate >= float64(w.hub.all.Len())
 }
 
-// readAgain starts to read all named transfers again, except terminal ones.
+// readAgain schedules a reread of all watched transfers that have not finished.
 func (w *Watch) readAgain() {
 	w.lastRead = time.Now()
 	w.skipQueued = false
 	w.unread = slices.Sorted(maps.Keys(w.unfinished))
 }
 
-// readStale starts to read the unfinished transfers whose changes may have been missed.
+// readStale schedules a reread of the unfinished transfers whose changes may have been missed.
 func (w *Watch) readStale() {
 	w.skipQueued = false
 	w.unread = slices.DeleteFunc(w.hub.takeStale(w), func(id string) bool {
@@ -281,7 +283,8 @@ func (w *Watch) nextListed(ctx context.Context) (*record.View, bool, error) {
 	return view, true, nil
 }
 
-// accept records a view and reports whether it is at least as recent as the last one delivered.
+// accept reports whether view should be delivered, which it should unless it is older than the last one delivered for
+// the same transfer. If so, it updates the watch's bookkeeping for that transfer.
 func (w *Watch) accept(view *record.View) bool {
 	id := view.State.Spec.ID
 	now := view.Moment()
@@ -311,11 +314,11 @@ func (w *Watch) Close() {
 	w.hub.remove(w)
 }
 
-// watchedPage is how many transfers are read at a time for watchers of all transfers.
+// watchedPage is the page size for listing transfers in a watch on all transfers.
 const watchedPage = 100
 
-// pages returns a function that reads all transfers in the namespace of its context, page by page.
-// The last page is empty.
+// pages returns a function that returns the next page of transfers in the context's namespace on each call. An empty
+// page marks the end.
 func (h *Hub) pages() func(context.Context) ([]*record.View, error) {
 	next := &index.Cursor{}
 	return func(ctx context.Context) ([]*record.View, error) {

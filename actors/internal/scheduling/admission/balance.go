@@ -89,7 +89,8 @@ type balancer struct {
 	speedometer placement.Speedometer
 	straggler   string // slower node that this node offers to take jobs from
 	anyBusy     bool   // whether any node has running jobs
-	// lastHelpedAt is the last time a slower node was seen handing off shards.
+	// lastHelpedAt is the last time that the slower node from which this node offers to take jobs was seen handing off
+	// shards.
 	lastHelpedAt time.Time
 	// previousLoads holds the node loads from the previous tick if they were unbalanced, and is nil otherwise.
 	previousLoads map[string]placement.Load
@@ -168,7 +169,8 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	s.startMoves(ctx, shardMoves, now)
 }
 
-// offerHelp picks a slower node to take jobs from, and returns this node's load report with that offer.
+// offerHelp looks for a slower node whose jobs would finish sooner on this one. It returns this node's load report with
+// that node's name added, which invites that node to hand over some of its shards.
 func (s *slots) offerHelp(load placement.Load, loads map[string]placement.Load, now time.Time) placement.Load {
 	b := s.balancer
 	if loads[b.straggler].Moving {
@@ -213,7 +215,8 @@ func (s *slots) updateDegraded(loads map[string]placement.Load, now time.Time) {
 	}
 }
 
-// renewIfImbalanced renews the connection leases early if the load is unbalanced.
+// renewIfImbalanced renews this node's connection leases ahead of schedule if any node is moving shards or appears to
+// be short of connections, so that connections are redistributed sooner.
 func (s *slots) renewIfImbalanced(ctx actor.Context, loads map[string]placement.Load) {
 	for _, l := range loads {
 		// A node with both waiting jobs and free slots needs more connections. Getting them from another node takes three lease
@@ -233,7 +236,8 @@ func (b *balancer) planMoves(self string, own placement.Load, loads map[string]p
 		return nil
 	}
 	for name, l := range loads {
-		// A node that is moving shards has no reliable load. Use its previous one, or nodes that plan at once would block each other.
+		// The load of a node that is moving shards is unreliable. Use its previous load; otherwise nodes that plan
+		// moves at the same time would block each other.
 		if earlier, ok := before[name]; l.Moving && ok {
 			loads[name] = earlier
 		} else if l.Moving {
@@ -316,7 +320,8 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	if _, refused := b.refused[w.Shard]; refused || b.rerouted[w.Shard] != nil {
 		return false
 	}
-	// This node just took on extra load, but moving a nearly finished job would only tie up another node.
+	// This node just took over jobs from a slower node. Do not pass on a nearly finished job, which would only tie up
+	// yet another node.
 	if w.Running > 0 && w.Left < nearlyDoneTime && now.Sub(b.lastHelpedAt) < minStay {
 		return false
 	}
@@ -331,7 +336,8 @@ func (s *slots) idleShardMoves(now time.Time) (moves []placement.Move) {
 		_, leaving := s.balancer.leaving[shard]
 		_, refused := s.balancer.refused[shard]
 		home := s.coordinator.topology.Member(s.proposed[shard])
-		// Include shards that are only halfway to the idle timeout, so that one write moves them all.
+		// Once one shard is due to be returned, also return those that have been idle for half as long, so that a
+		// single write moves them all.
 		if idle := now.Sub(st.used); idle >= returnAfter/2 && !leaving && !refused && home != nil && home.Name != s.cfg.Node && home.State == placement.Alive {
 			moves = append(moves, placement.Move{Shard: shard, To: home.Name})
 			due = due || idle >= returnAfter

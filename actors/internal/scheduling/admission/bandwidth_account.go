@@ -41,7 +41,7 @@ func (a *bandwidthAccount) count(n int) (low bool) {
 	return a.reserved < a.reservation/2
 }
 
-// empty reports whether the reservation is used up.
+// empty reports whether this node has used up the bytes that it reserved from the data budget.
 func (a *bandwidthAccount) empty() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -64,7 +64,7 @@ func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.periodStart.Equal(start) {
-		// The remaining reservation belongs to a previous budget period.
+		// A new budget period has begun, so drop any unused bytes that were reserved in the previous one.
 		a.periodStart = start
 		a.reserved = min(a.reserved, 0)
 	}

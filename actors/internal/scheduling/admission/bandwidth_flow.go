@@ -22,10 +22,11 @@ type tokenBucket struct {
 	fallbackUntil time.Time // when to try again after a failed request
 }
 
-// refillDelay is the approximate time it takes to reserve more bytes from a budget.
+// refillDelay is the approximate time it takes to reserve more bytes from a data budget.
 const refillDelay = 10 * time.Millisecond
 
-// burst is how long unused tokens are kept, to make up for late timers.
+// burst is how much unused bandwidth a token bucket can save up, expressed as time at the current rate. It lets
+// transfers catch up after a timer fires late.
 const burst = 400 * time.Millisecond
 
 func (f *tokenBucket) count(n int64) {

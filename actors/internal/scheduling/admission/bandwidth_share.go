@@ -39,7 +39,7 @@ var (
 	errClosed = errors.New("network link is closed")
 )
 
-// Grant blocks until n more bytes may be transferred over the named link by any node.
+// Grant blocks until the named link's cluster-wide rate limit allows n more bytes.
 func (l *Links) Grant(ctx context.Context, name string, d request.Direction, n int64) error {
 	p := l.totalRateLink(name)
 	if now := l.current.Load(); p == nil && now != nil {

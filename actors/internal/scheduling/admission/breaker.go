@@ -18,7 +18,8 @@ const (
 	// abandonUnknownAfter is the shorter timeout for a host that has never responded.
 	abandonUnknownAfter = 210 * time.Second
 	minResponses        = 5 // responses from other hosts needed to conclude that the local network works
-	// forgetAfter is how long the failures of an unused host are remembered. It is short so that the next command starts afresh.
+	// forgetAfter is how long failures are remembered for a host that is no longer in use. It is short so that the next
+	// CLI command starts with a clean slate.
 	forgetAfter = 4 * time.Second
 	// responseLag is the maximum delay between receiving a response and reporting it to the scheduler.
 	responseLag = 500 * time.Millisecond
@@ -48,7 +49,8 @@ type breaker struct {
 	err      *errcode.Error // most recent error
 	// lastProbe is when the last probe started, or when the breaker opened.
 	lastProbe time.Time
-	// unresponsiveSince is when the host stopped responding while the local network was up, or zero.
+	// unresponsiveSince is when the host stopped responding, or zero. It is set only if the local network appeared to
+	// be working, so that the host is not blamed for a local outage.
 	unresponsiveSince time.Time
 	// keepUntil is when the breaker expires if its host has no jobs.
 	keepUntil time.Time
@@ -61,7 +63,8 @@ type breakers struct {
 	lastFailure map[string]hostFailure
 	wakeups     map[breakerKey]bool // breakers that stopped delaying jobs; true if the jobs should also skip their backoff
 	swept       time.Time
-	// abandonsHosts enables giving up on unresponsive hosts.
+	// abandonsHosts is set if jobs should eventually fail, rather than keep retrying, when their host stays
+	// unresponsive.
 	abandonsHosts bool
 	hasResponded  map[string]bool
 	responses     int
@@ -100,7 +103,8 @@ func (bs *breakers) abandon(b *breaker) {
 // close removes a host's circuit breaker.
 func (bs *breakers) close(key breakerKey, now time.Time) {
 	if b := bs.byKey[key]; b != nil && b.state != breakerClosed {
-		// After a short outage, let jobs keep their backoff, so that broken URLs are not all retried at once.
+		// Retry the host's jobs immediately only after a long outage. After a short one, the failures may have been
+		// caused by broken URLs, which should wait out their backoff rather than all be retried at once.
 		bs.wakeups[key] = now.Sub(b.since) >= errcode.LaterPause
 	}
 	delete(bs.byKey, key)
@@ -175,8 +179,8 @@ func (bs *breakers) recordFailure(b *breaker, a *Attempt, listHasNoSuccess bool,
 	}
 }
 
-// abandonIfOverdue gives up on a host that has been unresponsive for too long. Long-retry jobs give up only on a host
-// that has never responded.
+// abandonIfOverdue gives up on a host that has been unresponsive for too long. If its jobs are set to retry through
+// long outages, it gives up only if the host has never responded.
 func (bs *breakers) abandonIfOverdue(b *breaker, now time.Time) {
 	if b.longRetry && !bs.neverResponded(b.host) {
 		return
@@ -207,7 +211,8 @@ func (bs *breakers) neverResponded(host string) bool {
 // mayBeOffline reports whether a failure may be due to a local network problem.
 func (bs *breakers) mayBeOffline(b *breaker, a *Attempt, now time.Time) bool {
 	code := a.Err.Code
-	// A router that lost its uplink reports every host as unreachable. Only long-retry jobs wait for it.
+	// A "no route" error may be a local problem, because a router that has lost its uplink reports every host as
+	// unreachable. Assume so only for jobs that are set to retry through long outages.
 	noRoute := a.Err.Reason == errcode.NoRoute && b.longRetry
 	if !noRoute && code != errcode.Timeout && code != errcode.DNS && code != errcode.DNSTemporary {
 		return false // a refused or reset connection proves that the network is up

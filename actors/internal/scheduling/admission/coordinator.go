@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/hostlimit"
 )
 
-// staleLeaseTime is how long a node may keep using an old lease after a topology change.
+// staleLeaseTime is how long a node may keep using an old connection lease after a topology change.
 const staleLeaseTime = leaseTTL + renewInterval
 
 // coordinator grants leases on connections and request rates for the hosts assigned to this node, keeping the cluster
@@ -78,8 +78,8 @@ func (c *coordinator) setTopology(topology *placement.Topology, now time.Time) {
 	}
 }
 
-// recordUnreachable records when each node was last unreachable. A node that reconnects keeps using its default share until it
-// gets a new lease, so that share must stay reserved for a while.
+// recordUnreachable records when each node was last unreachable. A node that reconnects keeps using its default share
+// of connections until it gets a new lease, so that share must stay reserved for a while.
 func (c *coordinator) recordUnreachable(now time.Time) {
 	last := map[string]time.Time{}
 	for _, m := range c.topology.Members {
@@ -153,7 +153,7 @@ func (c *coordinator) leaseParams(limit *hostLimit, node string, d demand, now t
 	return t
 }
 
-// coordinates reports whether this node is the coordinator for host.
+// coordinates reports whether this node is responsible for dividing the limits of host among the nodes of the cluster.
 func (c *coordinator) coordinates(host string) bool {
 	return placement.OwnerOfKey(c.topology.Members, host) == c.self
 }

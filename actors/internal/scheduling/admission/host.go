@@ -41,7 +41,8 @@ func (h *hostState) isBlocked() bool {
 	return h.blocked != nil || h.capacityWaiter != nil || !h.leaseRequestedAt.IsZero()
 }
 
-// isNeeded reports whether the scheduler must keep the host's state.
+// isNeeded reports whether the host still has jobs, Retry-After pauses or a lease. If not, the scheduler can discard
+// its state.
 func (h *hostState) isNeeded() bool {
 	return h.jobs > 0 || h.capacityWaiter != nil || len(h.pauses) > 0 || h.hasOrAwaitsLease()
 }

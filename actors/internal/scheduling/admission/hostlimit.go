@@ -19,13 +19,15 @@ const (
 
 // hostLimit tracks the connection leases for one host. Callers pass in the current time.
 type hostLimit struct {
-	// createdAt is when the first lease request arrived. A previous coordinator's leases may last up to leaseTTL longer.
+	// createdAt is when this node received its first lease request for the host. If another node coordinated the host
+	// before, the leases that it granted may remain valid for up to leaseTTL after this time.
 	createdAt time.Time
 	nodes     map[string]*nodeUse
 	// pauses holds the Retry-After delays that any node received from the host.
 	pauses   pauses
 	warnings []postedWarning
-	// allLeasesKnownAt is when the previous coordinator's leases had all been renewed or had expired. It is zero until then.
+	// allLeasesKnownAt is when this node could first be sure that it knew of every lease for the host, because those
+	// granted by the previous coordinator had all been renewed here or had expired. It is zero until then.
 	allLeasesKnownAt time.Time
 	// window is the period over which the host is assumed to measure the request rate.
 	window   time.Duration
@@ -39,7 +41,8 @@ type leaseParams struct {
 	nodes       int // nodes that accept jobs
 	members     int // all nodes that may be running
 	unreachable int // unreachable nodes without a lease
-	// unknownLeases is true while leases granted by a previous coordinator may still be valid, so no share can safely grow.
+	// unknownLeases is true while leases granted by a previous coordinator may still be valid. During that time it is
+	// unsafe to increase any node's share.
 	unknownLeases bool
 	// unknownRates is true shortly after a coordinator change, when the other nodes' recent request rates are not yet known.
 	unknownRates bool
@@ -137,7 +140,9 @@ func (l *hostLimit) claims() (sums []claim) {
 	return sums
 }
 
-// weightedShare returns a node's share of limit, weighted by namespace, and the namespaces that exceed their fair share.
+// weightedShare returns how many of limit connections a node gets. The connections are first divided among the
+// namespaces by weight, and then among the nodes by demand. If any namespace has less than its fair share, surplus
+// lists those that have more.
 func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (connections int, surplus []string) {
 	claimed := float64(limit) - divide(limit, claims)
 	share := 0.0
@@ -224,7 +229,8 @@ func (l *hostLimit) expire(now time.Time) {
 	maps.DeleteFunc(l.nodes, func(_ string, use *nodeUse) bool { return !use.expires.After(now) })
 }
 
-// unused reports whether the host has no active leases, pauses or warnings, so that its state can be discarded.
+// unused reports whether the host has no active leases, Retry-After pauses or throttling warnings, so that its state
+// can be discarded.
 func (l *hostLimit) unused(now time.Time) bool {
 	l.expire(now)
 	return len(l.nodes)+len(l.pauses)+len(l.released)+len(l.warnings) == 0

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A host's request rate limit is divided among the nodes. Each node gets at least one request per second at a time and spaces its
-// requests evenly, so that the limit holds in every second and not just on average.
+// A host's request rate limit is divided among the nodes in units of at least one request per second. Each node spaces
+// its requests evenly, so that the limit holds in every second and not just on average.
 
 // rateUnits returns the number of equal parts into which a request rate is split for distribution among nodes.
 func rateUnits(rate float64) int { return max(1, floorShare(rate)) }
@@ -56,8 +56,8 @@ func (l *hostLimit) setRate(node string, rate float64, now time.Time) {
 	use.rate = rate
 }
 
-// detachReleasedRates keeps a node that lost its lease from reusing its old request rate right away. It may have restarted and
-// forgotten when it sent its last request.
+// detachReleasedRates prevents a node that lost its lease from immediately reusing its old share of the request rate.
+// The node may have restarted and forgotten when it sent its last request.
 func (l *hostLimit) detachReleasedRates() {
 	for i, spent := range l.released {
 		if l.nodes[spent.node] == nil {

@@ -17,7 +17,7 @@ const limiterCheckInterval = 20 * time.Millisecond
 // limitersChanged is sent when a per-host rate limiter needs a lease or has been throttled by the server.
 type limitersChanged struct{}
 
-// watchLimiters notifies the actor of the next rate limiter change after the given delay.
+// watchLimiters waits for the given delay and then notifies the actor of the next rate limiter change.
 func (s *slots) watchLimiters(ctx actor.Context, delay time.Duration) {
 	wanted := s.cfg.Limiters.Wanted()
 	s.scope.Go(ctx, func(c context.Context) any {

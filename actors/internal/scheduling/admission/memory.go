@@ -57,7 +57,7 @@ type MemoryShare struct {
 	job, namespace string
 }
 
-// Share returns the share for the transfer or sync with the given namespace-qualified ID.
+// Share returns the buffer allocator for the transfer or sync with the given namespace-qualified ID.
 func (m *Memory) Share(id string) *MemoryShare {
 	return &MemoryShare{memory: m, job: id, namespace: namespace.Of(id)}
 }
@@ -141,7 +141,8 @@ func (m *Memory) grant() {
 	})
 }
 
-// fits reports whether granting r would leave enough memory for other jobs and namespaces.
+// fits reports whether r can be granted without starving others. Afterward, the job may hold at most as much memory as
+// remains free, and its namespace at most three times as much.
 func (m *Memory) fits(r *memoryRequest) bool {
 	left := m.limit - m.used - r.size
 	return m.jobs[r.job]+r.size <= left && m.namespaces[r.namespace]+r.size <= 3*left

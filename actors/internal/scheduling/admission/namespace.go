@@ -123,7 +123,8 @@ func (t *namespaceState) countQueued(e *waiter, n int) {
 	t.countHost(e.request.Host, hostUse{queued: n})
 }
 
-// countHost adds to the counters for a host.
+// countHost adds the values in add to the namespace's job and connection counts for host, and deletes the entry once
+// all are zero.
 func (t *namespaceState) countHost(host string, add hostUse) {
 	use := t.hosts[host]
 	use = hostUse{use.jobs + add.jobs, use.open + add.open, use.wanted + add.wanted, use.queued + add.queued}

@@ -21,7 +21,8 @@ type quota struct {
 	wasCapped bool
 }
 
-// quotaPrefix distinguishes quota keys from host keys, which never have a slash before their first colon or space.
+// quotaPrefix starts the key under which a namespace's quota is leased. Such a key cannot be confused with a host's,
+// which never has a slash before its first colon or space.
 const quotaPrefix = "namespace/"
 
 func quotaKey(name string) string { return quotaPrefix + name }

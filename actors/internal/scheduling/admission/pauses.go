@@ -10,7 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Special keys for pauses that apply to all requests or only to unauthenticated requests.
+// Retry-After pauses are normally keyed by a hash of the request's credentials. These special keys are for pauses that
+// apply to all requests, or only to those without credentials.
 const (
 	everyone  = ""
 	anonymous = "anonymous"

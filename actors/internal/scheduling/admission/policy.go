@@ -27,7 +27,7 @@ func NodeConnections(memory, openFiles int64) int {
 	return int(affordable)
 }
 
-// ChargeConnections counts the memory of active connections against the pool's budget.
+// ChargeConnections makes the buffer pool set aside part of its budget for the memory that open connections use.
 func ChargeConnections(limiters *hostgate.Gates, pool *backend.BufferPool) {
 	pool.SetOverhead(func() int64 { return min(limiters.InUse()*connectionMemory, pool.Budget()/memoryParts) })
 }
@@ -85,13 +85,15 @@ func (p policy) initialShare(host string, stated hostlimit.Limits) allowance {
 	case !p.clustered:
 		return p.equalShare(host, stated)
 	case stated.Connections > 0:
-		// Other nodes may already be using all of the configured connections.
+		// Open no connections until the first lease arrives, since other nodes may already be using all that the user's
+		// limit allows.
 		return allowance{}
 	}
 	return allowance{connections: p.staticConnections(host, stated)}
 }
 
-// fallbackShare returns the limits that a node uses while it cannot reach the coordinator, which keeps that much in reserve.
+// fallbackShare returns the limits that a node uses while it cannot reach the coordinator. The coordinator keeps this
+// share in reserve for unreachable nodes.
 func (p policy) fallbackShare(host string, stated hostlimit.Limits) allowance {
 	part := p.initialShare(host, stated)
 	if stated.Connections > 0 {

@@ -51,7 +51,7 @@ func (q *queue) reorder(g *runningJob, granted bool) {
 
 // These constants rank namespaces by their usage relative to their share. Lower values take precedence.
 const (
-	// farBelowShare applies to a namespace that is owed at least one whole slot or connection.
+	// farBelowShare applies to a namespace that is at least one whole slot or connection short of its fair share.
 	farBelowShare = iota
 	slightlyBelowShare
 	atOrAboveShare
@@ -82,7 +82,8 @@ func (q *queue) choose(state func(*namespaceState) (inUse int, eligible bool)) *
 		c.rank = atOrAboveShare
 		c.load = float64(c.inUse) / float64(c.weight)
 		switch {
-		// A namespace with nothing running also goes first if it is new or has waited too long.
+		// Top priority goes to a namespace that is a whole slot short of its share. To prevent starvation, it also goes
+		// to one with no running jobs that is new or has waited too long.
 		case c.inUse < floorShare(share), c.inUse == 0 && (!c.hasRun || c.overdue):
 			c.rank = farBelowShare
 		// Shares are rarely whole numbers, so the leftover slot goes to the namespace with the lowest recent usage. For example, with

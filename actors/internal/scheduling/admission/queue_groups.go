@@ -35,7 +35,8 @@ func (p path) usageKey(level int) usageKey {
 // usage counts a namespace's running jobs by group and host. All queues of the namespace share it.
 type usage struct {
 	slots map[usageKey]int
-	// grants is the total number of slots granted so far. It serves as a logical clock.
+	// grants is the total number of slots granted so far. It is used as a logical clock to serve groups in round-robin
+	// order.
 	grants uint64
 	// spareBranches and spareQueues are free lists. Without them, each job that passes through an otherwise empty queue
 	// would allocate a whole tree.

@@ -14,8 +14,9 @@ import (
 // jobs. See docs/adr/impairments.md.
 
 const (
-	// maxReroutes is how often one job may cause its shard to move to another node. Without a limit, a transfer whose source and
-	// destination are reachable only from different nodes would move between them forever.
+	// maxReroutes is how many times one job may cause its shard to move to a node that can reach the job's server.
+	// Without a limit, a transfer whose source and destination are reachable only from different nodes would move
+	// between them forever.
 	maxReroutes = 3
 	// maxRerouteCounts limits the size of the move history that is sent to a shard's new node.
 	maxRerouteCounts = 100
@@ -79,8 +80,9 @@ func (s *slots) onReroute(ctx actor.Context, msg Reroute, now time.Time) {
 		shardMoves[shard].Stuck = append(shardMoves[shard].Stuck, w.ID)
 	}
 	for id, g := range s.scheduler.running {
-		// Interrupt a job that has no response yet: it loses nothing and may be blocked by the stuck job. Let other jobs finish first if
-		// the shard was moved here to reach a server, since they may work only on this node.
+		// Decide which of the shard's other jobs the move may interrupt. A job that has not received a response yet has
+		// nothing to lose, and may itself be blocked by the stuck job. Resumable jobs may be interrupted too, unless
+		// the shard was moved here to reach a server, in which case they may work only on this node.
 		if shardMove := shardMoves[g.shard]; shardMove != nil && (!g.hasResponse() || (g.progress.Movable && b.rerouted[g.shard] == nil)) {
 			shardMove.Running = append(shardMove.Running, id)
 		}

@@ -17,7 +17,8 @@ import (
 // scheduler decides which waiting jobs to run. It does not set timers or send messages; the slots actor does both.
 type scheduler struct {
 	slots int
-	// elastic allows small transfers and idle hosts to exceed the concurrency limit.
+	// elastic allows the concurrency limit to be exceeded for small transfers, and for the first job of a host that has
+	// none running.
 	elastic bool
 	policy
 	// namespaces provides the settings of all namespaces. byNamespace holds the state of those with jobs on this node.
@@ -25,7 +26,9 @@ type scheduler struct {
 	byNamespace           map[string]*namespaceState
 	namespacesRefreshedAt time.Time
 	hosts                 hostSet // every host with a job, a lease or a pause
-	// Subsets of hosts, maintained by reindex. Hot paths iterate over these, since a URL list may contain 100,000 hosts.
+	// These sets hold the hosts that are in use, that have jobs holding slots, and that have blocked jobs. They are
+	// maintained by reindex. Hot paths iterate over them rather than over all hosts, of which a URL list may contain
+	// 100,000.
 	inUse, withSlots, blockedHosts hostSet
 	// hostsToLease lists the hosts for which a lease must be requested immediately.
 	hostsToLease      []string
@@ -35,7 +38,7 @@ type scheduler struct {
 	maybeIdleHosts []string
 	// quotaDemands holds the quota requests to send immediately.
 	quotaDemands []demand
-	// A job that is not running is either in its host's queue or in one of the following.
+	// A job that is not running is either in its host's queue or in one of the queues below.
 	waiting       *queue             // jobs waiting for a slot
 	commandQueues map[command]*queue // jobs whose command is at its concurrency limit
 	delayed       *waiters           // jobs waiting for their start time
@@ -86,7 +89,8 @@ type waiter struct {
 type hostLease struct {
 	connections int
 	rate        float64
-	// configured holds the limits that were in effect when the lease was granted.
+	// configured holds the user's limits for the host at the time the lease was granted, so that a later change can be
+	// detected.
 	configured    hostlimit.Limits
 	expires       time.Time
 	overShare     []string  // namespaces that use more than their fair share at another's expense
@@ -120,7 +124,8 @@ func newScheduler(slots, hostConnections int) *scheduler {
 
 // add queues a job, replacing any earlier request for it.
 func (s *scheduler) add(w Request) {
-	// Ignore a duplicate request. One from a different actor means that the job was restarted and needs a new slot.
+	// Ignore a duplicate request from the same actor. A request from a different actor means that the job was restarted
+	// and needs a new slot.
 	if has, ok := s.running[w.ID]; ok && has.ReplyTo.Equal(w.ReplyTo) {
 		return
 	}

@@ -13,7 +13,8 @@ const (
 	minProbeInterval = time.Second
 	// maxProbeInterval caps the interval between probes of an unreachable host. Jobs that retry indefinitely use a longer cap.
 	maxProbeInterval = 15 * time.Second
-	// abandonedTimeout is the shorter timeout for attempts on an abandoned host, so that its files fail quickly.
+	// abandonedTimeout is the shorter timeout for attempts on a host that the scheduler has given up on, so that the
+	// remaining files fail quickly.
 	abandonedTimeout = 2 * time.Second
 )
 
@@ -23,7 +24,8 @@ func (a *Attempt) breakerKey() breakerKey {
 	return breakerKey{namespace.Of(a.ID), cmp.Or(a.FailedHost, a.Host), a.LongRetry}
 }
 
-// dueAt returns when a job would start if nothing delayed it.
+// dueAt returns when the job became ready to run, or will be: the time it was queued or the end of its retry backoff,
+// whichever is later.
 func (w *waiter) dueAt() time.Time { return latest(w.retryAt, w.arrived) }
 
 // blockingBreaker returns the open circuit breaker that delays a job, or nil.
@@ -35,8 +37,9 @@ func (s *scheduler) blockingBreaker(e *waiter) *breaker {
 		}
 		return nil
 	}
-	// Delay this job only after it has failed itself, or a few broken URLs would hold up the whole host for minutes. Do not delay a
-	// job whose URL looks broken either: at one probe at a time, confirming many broken URLs would take days.
+	// The circuit breaker delays only jobs that have already failed; otherwise a few broken URLs would hold up the
+	// whole host for minutes. It also does not delay a job whose URL looks broken, because confirming many broken URLs
+	// one probe at a time would take days.
 	b := s.breakers.byKey[s.breakers.lastFailure[r.ID].key]
 	if b == nil || b.state == breakerClosed || e.retryAt.IsZero() || s.lists.looksBroken(r.ID) || s.abandonErr(r, false) != nil {
 		return nil
@@ -52,8 +55,9 @@ func (b *breaker) probeTime(e *waiter) time.Time {
 		longest = errcode.LongestPause(age)
 	}
 	next := b.lastProbe.Add(min(max(age/4, minProbeInterval), longest))
-	// The earliest job gets to probe the host. Always picking a broken URL would make a healthy host look down, so add small offsets
-	// that favor jobs not yet attempted, then the job that has waited longest.
+	// The job with the earliest time gets to probe the host. If that were always a job with a broken URL, a healthy
+	// host would look down. Add small offsets that favor jobs that have not been attempted yet, followed by the job
+	// that has waited longest.
 	if e.retryAt.IsZero() {
 		return next.Add(-300*time.Millisecond - time.Duration(e.shard)*100*time.Microsecond)
 	}
@@ -73,7 +77,8 @@ func (s *scheduler) breakerDelay(e *waiter) time.Time {
 	return b.probeTime(e)
 }
 
-// startProbe lets a job contact an unreachable host if a probe is due, and otherwise hands it the host's last error.
+// startProbe lets a job contact an unreachable host if a probe is due. Otherwise it passes the host's last error to the
+// job.
 func (s *scheduler) startProbe(e *waiter, now time.Time) {
 	switch b := s.blockingBreaker(e); {
 	case b == nil:
@@ -84,7 +89,7 @@ func (s *scheduler) startProbe(e *waiter, now time.Time) {
 	}
 }
 
-// abandonErr returns the error for a job that failed to reach an abandoned host, or nil if the job should continue.
+// abandonErr returns the error for a job whose host the scheduler has given up on, or nil if the job should continue.
 func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	b := s.breakers.byKey[r.breakerKey()]
 	attempted := inAttempt || s.breakers.lastFailure[r.ID].abandonable
@@ -96,7 +101,8 @@ func (s *scheduler) abandonErr(r *Request, inAttempt bool) *errcode.Error {
 	return &err
 }
 
-// capBackoff shortens a job's backoff, which can last minutes, so that the job fails as soon as its host is abandoned.
+// capBackoff makes a job's retry backoff end no later than the time at which the scheduler gives up on its host.
+// Otherwise the job could wait for minutes more, only to fail.
 func (s *scheduler) capBackoff(e *waiter, now time.Time) {
 	r := &e.request
 	b := s.breakers.byKey[r.breakerKey()]
@@ -131,8 +137,8 @@ func (s *scheduler) applyWakeups(now time.Time) {
 	clear(s.breakers.wakeups)
 }
 
-// recordAttempt updates the circuit breakers with the result of an attempt. If the congestion window held back all
-// requests to the host, the host counts as unresponsive only from the end of that wait.
+// recordAttempt updates the circuit breakers with the result of an attempt. If this node's own rate limiter held back
+// all requests to the host, the host is not blamed for that time, and counts as unresponsive only from then on.
 func (s *scheduler) recordAttempt(a *Attempt, now time.Time) {
 	if b := s.breakers.byKey[a.breakerKey()]; b != nil && !b.unresponsiveSince.IsZero() {
 		b.unresponsiveSince = latest(b.unresponsiveSince, s.limiterUsage(b.host).HeldBack)
@@ -140,7 +146,7 @@ func (s *scheduler) recordAttempt(a *Attempt, now time.Time) {
 	s.breakers.record(a, s.lists.hasNoSuccessYet(a.ID), now)
 }
 
-// abandonedJobs returns a cancellation message for each running job whose host is abandoned.
+// abandonedJobs returns a cancellation message for each running job whose host the scheduler has given up on.
 func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 	for _, g := range s.running {
 		if g.hasResponse() {
@@ -153,7 +159,7 @@ func (s *scheduler) abandonedJobs(now time.Time) (messages []*HostAbandoned) {
 		}
 		if silence >= abandonUnknownAfter && s.breakers.neverResponded(g.Host) && !s.lists.hasNoSuccessYet(g.ID) {
 			b := s.breakers.get(g.breakerKey(), now)
-			// Blame the host only if the request was really sent, and is not just waiting in the rate limiter.
+			// Blame the host only if the request was actually sent, rather than still waiting in the rate limiter.
 			if gate.InUse > 0 && gate.TotalRefusals == 0 {
 				b.err = errcode.Errorf(errcode.Timeout, "no response from %s; pass --first-byte-timeout to wait longer", g.Host)
 				s.breakers.abandon(b)

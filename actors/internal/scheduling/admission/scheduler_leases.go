@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// This file builds the node's connection demands and applies the leases granted by coordinators.
+// This file builds the node's requests for connection leases and applies the leases that coordinators grant.
 
 // leaseRequestTimeout is how long to wait for a coordinator before using a host without a lease.
 const leaseRequestTimeout = time.Second
@@ -88,8 +88,8 @@ func (s *scheduler) pendingLeases(now time.Time) int {
 	return n
 }
 
-// isDenied reports whether an initial lease request was granted nothing. Such a request is worth retrying soon, since another node
-// may be about to release its connections.
+// isDenied reports whether the first lease request for a host was answered with an empty lease. Such a request is worth
+// retrying soon, since another node may be about to release its connections.
 func (s *scheduler) isDenied(l lease) bool {
 	h := s.host(l.host)
 	gotNothing := l.connections == 0 || (l.configured.RequestRate > 0 && l.rate == 0)
@@ -163,7 +163,8 @@ func (s *scheduler) dropUnneededLease(h *hostState) bool {
 
 // demand builds the lease request for a host.
 func (s *scheduler) demand(h *hostState, now time.Time) demand {
-	// Update the rate limiter first, so that it cannot allow more than is reported below.
+	// Apply the current lease to the host's rate limiter before reporting this node's usage. Otherwise the limiter
+	// could admit more requests than the coordinator is told about.
 	enforced := s.updateLimiter(h, now)
 	d := demand{host: h.name, connections: h.connections, jobs: h.running + h.queued, configured: s.configuredLimits(h.name)}
 	if h.lease.expires.After(now) {

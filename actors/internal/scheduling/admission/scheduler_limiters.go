@@ -18,7 +18,8 @@ func (s *scheduler) limiterUsage(host string) hostgate.Usage {
 
 func isActive(gate hostgate.Usage) bool { return gate.InUse+gate.Waiting > 0 }
 
-// configuredLimits returns the limits that the user set for a host, or for a single job if the key identifies one.
+// configuredLimits returns the limits that the user set for a host. The key may instead identify a single job, in which
+// case that job's limits are returned.
 func (s *scheduler) configuredLimits(host string) hostlimit.Limits {
 	if hostlimit.Key(host).IsWork() {
 		return s.limiterUsage(host).Own
@@ -66,12 +67,13 @@ func (s *scheduler) resetLimiters() {
 	}
 }
 
-// addLimiterUsage adds the requests in the host's rate limiter to the lease request d.
+// addLimiterUsage updates the lease request d with the current usage of the host's rate limiter.
 func (s *scheduler) addLimiterUsage(d *demand, enforced allowance, now time.Time) {
 	gate := s.limiterUsage(d.host)
 	if d.configured.Connections > 0 && gate.Host != "" {
-		// A copy between two hosts holds a connection to one while it waits for the other. If two nodes each kept the connection that
-		// the other needs, they would deadlock, so do not claim connections for queued or stalled requests.
+		// A copy between two hosts holds a connection to one host while it waits for a connection to the other. Two
+		// nodes would deadlock if each kept the connection that the other needs, so do not count queued or stalled
+		// requests as connections in use.
 		d.connections = enforced.connections
 		if !gate.Stalled {
 			d.connections = max(d.connections, gate.InUse, gate.Open)

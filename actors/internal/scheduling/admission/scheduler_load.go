@@ -79,7 +79,8 @@ func (s *scheduler) load(mayMove func(placement.Work) bool) (placement.Load, []p
 	return l, movable
 }
 
-// onlyServer returns a hash of the host that all running jobs use, or 0 if there is no such host.
+// onlyServer reports whether all running jobs use the same host, by returning a hash of its name. It returns 0 if they
+// use several hosts or no jobs are running.
 func (s *scheduler) onlyServer() (server uint64) {
 	for _, g := range s.running {
 		hash := xxhash.Sum64String(g.Host)

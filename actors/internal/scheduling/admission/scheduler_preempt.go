@@ -92,8 +92,8 @@ func (s *scheduler) preempt(now time.Time) (victims []*runningJob) {
 			continue
 		}
 		for t, q := range h.blocked.of {
-			// Preempt only if every job is down to a single connection. Otherwise, a job can close one of its connections and keep
-			// running.
+			// Preempt only if the host has at least as many running jobs as connections. With fewer jobs, one of them
+			// can give up a spare connection and keep running.
 			if overdue(q) && h.running >= s.limit(h, now) {
 				add(t, h.name)
 			}
@@ -104,7 +104,7 @@ func (s *scheduler) preempt(now time.Time) (victims []*runningJob) {
 
 // preemptForHost returns a job to stop so that a host with no running jobs is not starved.
 func (s *scheduler) preemptForHost(now time.Time) []*runningJob {
-	// In elastic mode such a host may exceed the concurrency limit instead.
+	// In elastic mode, a starved host may exceed the concurrency limit, so there is no need to preempt.
 	if s.elastic || s.hasSlot() || s.preemptionPending("", now) {
 		return nil
 	}
@@ -158,7 +158,8 @@ func (s *scheduler) reclaim(now time.Time) (victims []*runningJob) {
 			victims = append(victims, s.pickOverShareVictim(f, now)...)
 		}
 	}
-	// The namespace that is short of connections may be on another node, in which case the coordinator shrinks this node's lease.
+	// A namespace on another node may also be short of connections. The host's coordinator then shrinks this node's
+	// lease, so stop a job if the lease has been exceeded for too long.
 	for _, h := range s.inUse {
 		l := h.lease
 		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && h.running > l.connections && !s.preemptionPending(h.name, now) {
@@ -185,7 +186,8 @@ func (s *scheduler) pickOverShareVictim(f shortfall, now time.Time) []*runningJo
 	slices.SortStableFunc(f.claims, func(a, b claim) int { return cmp.Compare(b.excess(), a.excess()) })
 	for _, c := range f.claims {
 		found := s.pickVictim(now, func(g *runningJob) bool {
-			// Let a namespace's only job run for a while before stopping it. With more namespaces than slots, they then take turns.
+			// Let a namespace's only job run for a while before stopping it, so that namespaces take turns when there
+			// are more namespaces than slots.
 			turnIsOver := c.inUse > 1 || now.Sub(g.since) >= reclaimAfter
 			return g.ns.name == c.name && c.excess() > 0 && turnIsOver && g.interruptible() && (f.host == "" || g.Host == f.host)
 		})

@@ -14,7 +14,7 @@ const (
 	minExtraJobs = 32
 )
 
-// class determines which limit a running job counts against.
+// class says whether a running job counts against the concurrency limit and, if it does not, why it is exempt.
 type class int
 
 const (
@@ -52,8 +52,8 @@ func (s *scheduler) hasSlot() bool { return s.freeSlots() > 0 }
 // atCapacity reports whether there are at least as many running jobs as slots.
 func (s *scheduler) atCapacity() bool { return len(s.running) >= s.slots }
 
-// mayExceedLimit reports whether a host with no running jobs may start one even though the concurrency limit is reached. This
-// prevents large files on one slow host from starving all other hosts.
+// mayExceedLimit reports whether a host with no running jobs may start one even though the concurrency limit has been
+// reached. This prevents large files on one slow host from starving all other hosts.
 func (s *scheduler) mayExceedLimit(h *hostState) bool {
 	unserved := h.running == 0 && h.slotted == 0
 	return s.elastic && unserved && len(s.withSlots) < s.slots && len(s.running) < s.maxJobs()
@@ -113,7 +113,8 @@ func (s *scheduler) setProgress(p *Progress) bool {
 	return s.promoteIfLarge(g, now) || (first && g.host.capacityWaiter != nil)
 }
 
-// requeueBlocked requeues the jobs that could not start because the node was full. Only queued jobs can preempt running ones.
+// requeueBlocked moves jobs that were set aside because the node was full back to the main queue, because only jobs in
+// that queue can preempt running ones.
 func (s *scheduler) requeueBlocked(now time.Time) {
 	for _, h := range s.blockedHosts {
 		if h.capacityWaiter != nil {

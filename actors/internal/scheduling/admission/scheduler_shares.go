@@ -38,13 +38,14 @@ func (g *runningJob) maxConnections() int {
 	return g.MaxConnections
 }
 
-// ceiling is the key for counting jobs that have the same namespace and connection limit.
+// ceiling is a namespace together with a per-job connection limit. Running jobs are counted by ceiling, so that a
+// host's connections can be divided without visiting every job.
 type ceiling struct {
 	ns          *namespaceState
 	connections int
 }
 
-// allowMoreConnections removes a job's single-connection limit.
+// allowMoreConnections lets a job that has so far been limited to one connection open more.
 func (s *scheduler) allowMoreConnections(g *runningJob) {
 	if g.singleConnection {
 		s.countHost(g, -1)
@@ -117,10 +118,11 @@ func (s *scheduler) leaveHost(g *runningJob) {
 	s.maybeIdleHosts = append(s.maybeIdleHosts, g.Host)
 }
 
-// usableConnections returns how many connections to a host its running jobs may share.
+// usableConnections returns the number of connections to a host that are available to its running jobs.
 func (s *scheduler) usableConnections(h *hostState, now time.Time) int {
 	limit := s.limit(h, now)
-	// Keep one connection free for this host's queued jobs, or every slot that opens up would go to a job for another host.
+	// Keep one connection free for this host's queued jobs. Otherwise every slot that opens up would go to a job for
+	// another host.
 	if !s.hasSlot() && h.queued > 0 && h.running < len(s.running) {
 		limit--
 	}
@@ -167,7 +169,7 @@ func (s *scheduler) divideEvenly(t *namespaceState, h *hostState, connections, j
 	}
 }
 
-// contested reports whether the host has jobs from namespaces other than t.
+// contested reports whether any namespace other than t has jobs for the host.
 func (s *scheduler) contested(t *namespaceState, h *hostState) bool {
 	use := t.hosts[h.name]
 	return use.jobs+use.queued < h.running+h.queued
@@ -183,7 +185,8 @@ func (s *scheduler) namespaceShare(t *namespaceState, h *hostState, connections 
 	}
 	for _, c := range claims {
 		if c.name == t.name {
-			// Hand out unclaimed connections too, since a job cannot tell whether more would be faster without trying them.
+			// Also distribute the connections that no one asked for, since a job cannot tell whether more connections
+			// would be faster without trying them.
 			return floorShare(c.share + spare*float64(c.weight)/float64(weights))
 		}
 	}
@@ -239,7 +242,8 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 	return g.announced
 }
 
-// hasSameShare reports whether two jobs are certain to get the same connection limit.
+// hasSameShare reports whether two jobs are alike in everything that determines their connection limit, so that if the
+// limit of one is unchanged, that of the other is too.
 func (g *runningJob) hasSameShare(o *runningJob) bool {
 	return g.ns == o.ns && g.host == o.host && g.idle == o.idle && g.maxConnections() == o.maxConnections() &&
 		g.open == o.open && g.announced.Connections == o.announced.Connections

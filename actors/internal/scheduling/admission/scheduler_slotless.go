@@ -13,7 +13,8 @@ const (
 	// maxSlotless is the maximum number of small transfers that may run in excess of the concurrency limit.
 	maxSlotless = 384
 	largeSize   = 1 << 20 // size in bytes at which a transfer counts as large
-	// largeTime is the duration after which any transfer counts as large, so that hundreds of files do not share a slow link.
+	// largeTime is how long a transfer may run before it counts as large regardless of its size. This keeps hundreds of
+	// files from sharing a slow link.
 	largeTime = 2 * time.Second
 	// minSlotlessTime is the shortest transfer time that suggests latency is the bottleneck, so that more concurrency would help.
 	minSlotlessTime = 20 * time.Millisecond
@@ -31,7 +32,8 @@ func (s *scheduler) mayBeSlotless(r *Request, h *hostState) bool {
 
 // hasSlotlessCapacity reports whether another small transfer may start outside the concurrency limit.
 func (s *scheduler) hasSlotlessCapacity() bool {
-	// Transfers that turn out to be large take a slot even if none is free, so stop at twice the configured number.
+	// A transfer that turns out to be large takes a slot even if none is free, so stop starting new ones once twice the
+	// configured number of slots is in use.
 	return s.inClass[slotless] < s.slotlessLimit && s.inClass[slotted] < 2*s.slots && len(s.running) < s.maxJobs()
 }
 
@@ -56,7 +58,8 @@ func (s *scheduler) promoteIfLarge(g *runningJob, now time.Time) bool {
 
 func (h *hostState) halveCredit() { h.smallFileCredit /= 2 }
 
-// recordCompletion updates the host's counters when a job finishes.
+// recordCompletion updates the host's counters when a job finishes. A small transfer that finished quickly raises the
+// number of small transfers that may run beyond the concurrency limit.
 func (s *scheduler) recordCompletion(g *runningJob, now time.Time) {
 	switch took := now.Sub(g.since); {
 	case !g.hasResponse():
@@ -95,7 +98,8 @@ func (s *scheduler) excessLargeJobs(now time.Time) []*runningJob {
 		position[g] = perHost[g.Host]
 	}
 	large = slices.DeleteFunc(large, func(g *runningJob) bool {
-		// A host with no running transfer may exceed the limit, so its only transfer would just start again.
+		// Do not stop a host's only transfer. It would restart immediately, because a host with no running transfers
+		// may exceed the limit.
 		return !g.interruptible() || (position[g] == 1 && len(perHost) <= s.slots)
 	})
 	slices.SortFunc(large, func(a, b *runningJob) int {

@@ -49,7 +49,8 @@ func withJobLimits(host hostlimit.Status, limiters []hostgate.Usage) []hostlimit
 		share := hostlimit.Limits{Connections: gate.Share.Connections, RequestRate: gate.Share.RequestRate}
 		work := statusOf(gate, gate.Own, share)
 		i := slices.IndexFunc(host.Waiting, func(w hostlimit.Waiting) bool { return gate.IsWorkOf(w.Namespace, host.Host) })
-		// A request passes through both the job's limiter and the host's. List it only under the one that is blocking it.
+		// A request passes through both the job's limiter and the host's limiter. List it only under the one that is
+		// blocking it.
 		switch {
 		case i < 0 || gate.Waiting == 0 || !work.IsStricterThan(host):
 		case gate.Waiting >= host.Waiting[i].Requests: // the queued jobs are waiting behind these requests

@@ -25,7 +25,7 @@ type Config struct {
 	Slots int
 	// Elastic allows exceeding the concurrency limit for small files and for hosts with no running jobs.
 	Elastic bool
-	// SlotsOf, if not nil, returns the command that owns a job and that command's slot limit.
+	// SlotsOf, if not nil, returns the CLI command that owns a job and that command's concurrency limit.
 	SlotsOf func(id, group string) (command string, slots int)
 	// AbandonsHosts enables circuit breakers that fail a job once its host has been unresponsive for several minutes.
 	AbandonsHosts bool
@@ -37,8 +37,8 @@ type Config struct {
 	NodeConnections int
 	// Namespaces provides namespace weights and quotas. It is nil if only the default namespace exists.
 	Namespaces namespace.Directory
-	// LoginKey returns a cluster secret that changes with the secrets key. It is used to hash credentials in messages
-	// between nodes. It may be nil.
+	// LoginKey returns the cluster-wide secret used to hash credentials in messages between nodes. It changes when the
+	// secrets encryption key does. LoginKey may be nil.
 	LoginKey func() []byte
 	// Ask sends a LeaseRequest to a remote coordinator.
 	Ask func(ctx context.Context, to placement.Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error)
@@ -81,7 +81,8 @@ type (
 		Priority request.Priority
 		// Rank orders jobs with the same group and host, earliest first.
 		Rank time.Time
-		// Started gives a partially transferred job precedence, because its data takes up storage.
+		// Started is true if the job is partially transferred. Such jobs take precedence because their data takes up
+		// storage.
 		Started bool
 		// NotBefore is the earliest time at which the job may run.
 		NotBefore time.Time
@@ -98,7 +99,8 @@ type (
 	}
 	// Release cancels a request and frees its slot.
 	Release struct{ ID string }
-	// ReleaseAll is like Release for several jobs. It skips jobs that another actor has requested in the meantime.
+	// ReleaseAll is like Release, but for several jobs. It skips jobs for which another actor has since requested a
+	// slot.
 	ReleaseAll struct {
 		ReplyTo *actor.PID
 		IDs     []string
@@ -118,7 +120,7 @@ type (
 		ReplyTo   *actor.PID
 		LongRetry bool
 		Began     time.Time
-		// Responded is true if the request failed even though the host responded.
+		// Responded is true if the host responded even though the request failed.
 		Responded bool
 		// Err is an error that may be due to an outage, or nil if the host may be reachable again.
 		Err *errcode.Error
@@ -126,14 +128,15 @@ type (
 		FailedHost string
 		// Abandonable is true if the job should fail, rather than keep retrying, if the host never responds.
 		Abandonable bool
-		// List identifies the job's URL list, in which other jobs' successes can show that this URL is broken. It is
-		// empty if the job is not in a list.
+		// List identifies the URL list that the job belongs to, or is empty if there is none. If other jobs in the list
+		// succeed, that is evidence that this job's URL is broken.
 		List string
-		// Delivered is true if the attempt transferred data.
+		// Delivered is true if the attempt transferred any data.
 		Delivered bool
 		// MayBeBroken is true if a broken URL could have caused Err.
 		MayBeBroken bool
-		// MayBeFromProxy is true if a proxy could have sent Err. That suggests a broken URL only if the host serves other files.
+		// MayBeFromProxy is true if Err may have been produced by a proxy rather than by the host. Such an error counts
+		// as evidence of a broken URL only if other files from the same host are downloading successfully.
 		MayBeFromProxy bool
 		// Canary, if not nil, requests a previously downloaded file to distinguish a server outage from a broken URL. It is set only if
 		// such a request could fail for the same reason as this attempt.
@@ -141,7 +144,7 @@ type (
 	}
 	// Broken notifies a job that its error is specific to its file, so further retries will not help.
 	Broken struct{ ID string }
-	// HostAbandoned instructs a job to stop waiting for its first response.
+	// HostAbandoned tells a job to stop waiting for its first response, because the scheduler has given up on the host.
 	HostAbandoned struct {
 		ID  string
 		Err *errcode.Error
@@ -153,7 +156,8 @@ type (
 	}
 	// ConnectionsClosed reports that a job has closed the connections above the limit.
 	ConnectionsClosed struct{ Change *ConnectionsChanged }
-	// NeedsHost sets whether a running job needs connections to its host. Initially every job does.
+	// NeedsHost tells the scheduler whether a running job currently needs connections to its host. Initially every job
+	// does.
 	NeedsHost struct {
 		ID    string
 		Needs bool
@@ -196,7 +200,7 @@ type (
 	Explain struct{ ID string }
 	// Explanation is the response to Explain. Text is empty if the job is not waiting.
 	Explanation struct{ Text string }
-	// ListHosts asks for this node's share and use of each host. The response is HostList.
+	// ListHosts requests this node's connection allowance and usage for each host. The response is HostList.
 	ListHosts struct{}
 	// HostList is the response to ListHosts.
 	HostList struct{ Hosts []hostlimit.Status }
@@ -212,8 +216,8 @@ type (
 	tickDue struct{}
 )
 
-// NewSlots returns the producer of the actor that manages the slots of a node. It must receive
-// every new *placement.Topology.
+// NewSlots returns a producer for the actor that manages a node's slots. The actor must be sent every new
+// *placement.Topology.
 func NewSlots(cfg Config) actor.Producer {
 	if cfg.HostRules == nil {
 		cfg.HostRules = func() *hostlimit.Rules { return nil }

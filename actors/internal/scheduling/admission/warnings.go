@@ -12,7 +12,7 @@ import (
 type warning struct {
 	login   hostgate.Login
 	learned hostlimit.Limits // reduced limits that the node adopted after being throttled
-	// pause is the remaining duration of the host's Retry-After pause.
+	// pause is how much longer the host has asked clients to wait, according to its Retry-After header.
 	pause time.Duration
 }
 
@@ -26,7 +26,7 @@ func warningsOf(gate hostgate.Usage, after, now time.Time) (warnings []warning) 
 	return warnings
 }
 
-// postedWarning is a warning that a coordinator forwards to other nodes.
+// postedWarning is a throttling warning that a coordinator forwards to other nodes.
 type postedWarning struct {
 	warning
 	from   string
@@ -44,7 +44,7 @@ func (l *hostLimit) storeWarnings(node string, warnings []warning, now time.Time
 	}
 }
 
-// warningsFor returns the warnings posted by nodes other than node.
+// warningsFor returns the throttling warnings reported by all nodes except the given one.
 func (l *hostLimit) warningsFor(node string, now time.Time) (warnings []warning) {
 	for _, p := range l.warnings {
 		if p.from != node {

@@ -40,8 +40,8 @@ type Balancer struct {
 }
 
 const (
-	// giveTimeout limits the time between checking that a shard can move and handing it off. After that, the check is
-	// stale.
+	// giveTimeout limits the time between checking that a shard can move and handing it off. After that, the result of
+	// the check is considered stale.
 	giveTimeout = time.Second
 	// maxStoreLag is the maximum acceptable latency for reading the ownership table. A node with slower reads neither
 	// hands off nor receives shards.
@@ -102,7 +102,8 @@ func (b *Balancer) moveShards(ctx context.Context, moves []admission.ShardMove) 
 	for node, n := range counts {
 		b.Logger.InfoContext(ctx, "moving shards to another node", slog.String("to", node), slog.Int("shards", n))
 		if to := b.Router.Topology().Member(node); to != nil && len(reroutes[node]) > 0 {
-			// Best effort: if the call fails and the shard moves back, it is rerouted again.
+			// Tell the new owner how often these jobs have already been moved to reach a server. The error is ignored:
+			// if the call fails and the shard moves back here, it is simply moved again.
 			_ = b.Router.Call(ctx, *to, router.KindKeep, &clusterpb.KeepCall{Diversions: reroutes[node]}, &clusterpb.KeepCall{})
 		}
 	}
@@ -120,7 +121,7 @@ func (b *Balancer) NewID(ctx context.Context) string {
 	if err != nil || placed.Node == "" {
 		return id
 	}
-	// The attempts are limited because the node may have no shards yet.
+	// Limit the number of attempts, because the chosen node may not own any shards yet.
 	for i := 0; i < record.Shards && b.Owners.Owner(record.ShardOf(caller.Qualify(ctx, id))).Node != placed.Node; i++ {
 		id = ulid.Make().String()
 	}

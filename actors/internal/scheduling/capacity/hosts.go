@@ -17,13 +17,13 @@ import (
 
 // Hosts reports the hosts that are in use. It is safe for concurrent use.
 type Hosts struct {
-	// Node is the name of this node, and Slots is its actor that grants slots.
+	// Node is the name of this node. Slots is the actor that grants its transfer slots.
 	Node   string
 	Slots  message.Asker
 	Router *router.Router
 }
 
-// Here returns this node's share and use of each host.
+// Here returns this node's connection allowance and usage for each host.
 func (h *Hosts) Here(ctx context.Context) ([]hostlimit.Status, error) {
 	list, err := message.Ask[*admission.HostList](ctx, h.Slots, &admission.ListHosts{})
 	if err != nil {

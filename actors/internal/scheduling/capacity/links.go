@@ -46,7 +46,7 @@ func (l *Links) Start(changed func(), fail func(error)) {
 		cancel()
 		<-ended
 	}
-	// Budgets are not recorded without this goroutine, so a panic in it stops the node.
+	// Data budget usage is not recorded without this goroutine, so stop the node if it panics.
 	ctx = panics.WithSupervisor(ctx, func(e *panics.Error) {
 		e.Log(l.Logger, "goroutine panicked")
 		fail(backend.AsError(e))
@@ -60,8 +60,7 @@ func (l *Links) Start(changed func(), fail func(error)) {
 // Stop stops the background goroutine and waits for it to exit. It may be called more than once.
 func (l *Links) Stop() { l.stop() }
 
-// requestBandwidth requests bytes from the node that grants a link's bandwidth, which may be this
-// node.
+// requestBandwidth requests bandwidth from the node that coordinates a network link, which may be this node.
 func (l *Links) requestBandwidth(ctx context.Context, name string, d request.Direction, n int64) error {
 	m := l.Router.MemberFor("link/" + name)
 	switch {

@@ -22,7 +22,7 @@ const (
 // CatalogEntry is an element of a catalog. It must not change while it is in a catalog.
 type CatalogEntry interface {
 	comparable
-	// Name returns the id of a transfer, and Key returns its sort key for an order.
+	// Name returns the transfer's ID. Key returns its sort key for the given order.
 	Name() string
 	Key(by Order) int64
 }
@@ -39,21 +39,22 @@ func (c Cursor) Compare(other Cursor) int {
 	return cmp.Or(cmp.Compare(c.Key, other.Key), cmp.Compare(c.ID, other.ID))
 }
 
-// PositionOf returns the position of an entry in an order.
+// PositionOf returns an entry's position in the given sort order.
 func PositionOf[E CatalogEntry](e E, by Order) Cursor { return Cursor{Key: e.Key(by), ID: e.Name()} }
 
-// catalog stores entries separately by kind, such as their status, so that listing a few kinds does
-// not scan the others.
+// catalog stores entries grouped by kind, for example by status, so that listing a few kinds does not require scanning
+// the others.
 type catalog[K comparable, E CatalogEntry] struct {
 	kinds map[K]*kindEntries[E]
-	// named creates a placeholder entry for the position where a walk begins.
+	// named creates a dummy entry with the given ID. The B-trees need such an entry as a search key when a listing
+	// resumes from a cursor.
 	named func(id string) E
 	// free is the node free list shared by all trees.
 	free *btree.FreeListG[item[E]]
 }
 
-// kindEntries holds the entries of one kind. Most sort orders are never requested, so the tree for an order is built
-// lazily by the first walk that needs it. Until any tree exists, the entries are kept in unsorted.
+// kindEntries holds the entries of one kind. Most sort orders are never requested, so the tree for each order is built
+// lazily, by the first traversal that needs it. Until a tree exists, the entries are kept in an unsorted slice.
 type kindEntries[E CatalogEntry] struct {
 	unsorted []E
 	trees    [orders]*btree.BTreeG[item[E]]
@@ -87,7 +88,7 @@ func NewCatalog[K comparable, E CatalogEntry](named func(id string) E) *catalog[
 	}
 }
 
-// add adds an entry that is not present.
+// add adds an entry, which must not already be present.
 func (c *catalog[K, E]) add(kind K, e E) {
 	k := c.kinds[kind]
 	if k == nil {
@@ -105,7 +106,8 @@ func (c *catalog[K, E]) add(kind K, e E) {
 	}
 }
 
-// anyTree returns one of the trees, or nil if there is none.
+// anyTree returns a tree in any sort order, for callers to whom the order does not matter. It returns nil if no tree
+// has been built yet.
 func (k *kindEntries[E]) anyTree() *btree.BTreeG[item[E]] { return cmp.Or(k.trees[:]...) }
 
 // sorted returns a kind's tree for the given order, building it if necessary.
@@ -132,8 +134,9 @@ func (c *catalog[K, E]) sorted(k *kindEntries[E], by Order) *btree.BTreeG[item[E
 	return k.trees[by]
 }
 
-// maxSearched is how many unsorted entries Remove scans before it builds a tree instead. Most removed entries were
-// added recently, and a command should not have to sort its whole history because one transfer finished.
+// maxSearched is the number of unsorted entries that Remove scans before it builds a tree instead. Most removed entries
+// were added recently, and a CLI command should not have to sort its entire transfer history just because one transfer
+// finished.
 const maxSearched = 256
 
 // Remove removes an entry, if it is present.

@@ -6,7 +6,7 @@ import "github.com/google/btree"
 type walk struct {
 	By         Order
 	Descending bool
-	// After is the position after which the walk begins, or nil to begin at the first entry.
+	// After is the position after which the traversal begins, or nil to begin at the first entry.
 	After *Cursor
 }
 
@@ -33,14 +33,14 @@ func (c *catalog[K, E]) each(w walk, wanted func(K) bool, visit func(E) bool) {
 	}
 }
 
-// run iterates over the entries of one kind, with read-ahead.
+// run is a buffered iterator over the entries of one kind.
 type run[E CatalogEntry] struct {
 	tree       *btree.BTreeG[item[E]]
 	descending bool
 	ahead      []item[E]
 }
 
-// first returns the run whose next entry sorts first, or nil if all runs are exhausted.
+// first returns the iterator whose next entry sorts first, or nil if all are exhausted.
 func first[E CatalogEntry](runs []*run[E], descending bool) *run[E] {
 	var best *run[E]
 	for _, r := range runs {
@@ -59,10 +59,10 @@ func (r *run[E]) next() {
 	}
 }
 
-// readAhead is how many entries are taken from a tree at a time.
+// readAhead is the number of entries read from a tree at a time.
 const readAhead = 64
 
-// read reads the entries that follow last.
+// read refills the buffer with the entries after last, or with the first entries if last is nil.
 func (r *run[E]) read(last *item[E]) {
 	r.ahead = make([]item[E], 0, readAhead)
 	take := func(i item[E]) bool {

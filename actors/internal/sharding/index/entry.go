@@ -13,9 +13,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// Entry is a node's in-memory data about a transfer. A node may have millions of entries, and keeps nothing else for
-// most finished transfers; see [Entry.Summarize]. Fields that still matter after a transfer finishes are also
-// persisted.
+// Entry is the information about a transfer that a node keeps in memory. A node may have millions of entries, and keeps
+// nothing else for most finished transfers; see [Entry.Summarize]. The fields that still matter after a transfer
+// finishes are also persisted.
 type Entry struct {
 	ID string
 	// common holds interned values that many transfers share.
@@ -24,16 +24,19 @@ type Entry struct {
 	created, finished int64
 	// size is the size of the content in bytes, negative if it is not known.
 	size int64
-	// version is the hash of the record's version if the entry is a summary, and otherwise 0.
+	// version is nonzero only if the entry stands in for the record of a finished transfer. It is then a hash of that
+	// record's version, which shows whether the entry is still current.
 	version uint64
-	// Expires is when a summarized transfer is deleted, measured from the node's start. It is not persisted.
+	// Expires is when a summarized transfer will be deleted, as an offset from the node's start time. It is not
+	// persisted.
 	Expires time.Duration
 	// Destination is the transfer's [DestinationKey], or "" if it has none. Only one live transfer may write to a
 	// destination.
 	Destination string
-	// urls is the text that searches match, in addition to Destination.
+	// urls is the text that search queries are matched against, in addition to Destination.
 	urls string
-	// delay is nil for most transfers. It is immutable, so changes replace it.
+	// delay holds the times until which the transfer is waiting. It is a pointer to save memory, since most transfers
+	// have none. The value is never modified, only replaced.
 	delay *delay
 	// Fault is the reason why the record is invalid, or nil.
 	Fault *errcode.Error
@@ -50,7 +53,7 @@ type Entry struct {
 	HasPermit, Joined bool
 }
 
-// delay holds the times that a transfer is waiting for.
+// delay holds the times until which a transfer is waiting.
 type delay struct{ notBefore, wakeAt time.Time }
 
 func newDelay(notBefore, wakeAt time.Time) *delay {
@@ -69,15 +72,17 @@ type common struct {
 	host                   string
 	login                  request.Login
 	group, completionGroup string
-	// takenFrom is the result of [transfer.State.TakenFrom].
+	// takenFrom is the last node that the transfer moved away from while running, or ""; see
+	// [transfer.State.TakenFrom].
 	takenFrom string
-	// attention is the result of [attentionOf].
+	// attention is the error code for which the transfer needs attention, or ""; see [attentionOf].
 	attention errcode.Code
-	// labels has the labels in the format of [request.LabelText].
+	// labels holds the transfer's labels in the format of [request.LabelText].
 	labels string
-	// untouched is true if the transfer has not made any request and does not need a watching client to run.
+	// untouched is true if the transfer has not sent any request yet and can run without a client watching it.
 	untouched bool
-	// sharesProbes is true if the transfer shares probe attempts with other transfers while its host is unreachable.
+	// sharesProbes is true if, while its host is unreachable, the transfer relies on other transfers' requests to find
+	// out when the host is back.
 	sharesProbes bool
 }
 
@@ -114,8 +119,8 @@ func EntryOf(s *transfer.State) Entry {
 	}
 }
 
-// loginOf returns a transfer's login, or the zero value for a finished transfer so that more entries share their common
-// values.
+// loginOf returns a transfer's credentials. For a finished transfer it returns the zero value, so that more entries can
+// share the same interned values.
 func loginOf(s *transfer.State) request.Login {
 	if s.Phase.Terminal() {
 		return request.Login{}
@@ -151,7 +156,8 @@ func (e *Entry) Priority() request.Priority { return e.common.Value().priority }
 // Host returns the name of the transfer's server, to which per-host limits apply.
 func (e *Entry) Host() string { return e.common.Value().host }
 
-// SharesProbes returns the result of [transfer.State.SharesProbes].
+// SharesProbes reports whether, while its host is unreachable, the transfer relies on other transfers' requests to find
+// out when the host is back; see [transfer.State.SharesProbes].
 func (e *Entry) SharesProbes() bool { return e.common.Value().sharesProbes }
 
 // Login returns the credentials that the transfer uses for its host.
@@ -200,12 +206,12 @@ func (e *Entry) Terminal() bool { return e.Phase().Terminal() }
 // Runs reports whether the transfer is running.
 func (e *Entry) Runs() bool { return e.Phase() == transfer.PhaseRunning }
 
-// JustQueued reports whether the transfer is waiting for its first slot and does not need a watching client to get it.
+// JustQueued reports whether the transfer is waiting for its first slot and can start without a client watching it.
 func (e *Entry) JustQueued() bool {
 	return e.Phase() == transfer.PhaseQueued && e.common.Value().untouched
 }
 
-// Member returns the transfer as a member of its groups.
+// Member returns the information about the transfer that its groups need.
 func (e *Entry) Member() message.Member {
 	c := e.common.Value()
 	return message.Member{
@@ -228,7 +234,7 @@ func (e *Entry) SetPhase(phase transfer.Phase) {
 	e.version = 0
 }
 
-// Requeue changes a running transfer to a queued one that was started before.
+// Requeue moves a running transfer back to the queued phase and marks it as previously started.
 func (e *Entry) Requeue() {
 	switch e.Phase() {
 	case transfer.PhaseRunning, transfer.PhaseVerifying:

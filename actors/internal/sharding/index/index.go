@@ -8,10 +8,10 @@ import (
 	"godwit/internal/invariants"
 )
 
-// Meter receives the number of transfers in a state. Implementations must be safe for concurrent
-// use and must not block.
+// Meter records the number of transfers in each state. Implementations must be safe for concurrent use and must not
+// block.
 type Meter interface {
-	// Transfers receives the total across all namespaces.
+	// Transfers records the total across all namespaces.
 	Transfers(status, direction string, n int)
 	NamespaceTransfers(namespace, status, direction string, n int)
 }
@@ -23,15 +23,16 @@ type Index struct {
 	// meter is nil after Close.
 	meter  Meter
 	shards [record.Shards]shardEntries
-	// packed holds the shards whose summaries are still compressed and not yet in the other fields.
+	// packed holds the shards whose summaries are still compressed and have not been added to the index yet.
 	packed map[int]*Packed
-	// summarized is signaled when a summary is added that is not yet persisted.
+	// summarized is signaled when a summary of a finished record is added, to wake the goroutine that persists the
+	// summaries.
 	summarized chan struct{}
 	// byDestination indexes all transfers by destination, including finished ones. At most one per destination can be
 	// live.
 	byDestination destinations
-	// claims holds the destinations reserved by new and retried transfers whose entries do not yet
-	// show them as the writer.
+	// claims holds the destinations reserved by new or retried transfers that are not yet listed as active in the
+	// index.
 	claims  map[string]string
 	running map[string]struct{}
 	// ordered holds all entries. attention counts the entries that need attention, and totals counts all entries by
@@ -70,7 +71,8 @@ func (x *Index) Put(e *Entry) {
 	x.checker.Step(x.recount)
 }
 
-// put adds or replaces an entry. It returns the version of the replaced entry, or 0.
+// put adds or replaces an entry. If the replaced entry was the summary of a finished transfer, put returns its version
+// hash; otherwise it returns 0.
 func (x *Index) put(s *shardEntries, e *Entry) (replaced uint64) {
 	if at, old := s.find(e.ID); old != nil {
 		x.forget(old)
@@ -122,7 +124,7 @@ func (x *Index) releaseClaim(e *Entry) {
 	}
 }
 
-// count updates the counts after an entry was added or removed.
+// count updates the counters after an entry is added or removed.
 func (x *Index) count(e *Entry, by int32) {
 	k := e.Kind()
 	total := Kind{Status: k.Status, Direction: k.Direction}
@@ -141,14 +143,15 @@ func (x *Index) count(e *Entry, by int32) {
 	}
 }
 
-// countWithNested returns the number of entries of a kind, whether or not they are nested.
+// countWithNested returns the number of entries of kind k, counting both top-level transfers and those that belong to a
+// sync or a completion group.
 func (x *Index) countWithNested(k Kind) int {
 	other := k
 	other.Nested = !k.Nested
 	return x.ordered.count(k) + x.ordered.count(other)
 }
 
-// Close resets the meter and stops counting.
+// Close resets the transfer count metrics to zero and stops updating them.
 func (x *Index) Close() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -159,7 +162,7 @@ func (x *Index) Close() {
 	x.meter = nil
 }
 
-// Len returns the number of transfers that are not packed.
+// Len returns the number of transfers, excluding those whose summaries are still compressed.
 func (x *Index) Len() int {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -195,8 +198,8 @@ func (x *Index) Writer(destination string) string {
 	return id
 }
 
-// Claim reserves a destination for a transfer unless it is already reserved. The caller must have checked that there is
-// no [Index.Writer].
+// Claim reserves a destination for a transfer unless it is already reserved. The caller must first check that
+// [Index.Writer] reports no transfer for it.
 func (x *Index) Claim(destination, id string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

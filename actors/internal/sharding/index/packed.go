@@ -15,9 +15,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// A command should not have to decode its whole history to copy one file. In a data folder, a shard's summaries are
-// therefore stored with an outline, which is enough to validate and count them and to tell whether a request involves
-// them. A command's index keeps them packed (compressed) until a request does.
+// A CLI command should not have to decode its entire transfer history to copy one file. In a data folder, each shard's
+// summaries are therefore stored with a small outline, which is enough to validate and count them and to tell whether a
+// request involves them. The command's index keeps the summaries compressed ("packed") until a request needs them.
 
 // Packed holds a shard's compressed summaries, all of which are valid transfer summaries.
 type Packed struct {
@@ -25,11 +25,13 @@ type Packed struct {
 	data    []byte
 }
 
-// lengthSize is the size in bytes of the length field that follows an outline.
+// lengthSize is the size in bytes of the trailer at the end of a shard's stored summaries, which holds the length of
+// their outline.
 const lengthSize = 4
 
-// appendOutline appends an outline to the compressed summaries in data. It does nothing if any summary is not for a
-// transfer.
+// appendOutline appends an outline to the compressed summaries in data. The outline is a small uncompressed index that
+// lets a reader count the summaries and rule out matches without decoding them. It is omitted if any summary is not for
+// a transfer.
 func appendOutline(data []byte, summaries []Summary) ([]byte, error) {
 	outline := &recordpb.EndedOutline{Format: summaryFormat}
 	sets := map[common]*recordpb.EndedSet{}
@@ -69,8 +71,8 @@ func newSet(c common) *recordpb.EndedSet {
 	}
 }
 
-// packedContentsOf is like contentsOf, but does not decode the summaries. It returns false unless they have an outline
-// and are all valid.
+// packedContentsOf is like contentsOf, but leaves the summaries compressed and checks only their outline against the
+// listing. It returns false if there is no usable outline or if any summary is out of date.
 func packedContentsOf(listed []storage.Listed, data []byte) (c Contents, ok bool) {
 	end := len(data) - lengthSize
 	if end < 0 {
@@ -103,7 +105,8 @@ func (p *Packed) firstEnd() time.Time {
 	return timeOf(first)
 }
 
-// firstKey returns a bound on the sort key of the first match for q, or false if nothing matches.
+// firstKey returns the earliest sort key, in q's order, at which one of the compressed summaries could match q. A
+// listing need not decompress them until it reaches that key. ok is false if none can match.
 func (p *Packed) firstKey(q *Query) (key int64, ok bool) {
 	for _, set := range p.outline.GetSets() {
 		kind := Kind{set.GetStatus(), request.Direction(set.GetDirection()), set.GetNamespace(), set.GetNested()}
@@ -122,7 +125,7 @@ func (p *Packed) firstKey(q *Query) (key int64, ok bool) {
 	return key, ok
 }
 
-// count adds the transfers to the results of [Index.Counts].
+// count adds the packed transfers to the counts returned by [Index.Counts].
 func (p *Packed) count(ns string, transfers, attention map[string]int32) {
 	for _, set := range p.outline.GetSets() {
 		if ns != "" && ns != set.GetNamespace() {
@@ -135,7 +138,7 @@ func (p *Packed) count(ns string, transfers, attention map[string]int32) {
 	}
 }
 
-// unpacked returns a shard's part of the index, unpacking its summaries first if necessary.
+// unpacked returns a shard's entries, decompressing its summaries first if necessary.
 func (x *Index) unpacked(shard int) *shardEntries {
 	s := &x.shards[shard]
 	if p := x.packed[shard]; p != nil {
@@ -145,7 +148,7 @@ func (x *Index) unpacked(shard int) *shardEntries {
 	return s
 }
 
-// unpackDestinations unpacks the shards that may contain a transfer to any of the given destinations.
+// unpackDestinations decompresses the shards that may contain a transfer to any of the given destinations.
 func (x *Index) unpackDestinations(destinations []string) {
 	for _, d := range destinations {
 		hash := xxhash.Sum64String(d)
@@ -157,13 +160,15 @@ func (x *Index) unpackDestinations(destinations []string) {
 	}
 }
 
-// packedShard is a packed shard, with the result of [Packed.firstKey].
+// packedShard identifies a still-compressed shard and the earliest position at which it may match a query; see
+// [Packed.firstKey].
 type packedShard struct {
 	shard int
 	first Cursor
 }
 
-// packedFor returns the packed shards that may contain matches for q, in the order in which a walk reaches them.
+// packedFor returns the still-compressed shards that may contain matches for q, in the order in which a traversal would
+// reach them.
 func (x *Index) packedFor(q *Query) (ahead []packedShard) {
 	for shard, p := range x.packed {
 		if key, ok := p.firstKey(q); ok {
@@ -174,8 +179,8 @@ func (x *Index) packedFor(q *Query) (ahead []packedShard) {
 	return ahead
 }
 
-// walk visits, in order, the entries that may match a query, until visit returns false. It unpacks each shard
-// when it reaches the first position at which that shard may have a match.
+// walk visits the entries that may match a query, in order, until visit returns false. A compressed shard is unpacked
+// only when the traversal reaches the first position at which that shard could match.
 func (x *Index) walk(q *Query, visit func(*Entry) bool) {
 	w := walk{By: q.Order, Descending: q.Descending}
 	last := q.After

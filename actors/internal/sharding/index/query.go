@@ -24,15 +24,18 @@ type Query struct {
 	Unacknowledged         bool
 	// TopLevel omits the members of completion groups and the files of syncs.
 	TopLevel bool
-	// TakenFrom is a result of [transfer.State.TakenFrom], "" for any.
+	// TakenFrom selects the transfers that last moved away from this node while they were running; "" matches any. See
+	// [transfer.State.TakenFrom].
 	TakenFrom string
-	// Node is the name of the owner, "" for any. Entries have no owner, so [Entry.Matches] ignores it.
+	// Node selects transfers by owning node; "" matches any. Entries do not record their owner, so [Entry.Matches]
+	// ignores this field.
 	Node string
-	// Destination is a [DestinationKey], or "" for any. An upload's key also requires Direction to be set.
+	// Destination selects transfers by [DestinationKey]; "" matches any. To match an upload, Direction must also be
+	// set.
 	Destination string
 	// Destinations selects transfers with any of these canonical destinations. An empty list selects all.
 	Destinations []string
-	// Search is a case-insensitive substring of the id or of a URL, "" for any.
+	// Search selects transfers whose ID or URLs contain this string, ignoring case; "" matches any.
 	Search string
 	// NeedsAttention selects transfers with a [transfer.State.Problem], and AttentionCode selects
 	// those with the given error.
@@ -40,12 +43,11 @@ type Query struct {
 	AttentionCode  string
 	Order          Order
 	Descending     bool
-	// Brief requests only the id, the status and the sort keys, so that the records need not be
-	// read.
+	// Brief requests only the ID, status and sort keys, so that the records do not have to be read.
 	Brief bool
-	// After is the Cursor of the previous page, zero for the first.
+	// After is the cursor returned with the previous page, or zero for the first page.
 	After Cursor
-	// Limit is at least 1.
+	// Limit is the maximum number of results. It must be at least 1.
 	Limit int
 }
 

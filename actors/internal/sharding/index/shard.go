@@ -11,11 +11,11 @@ import (
 
 // shardEntries is the part of an index for one shard.
 type shardEntries struct {
-	// entries are sorted by id, which takes a quarter of the memory of a map.
+	// entries is sorted by ID. A slice takes a quarter of the memory of a map.
 	entries []*Entry
 	// entities holds the summaries of completion groups and tasks.
 	entities map[record.Address]Summary
-	// expires is the function passed to AddShard.
+	// expires computes [Entry.Expires] from a transfer's finish time. It is set by AddShard.
 	expires func(finished time.Time) time.Duration
 	// unwritten counts the summaries that are not yet persisted. outdated is true if the store still has summaries that
 	// were removed.
@@ -23,7 +23,7 @@ type shardEntries struct {
 	outdated  bool
 }
 
-// find returns the position of an id in s.entries, and its entry or nil.
+// find returns the position of id in s.entries, along with its entry, which is nil if id is not present.
 func (s *shardEntries) find(id string) (int, *Entry) {
 	if n := len(s.entries); n == 0 || s.entries[n-1].ID < id { // fast path: the store lists keys in order
 		return n, nil
@@ -46,7 +46,8 @@ func (s *shardEntries) summaries() []Summary {
 	return all
 }
 
-// noteChange records that a record's summary changed from version before to version now, where 0 means no summary.
+// noteChange is called when a record's summary is added, replaced or removed, and marks the shard's stored summaries as
+// needing a rewrite. before and now are the summary's old and new versions; 0 means no summary.
 func (x *Index) noteChange(s *shardEntries, before, now uint64) {
 	if before == now {
 		return
@@ -143,7 +144,8 @@ func (x *Index) EndedBefore(shard int, t time.Time) (ids []string) {
 	return ids
 }
 
-// takeChanged returns the summaries of a page's changed shards, or nil if the page is not due to be written.
+// takeChanged returns the summaries that must be written to bring the given page up to date, keyed by shard, and marks
+// them as written. It returns nil if too little has changed to be worth a write.
 func (x *Index) takeChanged(page int, due threshold) map[int][]Summary {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -45,7 +45,7 @@ func (k Kind) matches(q *Query) bool {
 	return q.Includes(k.Namespace) && (len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status)) && (q.Direction == "" || q.Direction == k.Direction)
 }
 
-// wantsAttention reports whether a query selects entries with the given [attentionOf] code.
+// wantsAttention reports whether a query selects entries with the given attention code; see [attentionOf].
 func (q *Query) wantsAttention(code string) bool {
 	return (!q.NeedsAttention || code != "") && (q.AttentionCode == "" || q.AttentionCode == code)
 }
@@ -87,7 +87,7 @@ func containsFold(s, part string) bool {
 	return false
 }
 
-// Follows reports whether an entry comes after the previous page.
+// Follows reports whether an entry sorts after the query's cursor.
 func (e *Entry) Follows(q *Query) bool {
 	return q.After == (Cursor{}) || q.Compare(PositionOf(e, q.Order), q.After) > 0
 }
@@ -122,7 +122,7 @@ func Sort(views []*record.View, q *Query) {
 	})
 }
 
-// searchable returns the text for searches, without the id and a download's destination.
+// searchable returns the text that searches are matched against, excluding the ID and a download's destination.
 func searchable(s *request.Spec) string {
 	if s.Direction == request.Upload {
 		return s.Destination.Redacted() + "\n" + s.Source.Redacted()

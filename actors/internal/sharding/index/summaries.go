@@ -17,36 +17,39 @@ import (
 	"godwit/storage"
 )
 
-// threshold determines when a page's summaries are written. The number of new summaries must reach both least and
-// 1/share of the node's records in that page. If prune is set, a single outdated summary also triggers a write.
+// threshold determines how much must change before a page of summaries is worth rewriting. least is the minimum number
+// of new summaries. They must also make up at least 1/share of this node's records in the page. If prune is set, a
+// single outdated summary is enough.
 type threshold struct {
 	least, share int
 	prune        bool
 }
 
-// Higher thresholds would slow down the next start, and lower ones would cost more writes.
+// These thresholds trade writes against startup time: records whose summaries were not written have to be read one by
+// one at the next startup.
 var (
 	overNetwork = threshold{least: 32, share: 64}
-	// In a data folder, each changed shard costs a write, and reading a record is cheap.
+	// A local data folder uses a higher threshold, because there each changed shard costs a write, while reading a
+	// record is cheap.
 	inFolder = threshold{least: 256, share: 16}
-	// Write eagerly at shutdown, since every later command would reread unsummarized records, and no command runs long
-	// enough to reach pruneInterval.
+	// At shutdown, write even a few summaries. Otherwise every later CLI command would have to read those records
+	// again. Also remove outdated summaries, since no command runs long enough to reach pruneInterval.
 	inFolderAtStop = threshold{least: 4, share: math.MaxInt, prune: true}
 )
 
 const (
-	// writeInterval is the shortest time between two writes of a page.
+	// writeInterval is the minimum interval between writes of a summary page.
 	writeInterval = time.Second
 	// pruneInterval is how often pages that have no other reason to be written are rewritten to
 	// remove the summaries of deleted records.
 	pruneInterval = 24 * time.Hour
-	// maxSharedBytes limits one shard's summaries in a page, so that the page fits in a record. It is enough for about
-	// 1,000 summaries. A shard with more gets its own record.
+	// maxSharedBytes limits the size of one shard's summaries in a shared page, so that the page fits in a record. It
+	// allows about 1,000 summaries. A shard with more gets a record of its own.
 	maxSharedBytes = storage.MaxRecordSize/record.PageShards - 1024
 	// maxOwnBytes limits the size of a shard's own summary record. Records whose summaries do not fit are read
 	// individually.
 	maxOwnBytes = storage.MaxRecordSize - 1024
-	// parallelWrites is how many records with summaries are written in parallel.
+	// parallelWrites is the maximum number of summary records written concurrently.
 	parallelWrites = 64
 )
 
@@ -67,7 +70,7 @@ type Summaries struct {
 	overNetwork bool
 	// writing is a lock that makes Flush wait for a write in progress.
 	writing chan struct{}
-	// hasOwn is set for the shards that are known to have summaries in their own record.
+	// hasOwn is set for each shard that is known to store its summaries in a dedicated record instead of a shared page.
 	hasOwn [record.Shards]atomic.Bool
 }
 
@@ -76,8 +79,8 @@ func NewSummaries(store *record.Store, index *Index, overNetwork bool) *Summarie
 	return &Summaries{store: store, index: index, overNetwork: overNetwork, writing: make(chan struct{}, 1)}
 }
 
-// Read starts reading the stored summaries of some shards. The returned function waits for the
-// summaries of one shard and compares them with the shard's listing.
+// Read starts reading the stored summaries of the given shards. The returned function waits for one shard's summaries
+// and validates them against that shard's listing from the store.
 func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, listed []storage.Listed) Contents {
 	if !x.overNetwork {
 		return func(n int, listed []storage.Listed) Contents {
@@ -117,7 +120,7 @@ func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, list
 	}
 }
 
-// readOwn returns the sealed summaries in a shard's own record, or nil.
+// readOwn returns the encrypted summaries from a shard's dedicated record, or nil if there are none.
 func (x *Summaries) readOwn(ctx context.Context, shard int) []byte {
 	sealed := x.store.ReadEnded(ctx, record.EndedShardKey(shard))[uint32(shard)]
 	x.hasOwn[shard].Store(sealed != nil)
@@ -155,7 +158,7 @@ func (x *Summaries) Run(ctx context.Context) {
 	}
 }
 
-// Flush writes the summaries that are due when a node stops.
+// Flush writes pending summaries when the node shuts down, if there are enough to be worth writing.
 func (x *Summaries) Flush(ctx context.Context) {
 	if x.overNetwork {
 		x.write(ctx, overNetwork)

@@ -10,7 +10,8 @@ import (
 	"godwit/transfer"
 )
 
-// Summary holds what a node needs to know about one version of a record that is finished and has no pending actions.
+// Summary holds the information that a node needs about a finished record with no pending actions. It applies to one
+// specific version of the record.
 type Summary struct {
 	At record.Address
 	// Entry is the transfer's entry, or nil for a completion group or task.
@@ -18,7 +19,7 @@ type Summary struct {
 	// Unverified is true if the store's listing has no versions, so the record may have changed since the summary was
 	// written.
 	Unverified bool
-	// version is the hash of the record's version; finished is in nanoseconds since 1970.
+	// version is a hash of the record's version. finished is in Unix nanoseconds.
 	version  uint64
 	finished int64
 }
@@ -34,8 +35,8 @@ func hashOf(v storage.Version) uint64 { return xxhash.Sum64String(string(v)) }
 // Finished returns when the transfer, completion group or task finished.
 func (s *Summary) Finished() time.Time { return timeOf(s.finished) }
 
-// Summarize returns the entry as the summary of version v of its record, or e itself if it already is that summary. The
-// transfer must be finished and have no pending actions.
+// Summarize returns a copy of e that can stand in for version v of the transfer's record, so that the record need not
+// be read. It returns e itself if e already does. The transfer must be finished and have no pending actions.
 func (e *Entry) Summarize(v storage.Version, expires time.Duration) *Entry {
 	if e.version == hashOf(v) && e.Expires == expires {
 		return e
@@ -56,8 +57,8 @@ func (e *Entry) joinText() {
 	e.ID = text[:len(e.ID)]
 }
 
-// IsSummary reports whether the entry describes a known version of a record that is finished and has no pending
-// actions.
+// IsSummary reports whether the entry can stand in for its record. That requires the transfer to be finished, with no
+// pending actions, and the record's version to be known.
 func (e *Entry) IsSummary() bool { return e.version != 0 }
 
 // summary converts the entry to a Summary. [Entry.IsSummary] must be true.

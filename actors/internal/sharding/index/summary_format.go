@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// summaryFormat must be incremented when a finished transfer's entry gains a field that existing records have a value
-// for. Records with older summaries are then reread once.
+// summaryFormat is the format version of stored summaries. Increment it when adding a field that existing records have
+// a value for. Older summaries are then discarded and rebuilt from their records.
 const summaryFormat = 3
 
 func (s *Summary) encode() *recordpb.EndedRecord {

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// term is an indexed value for filtering transfers: a label, a group, a former node, or the need for attention.
+// term is an indexed value that transfers can be filtered by: a label, a group, the node that a transfer was taken over
+// from, or whether it needs attention.
 type term struct{ field, value string }
 
 // The fields of terms.

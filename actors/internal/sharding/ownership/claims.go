@@ -8,19 +8,20 @@ import (
 )
 
 // Claims decides which records a node may write. Normally a shard's owner may write all of its records, regardless of
-// who wrote them last. The exception is a record whose last writer does not use the ownership table: either a command
-// on a data folder, which may share the state store with a server, or a node running the first release. Such a writer
-// keeps its records until it releases them or exits.
+// who wrote them last. The exception is a record whose last writer does not use the ownership table. That writer is
+// either a CLI command working on a data folder, which may share the state store with a server, or a node running the
+// first release. It keeps its records until it releases them or exits.
 type Claims struct {
 	// Node is the name of this node. Alone is true if the node is not part of a cluster.
 	Node  string
 	Alone bool
 	Nodes *Nodes
-	// Serves reports whether an incarnation is a reachable member of the cluster.
+	// Serves reports whether the given node incarnation is a reachable member of the cluster.
 	Serves func(Owner) bool
 }
 
-// Writer returns the last writer of an unreleased record, or Nobody if that writer is this node.
+// Writer returns the last writer of a record. It returns Nobody if the record was released or was last written by this
+// node.
 func (c *Claims) Writer(written *recordpb.Envelope) Owner {
 	owner := written.GetOwner()
 	if owner.GetReleased() || owner.GetNode() == c.Node {
@@ -34,10 +35,10 @@ func (c *Claims) MayTake(ctx context.Context, writer Owner) bool {
 	if writer == Nobody || (!c.Alone && (c.Serves(writer) || c.Nodes.usesOwners(writer))) {
 		return true
 	}
-	// A command on a data folder may share the state store with a server and run a transfer whose shard the table
-	// assigns to the server. If the server took that record, both processes would run the transfer, so the record stays
-	// with its writer until the writer exits. checkEnded reads the lease, which may also reveal that the writer does
-	// use the table. See TestClaims.
+	// A CLI command may share a data folder with a server, and run a transfer in a shard that the ownership table
+	// assigns to the server. If the server took over that record, both processes would run the transfer, so the record
+	// stays with its writer until the writer exits. checkEnded reads the writer's lease, which may also reveal that the
+	// writer does use the table. See TestClaims.
 	return c.Nodes.checkEnded(ctx, writer) || (!c.Alone && c.Nodes.usesOwners(writer))
 }
 
@@ -67,6 +68,7 @@ func (c *Claims) WriterDied(ctx context.Context, written *recordpb.Envelope, act
 	case !serves && active:
 		return true
 	}
-	// The writer may have stopped cleanly, or have lost its lease while gossip still reports it.
+	// Gossip alone is not conclusive, so check the writer's lease. The writer may have stopped cleanly, or it may have
+	// lost its lease even though gossip still reports it as alive.
 	return c.Nodes.wasRevoked(ctx, writer, gained)
 }

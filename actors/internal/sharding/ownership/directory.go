@@ -19,7 +19,7 @@ func (d *Directory) Owner(shard int) Owner {
 	return Nobody
 }
 
-// Refresh makes the manager read the table again.
+// Refresh makes the Manager reread the ownership table.
 func (d *Directory) Refresh() {
 	if manager := d.manager.Load(); manager != nil {
 		manager.tableChanged()

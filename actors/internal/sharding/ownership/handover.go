@@ -12,9 +12,9 @@ type handover struct {
 	deadline   time.Time
 }
 
-// give makes the Manager wind down the jobs in the given shards and then write their new owners to the table. A shard
-// is marked as lent if its recipient is not the owner proposed by hashing. If the Manager cannot start before the
-// deadline, it does nothing.
+// give makes the Manager wind down the jobs in the given shards and then record their new owners in the ownership
+// table. A shard is marked as lent if its recipient is not its default owner according to hashing. If the Manager
+// cannot start before the deadline, it does nothing.
 func (mgr *Manager) give(recipients map[int]Owner, deadline time.Time) {
 	mgr.update(func(n *updates) { n.handovers = append(n.handovers, handover{recipients, deadline}) })
 }
@@ -64,8 +64,8 @@ func (d *Directory) Give(recipients map[int]Owner, deadline time.Time) {
 	}
 }
 
-// Lags reports whether this node has been unable to read the table for the given duration. Such a
-// node would not notice shards that it is given.
+// Lags reports whether this node has been unable to read the ownership table for the given duration. Such a node would
+// not notice shards that are assigned to it.
 func (d *Directory) Lags(by time.Duration) bool {
 	manager := d.manager.Load()
 	if manager == nil {
@@ -75,7 +75,7 @@ func (d *Directory) Lags(by time.Duration) bool {
 	return since != nil && time.Since(*since) >= by
 }
 
-// Table returns the last known table, or nil if there is none. The caller must not modify it.
+// Table returns the last known ownership table, or nil if there is none. The caller must not modify it.
 func (d *Directory) Table() Table {
 	if table := d.table.Load(); table != nil {
 		return *table

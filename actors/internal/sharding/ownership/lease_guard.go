@@ -22,33 +22,34 @@ var (
 // renewal, which proves that the lease was not revoked. Actions from a previous incarnation are rejected. If the lease
 // is lost after the check, the store rejects the stale owner's conditional writes.
 type Guard struct {
-	// Limit is how long a renewal is valid.
+	// Limit is how long the lease remains valid after a renewal.
 	Limit time.Duration
 
 	mu sync.Mutex
-	// incarnation is the incarnation whose actions are permitted. It is empty while the node is fenced.
+	// incarnation identifies the node incarnation that may currently perform guarded actions. It is empty while the
+	// node is fenced.
 	incarnation string
-	// renewed is true if the last renewal, which started at due, permits actions for Limit after that time. idle is
-	// true if the lease is not being renewed because of inactivity. If neither is set, actions wait for a renewal, and
-	// due is when that renewal became necessary.
+	// The lease is in one of three states. If renewed is set, due is when the last renewal started, and actions are
+	// permitted until due plus Limit. If idle is set, the node is inactive and has stopped renewing the lease.
+	// Otherwise, actions are waiting for a renewal, and due is when it became necessary.
 	renewed, idle bool
 	due           instant
-	// wasLate is when the lease last stopped being late.
+	// wasLate is the end of the most recent period in which the lease renewal was overdue.
 	wasLate time.Time
-	// used is the time of the last action; busy counts the actions that are waiting or in progress.
+	// used is the time of the last guarded action. busy is the number of actions that are waiting or in progress.
 	used instant
 	busy int
-	// wokenAt is when an action last ended an idle period of at least longRest. brief is true if the activity since
-	// then is expected to be short, such as a scheduled sync that finds nothing to copy.
+	// wokenAt is when the lease was last woken after being idle for at least longRest. brief is true if the activity
+	// since then is expected to be short, such as a scheduled sync that finds nothing to copy.
 	wokenAt instant
 	brief   bool
 	// changed is closed to wake waiting actions. It is nil if none are waiting.
 	changed chan struct{}
-	// onWake requests a renewal from the holder. It does not block.
+	// onWake asks the lease holder to renew the lease. It does not block.
 	onWake func()
 }
 
-// start makes an incarnation's actions wait for its first lease.
+// start initializes the guard for a node incarnation, whose actions block until its first lease is written.
 func (g *Guard) start(incarnation string, onWake func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -58,7 +59,8 @@ func (g *Guard) start(incarnation string, onWake func()) {
 	g.onWake = onWake
 }
 
-// allow permits the actions of an incarnation after a successful renewal that started at began.
+// allow permits actions by the given node incarnation after a successful lease renewal. began is when the renewal
+// started.
 func (g *Guard) allow(began instant, incarnation string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -83,9 +85,9 @@ func (g *Guard) fence() {
 	g.notify()
 }
 
-// A node that has been idle for longRest is often woken only by a scheduled sync that finds nothing to copy. For
-// briefWork after such a wakeup, the guard therefore goes idle again after only briefPause without an action. That sync
-// then costs two lease writes instead of six, which matters with a store that bills per request. See
+// A node that has been idle for longRest is often woken only by a scheduled sync that finds nothing to copy. During the
+// first briefWork after such a wakeup, the guard therefore returns to idle after just briefPause of inactivity. This
+// reduces the cost of such a sync from six lease writes to two, which matters if the store bills per request. See
 // TestLeaseRestsAfterBriefWork.
 const (
 	longRest   = 30 * time.Second
@@ -93,8 +95,8 @@ const (
 	briefPause = 250 * time.Millisecond
 )
 
-// rest makes the guard idle if there has been no action for the given duration, and reports whether
-// the guard is idle. The next action then waits for a renewal.
+// rest lets an inactive node stop renewing its lease. It marks the lease as idle if no action has needed it for the
+// given duration, and reports whether it is idle. If so, the next action has to wait for a renewal.
 func (g *Guard) rest(after time.Duration) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -117,14 +119,14 @@ func (g *Guard) notify() {
 
 func (g *Guard) isLate() bool { return !g.idle && elapsed(instantNow(), g.due) >= g.Limit }
 
-// Late reports whether a renewal has been needed for longer than Limit.
+// Late reports whether the lease has needed renewal for longer than Limit.
 func (g *Guard) Late() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.isLate()
 }
 
-// LastLate returns when the lease was last late, or the zero time if it never was.
+// LastLate returns the last time at which the lease renewal was overdue, or the zero time if it never was.
 func (g *Guard) LastLate() time.Time {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -142,7 +144,7 @@ func (g *Guard) Wake() {
 	g.brief = false
 }
 
-// use records an action. If the lease is idle, use asks the holder to renew it.
+// use records that a guarded action took place. If the lease is idle, it asks the holder to renew it.
 func (g *Guard) use() {
 	now := instantNow()
 	if g.idle && elapsed(now, g.used) >= longRest {
@@ -176,9 +178,10 @@ func (g *Guard) endBusy() {
 	g.use()
 }
 
-// Check blocks until the node is certain to hold its lease as the incarnation in ctx, and then returns nil. It returns
-// a temporary error if that incarnation was fenced or ctx is done. A context without an incarnation belongs to an
-// external request, which any incarnation may serve and which waits at most Limit. op and name appear in the error.
+// Check blocks until it is certain that the node incarnation in ctx holds the lease, and then returns nil. It returns a
+// temporary error if that incarnation was fenced or ctx is done. A context without an incarnation belongs to an
+// external request; any incarnation may serve it, and it waits at most Limit. op and name are used in the error
+// message.
 func (g *Guard) Check(ctx context.Context, op, name string) error {
 	changed, err := g.try(ctx)
 	if changed != nil {
@@ -196,19 +199,19 @@ func (g *Guard) try(ctx context.Context) (changed <-chan struct{}, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.incarnation == "" || (bound && began != g.incarnation) {
-		// A goroutine may be delayed while the node loses its lease and gets a new one as a new incarnation. The lease
-		// is then valid again, but another node may have taken over the goroutine's transfer in between. If the
-		// goroutine continued, it could publish a file or deliver a webhook for a job that it does not own. Its context
-		// therefore carries its incarnation. See TestGuardKnowsIncarnations.
+		// A goroutine may be delayed while the node loses its lease and acquires a new one under a new incarnation ID.
+		// The lease is then valid again, but another node may have taken over the goroutine's transfer in the meantime.
+		// If the goroutine continued, it could publish a file or deliver a webhook for a job that it no longer owns.
+		// Its context therefore carries the incarnation ID. See TestGuardKnowsIncarnations.
 		return nil, errFenced
 	}
 	g.use()
 	if g.renewed && elapsed(g.used, g.due) < g.Limit {
 		return nil, nil
 	}
-	// The lease is late or was idle, for example after a store outage or a system suspend. Another node may have
-	// revoked it, so proceeding could write to the same destination as the new owner. Failing would abort transfers on
-	// every short outage. The action therefore waits for the next renewal, which shows whether the lease is still held.
+	// The lease is overdue or was idle, for example after a store outage or a system suspend. Another node may have
+	// revoked it, so proceeding could write to the same destination as the new owner. On the other hand, failing would
+	// abort transfers on every short outage. So wait for the next renewal, which shows whether the lease is still held.
 	// See TestLateLeaseSuspends.
 	if g.changed == nil {
 		g.changed = make(chan struct{})
@@ -236,18 +239,19 @@ func (g *Guard) await(ctx context.Context, changed <-chan struct{}) (err error) 
 	return err
 }
 
-// incarnationKey is the context key of the incarnation.
+// incarnationKey is the context key for the node's incarnation ID.
 type incarnationKey struct{}
 
-// NewScope returns an actor scope that is bound to an incarnation.
+// NewScope returns an actor scope that is bound to the given node incarnation.
 func NewScope(incarnation string) *owner.Scope {
 	return owner.NewScope(WithIncarnation(context.Background(), incarnation))
 }
 
-// WithIncarnation returns a context that binds actions to an incarnation.
+// WithIncarnation returns a context whose guarded actions are permitted only while the given node incarnation holds the
+// lease.
 func WithIncarnation(ctx context.Context, incarnation string) context.Context {
 	return context.WithValue(ctx, incarnationKey{}, incarnation)
 }
 
-// HasIncarnation reports whether a context comes from [WithIncarnation].
+// HasIncarnation reports whether ctx was derived from [WithIncarnation].
 func HasIncarnation(ctx context.Context) bool { return ctx.Value(incarnationKey{}) != nil }

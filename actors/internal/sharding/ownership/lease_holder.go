@@ -17,15 +17,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// holder is the actor that renews this node's lease, or polls it while it is idle. If another node revokes the lease,
-// the holder stops all jobs and writes a lease for a new incarnation, which restarts them.
+// holder is the actor that renews this node's lease, or polls it while the node is idle. If another node revokes the
+// lease, the holder stops all jobs, acquires a new lease under a new incarnation ID, and restarts them.
 type holder struct {
 	cfg LeaseConfig
 	// worker is the actor that runs this node's jobs.
 	worker *actor.PID
 	scope  *owner.Scope
-	// lease is the last written lease, next the one to write. While the node is fenced, next has a
-	// new incarnation.
+	// lease is the most recently written lease, and next is the one to write next. While the node is fenced, next has a
+	// new incarnation ID.
 	lease, next *recordpb.Lease
 	version     storage.Version
 	// renewed is when the lease was last written. timer sends the next tick.
@@ -35,20 +35,20 @@ type holder struct {
 	renewal *renewal
 	// fenced is true while all jobs are stopped until a new incarnation's lease is written.
 	fenced bool
-	// leaseWaiters get a response when the lease is held, and releaseWaiters when it is released.
+	// leaseWaiters are notified when the lease is acquired, and releaseWaiters when it is released.
 	leaseWaiters, releaseWaiters []*actor.PID
-	// roleWaiters get a response when a lease with the current role has been written.
+	// roleWaiters are notified once a lease with the current role has been written.
 	roleWaiters []*actor.PID
 	// releasing is true if the next write releases the lease.
 	releasing bool
-	// running is the worker's latest report.
+	// running is the worker's latest report of the running jobs.
 	running Running
 	// late is set once the overdue renewal has been logged.
 	late bool
 	// uncleanStart is true if the previous incarnation did not release its lease.
 	uncleanStart bool
-	// rolledBack is true if the node is fenced because of a state store rollback. No lease is written while restoring
-	// is set.
+	// rolledBack is true if the node stopped its jobs because of a state store rollback. restoring is true while the
+	// lost data is being restored, during which no lease is written.
 	rolledBack, restoring bool
 	// full is set once the out-of-space error has been logged.
 	full bool
@@ -56,21 +56,21 @@ type holder struct {
 	impaired map[placement.Impairment]SetImpaired
 }
 
-// Requests to the holder. The response is leaseDone, except for SetImpaired and RestartWork.
+// These are the requests to the lease holder. All except SetImpaired and RestartWork are answered with leaseDone.
 type (
-	// AwaitLease requests a response once the lease is held.
+	// AwaitLease asks the holder to respond once the node holds its lease.
 	AwaitLease struct{}
 	// ReleaseLease releases the lease, so that other nodes need not wait until it expires.
 	ReleaseLease struct{}
 	// SetRole changes this node's role. The response is sent once the role is persisted.
 	SetRole struct{ Role Role }
-	// SetImpaired reports whether this node has an impairment.
+	// SetImpaired sets or clears one of the conditions that mark this node as degraded.
 	SetImpaired struct {
 		Impairment placement.Impairment
 		Impaired   bool
 		Cause      string
 	}
-	// RestartWork stops all jobs and restarts them under a new incarnation.
+	// RestartWork stops all jobs and restarts them under a new lease with a new incarnation ID.
 	RestartWork struct{}
 	// leaseDone is the response to a completed request.
 	leaseDone struct{}
@@ -80,7 +80,8 @@ type (
 type (
 	// LeaseLost tells the worker to stop all jobs immediately, because other nodes may take over.
 	LeaseLost struct{}
-	// LeaseRegained tells the worker to restart its jobs under a new incarnation.
+	// LeaseRegained tells the worker that the node holds a lease again, under a new incarnation ID, and that it should
+	// restart its jobs.
 	LeaseRegained struct{ Incarnation string }
 	// ReportRunning requests the running jobs. The response is Running.
 	ReportRunning struct{}
@@ -93,9 +94,9 @@ type (
 )
 
 type (
-	// tick checks whether the lease must be renewed or read.
+	// tick prompts the holder to check whether the lease must be renewed or polled.
 	tick struct{}
-	// woken requests renewal of an idle lease.
+	// woken tells the holder that an action is waiting for the lease, which was idle and must now be renewed.
 	woken struct{}
 	// polled is the result of reading an idle lease. found is the version in the store, or "" if
 	// the lease is missing.
@@ -103,14 +104,14 @@ type (
 		expected, found storage.Version
 		failed          bool
 	}
-	// revokedElsewhere reports that a peer found this incarnation's lease revoked.
+	// revokedElsewhere reports that a peer saw that the lease of the given node incarnation was revoked.
 	revokedElsewhere struct{ incarnation string }
 	// written is the result of one attempt to write the lease.
 	written struct {
 		renewal *renewal
 		lease   *recordpb.Lease
 		version storage.Version
-		// crashed is true if an earlier incarnation did not release the lease.
+		// crashed is true if the node's previous process exited without releasing its lease.
 		crashed bool
 		err     error
 	}
@@ -131,16 +132,16 @@ type LeaseConfig struct {
 	Write   func(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error)
 	Guard   *Guard
 	Logger  *slog.Logger
-	// AskRevoked asks other nodes whether the lease of an incarnation is revoked.
+	// AskRevoked asks other nodes whether a node incarnation's lease has been revoked.
 	AskRevoked func(context.Context, Owner) bool
 	// OnChanged is called when the node's identity, role or impairment changes, and OnRenewed after each lease write.
 	// Neither may block.
 	OnChanged func(Self)
 	OnRenewed func(Position)
-	// SealingKey, if not nil, returns the id of the secrets key for the next lease.
+	// SealingKey, if not nil, returns the ID of the secrets encryption key, which is published in the lease.
 	SealingKey func() string
-	// OnFailed is called when the node cannot continue: another process uses its name, or the
-	// leases are gone.
+	// OnFailed is called when the node cannot continue, because another process is using its name or the leases have
+	// disappeared from the store.
 	OnFailed func(error)
 }
 
@@ -209,10 +210,11 @@ func (h *holder) onStarted(ctx actor.Context) {
 	h.schedule(ctx)
 }
 
-// idleRenewals is the number of renewal intervals without an action after which a lease is idle.
+// idleRenewals is the number of renewal intervals without activity after which the lease becomes idle.
 const idleRenewals = 5
 
-// isIdle reports whether the lease is idle and no write is needed.
+// isIdle reports whether the node has stopped renewing its lease for lack of activity: the stored lease is marked idle,
+// and no write is in progress or pending.
 func (h *holder) isIdle() bool { return h.renewal == nil && h.lease.GetIdle() && h.next.GetIdle() }
 
 // schedule sets the timer for the next renewal, or the next read of an idle lease. A renewal in
@@ -267,8 +269,8 @@ func (h *holder) poll(ctx actor.Context) {
 	})
 }
 
-// onPolled wakes the lease if it changed or cannot be read. The following renewal shows whether the lease was revoked,
-// and is retried until the store is available again.
+// onPolled resumes renewing an idle lease if it has changed or cannot be read. The next renewal shows whether the lease
+// was revoked, and is retried until the store is available again.
 func (h *holder) onPolled(msg *polled) {
 	if msg.expected != h.version || msg.found == h.version {
 		return
@@ -279,8 +281,8 @@ func (h *holder) onPolled(msg *polled) {
 	h.cfg.Guard.Wake()
 }
 
-// askRevoked asks other nodes whether the lease was revoked, for when this node cannot reach the store. The node would
-// otherwise keep its state and serve stale data for transfers that other nodes have taken over.
+// askRevoked asks other nodes whether this node's lease was revoked. It is used when this node cannot reach the store,
+// since the node would otherwise keep serving stale data for transfers that other nodes have taken over.
 func (h *holder) askRevoked(ctx actor.Context) {
 	self := Owner{h.next.GetNode(), h.next.GetIncarnation()}
 	h.scope.Go(ctx, func(c context.Context) any {
@@ -313,11 +315,11 @@ func (h *holder) onWoken(ctx actor.Context) {
 	h.schedule(ctx)
 }
 
-// maxFenced is how many of this process's earlier incarnations a lease lists. [Died] uses them to distinguish a fenced
-// incarnation from a crashed one.
+// maxFenced is the maximum number of this process's earlier incarnation IDs that are listed in its lease. [Died] uses
+// the list to tell whether an incarnation ended because it lost its lease or because the process crashed.
 const maxFenced = 8
 
-// fence stops all jobs until the lease is written for a new incarnation.
+// fence stops all jobs until the node has acquired a new lease under a new incarnation ID.
 func (h *holder) fence(ctx actor.Context) {
 	h.fenced = true
 	h.cfg.Guard.fence()
@@ -335,14 +337,14 @@ func (h *holder) fence(ctx actor.Context) {
 // lease.
 const retryRenewal = time.Second
 
-// renewal is one renewal of the lease. All attempts write the same lease over the same version, so
-// that only one of them succeeds.
+// renewal tracks the attempts for a single lease renewal. All attempts are conditional on the same version, so at most
+// one of them succeeds.
 type renewal struct {
 	scope       *owner.Scope
 	lease, last *recordpb.Lease
 	version     storage.Version
-	// began is when the first attempt started, and tried is when the last attempt started. open is
-	// the number of attempts without a result.
+	// began and tried are the start times of the first and the latest attempt. open is the number of attempts still in
+	// flight.
 	began, tried instant
 	open         int
 }
@@ -370,13 +372,13 @@ func (h *holder) renew(ctx actor.Context) {
 			began:   now,
 		}
 	case r.version == "" || elapsed(now, r.tried) < retryRenewal:
-		// The last attempt is recent, or this is the first lease of the process. Each attempt to write a first
-		// lease replaces whatever version it finds, so parallel attempts could overwrite each other.
+		// Do not start a parallel attempt if the last one is recent, or if this is the process's first lease. A write
+		// of the first lease replaces whatever version it finds, so parallel attempts could overwrite each other.
 		return
 	}
-	// This may be a hedged attempt, alongside one that has had no response for retryRenewal. If the node waited for
-	// that request to time out, a single lost request would make the lease late. All transfers would be suspended, and
-	// other nodes might take them over. See TestLeaseWriteLost in package systemtest.
+	// This may be a hedged attempt, sent while an earlier one has gone unanswered for retryRenewal. If the node waited
+	// for the earlier request to time out, a single lost request would make the renewal overdue. All transfers would
+	// then be suspended, and other nodes might take them over. See TestLeaseWriteLost in package systemtest.
 	r := h.renewal
 	r.tried = now
 	r.open++
@@ -412,8 +414,8 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	switch {
 	case msg.err == nil:
 		h.full = false
-		// Validity is measured from the start of the renewal, not from its response. Other nodes may have read the new
-		// lease right after the start, and they measure its expiry from their read.
+		// Measure the lease's validity from the start of the renewal, not from when the response arrived. Other nodes
+		// may have read the new lease right after the write started, and they measure its expiry from that read.
 		h.version = msg.version
 		h.renewed = msg.renewal.began
 		h.onRenewed(ctx, msg)
@@ -442,14 +444,15 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	default:
 		h.cfg.Logger.Warn("failed to renew lease", slog.Any("error", msg.err))
 		if msg.lease.GetIdle() {
-			// The store failed just as the node became idle. An idle lease is never late, so without waking it the node
-			// would not report the outage. See TestIdleNodesReportAnOutageOfTheStore in package node.
+			// The store failed just as the node became idle. An idle lease is never overdue, so resume renewals;
+			// otherwise the node would not report the outage. See TestIdleNodesReportAnOutageOfTheStore in package
+			// node.
 			h.cfg.Guard.Wake()
 		}
 	}
 }
 
-// onRevoked fences the incarnation whose lease was revoked and starts a new one.
+// onRevoked handles a revoked lease by stopping all jobs and starting a new node incarnation.
 func (h *holder) onRevoked(ctx actor.Context, e *revokedError) {
 	h.cfg.Logger.Warn("lease revoked: node was unreachable or failed to renew it",
 		slog.String("revoked_by", e.lease.GetRevokedBy()), slog.Bool("port_refused", e.lease.GetPortRefused()))
@@ -461,8 +464,8 @@ func (h *holder) onRevoked(ctx actor.Context, e *revokedError) {
 	h.schedule(ctx)
 }
 
-// onRenewed handles a successful renewal: it starts the new incarnation of a fenced node, or
-// releases the lease if that was requested meanwhile.
+// onRenewed handles a successful renewal. If the node was fenced, it restarts the jobs under the new incarnation ID. If
+// a release was requested in the meantime, it releases the lease instead.
 func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	lease := msg.lease
 	first := h.lease == nil
@@ -489,8 +492,8 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 		h.renew(ctx)
 		return
 	}
-	// An idle lease does not permit actions, because it will not be renewed. Neither does the lease of an incarnation
-	// that was fenced after the write began.
+	// Let guarded actions proceed, with two exceptions: the lease was written as idle, so it will not be renewed, or
+	// this node was fenced while the write was in progress.
 	if !lease.GetIdle() && lease.GetIncarnation() == h.next.GetIncarnation() {
 		h.cfg.Guard.allow(h.renewed, lease.GetIncarnation())
 	}
@@ -512,12 +515,13 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 	h.verify(ctx)
 	h.answerWaiting(ctx)
 	if !roleStored {
-		// The role was changed while this write was in progress, and the caller of SetRole is still waiting.
+		// The role changed while this write was in progress. Write the lease again right away, because the caller of
+		// SetRole is waiting for the new role to be stored.
 		h.renew(ctx)
 	}
 }
 
-// endRenewals stops renewing: the lease is released, or another process has it.
+// endRenewals stops renewing the lease after it was released or taken over by another process.
 func (h *holder) endRenewals(ctx actor.Context) {
 	for _, pid := range h.releaseWaiters {
 		ctx.Send(pid, &leaseDone{})
@@ -576,7 +580,7 @@ func (h *holder) answerWaiting(ctx actor.Context) {
 // onRelease releases the lease, retrying until the write succeeds.
 func (h *holder) onRelease(ctx actor.Context) {
 	if h.scope.Err() != nil {
-		// The lease was released, or another process has it.
+		// The lease has already been released or taken over by another process.
 		ctx.Respond(&leaseDone{})
 		return
 	}

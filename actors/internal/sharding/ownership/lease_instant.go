@@ -2,8 +2,8 @@ package ownership
 
 import "time"
 
-// instant is a time that does not depend on the wall clock. It consists of the monotonic clock,
-// which on some systems stops while the machine is suspended, and the total time of suspension.
+// instant is a point in time that is independent of the wall clock. It combines a monotonic clock reading with the
+// total time spent suspended, because on some systems the monotonic clock stops during a suspend.
 type instant struct {
 	at        time.Time
 	suspended time.Duration
@@ -17,7 +17,7 @@ func instantNow() instant {
 	return instant{now, suspended(now)}
 }
 
-// elapsed returns the time between two instants, including suspension.
+// elapsed returns the time between two instants, including any time the machine spent suspended.
 func elapsed(now, then instant) time.Duration {
 	return now.at.Sub(then.at) + max(now.suspended-then.suspended, 0)
 }

@@ -27,9 +27,8 @@ func (e *revokedError) Error() string {
 	return "lease revoked by node " + e.lease.GetRevokedBy()
 }
 
-// write stores lease in place of last, which has the given version. If last is nil, write
-// replaces the lease of the previous process instead, and crashed reports whether that process
-// failed to release its lease.
+// write replaces the previous lease, last, with lease, conditional on the given version. If last is nil, write replaces
+// the lease of the node's previous process instead, and crashed reports whether that process failed to release it.
 func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, version storage.Version) (v storage.Version, crashed bool, err error) {
 	key := key(lease.Node)
 	if last == nil {
@@ -79,8 +78,8 @@ func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, 
 		return "", false, &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict}
 	}
 	// The stored lease still belongs to this process. Either an earlier write succeeded but its response was lost, or
-	// another node woke the idle lease. Treating that as a lost lease would stop a healthy node, so write again over
-	// the stored version. Either cause may recur, so a second mismatch is only a temporary error. See
+	// another node cleared the lease's idle flag. Treating this as a lost lease would stop a healthy node, so retry
+	// with the stored version. Either cause may recur, so a second mismatch is only a temporary error. See
 	// TestLeaseReplyLost in package systemtest.
 	if next, err = cfg.Write(ctx, key, rec.Version, body); storage.KindOf(err) == storage.ErrMismatch {
 		err = &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict, Err: err}
@@ -93,7 +92,9 @@ func releasedByOwner(lease *recordpb.Lease) bool {
 	return lease.GetReleased() && lease.GetRevokedBy() == ""
 }
 
-// inherit copies the role and the next epoch from the lease of the previous incarnation.
+// inherit prepares a process's first lease from the one that the node's previous process left in the store. It keeps
+// the draining and cordoned flags and advances the epoch. It returns the stored version, and whether that process
+// failed to release its lease.
 func (cfg *LeaseConfig) inherit(ctx context.Context, lease *recordpb.Lease) (v storage.Version, crashed bool, err error) {
 	rec, err := cfg.Records.Get(ctx, key(lease.Node))
 	switch {
@@ -128,21 +129,22 @@ func ReadLeaseRecord(ctx context.Context, store storage.RecordStore, node string
 	return lease, rec.Version, nil
 }
 
-// Died reports whether a terminated incarnation may have crashed. It assumes so unless the lease shows that it was
-// released, or that the process outlived the incarnation. Died returns false if the lease cannot be read.
+// Died reports whether a node incarnation that is no longer running may have crashed. It assumes a crash unless the
+// lease shows that it was released, or that the same process continued under a new incarnation ID. Died returns false
+// if the lease cannot be read.
 func Died(ctx context.Context, store storage.RecordStore, node, incarnation string) bool {
 	lease, _, err := ReadLeaseRecord(ctx, store, node)
 	released := lease.GetIncarnation() == incarnation && releasedByOwner(lease)
 	return err == nil && !released && !slices.Contains(lease.GetFenced(), incarnation)
 }
 
-// IsRevoked reports whether the lease of an incarnation is revoked.
+// IsRevoked reports whether a node incarnation's lease has been revoked.
 func IsRevoked(ctx context.Context, store storage.RecordStore, o Owner) (bool, error) {
 	lease, _, err := ReadLeaseRecord(storage.WithPriority(ctx, storage.PriorityLease), store, o.Node)
 	return lease.GetIncarnation() == o.Incarnation && lease.GetRevokedBy() != "", err
 }
 
-// newIncarnation returns an id that sorts after earlier ones, if the clocks agree.
+// newIncarnation returns a new incarnation ID. It sorts after earlier IDs, provided that the clocks agree.
 func newIncarnation() string { return ulid.Make().String() }
 
 // Role is a node's operator-assigned role.
@@ -152,7 +154,7 @@ type Role struct {
 	Draining, Cordoned bool
 }
 
-// Self is the identity and the role of this node.
+// Self describes this node's identity and role.
 type Self struct {
 	Incarnation string
 	Epoch       uint64

@@ -6,7 +6,7 @@ import (
 	"godwit/storage"
 )
 
-// Records returns a store whose writes wait for the guard.
+// Records wraps a store so that writes wait until the node is known to hold its lease.
 func (g *Guard) Records(store storage.RecordStore) storage.RecordStore {
 	return guardedRecords{store, g}
 }
@@ -16,8 +16,8 @@ type guardedRecords struct {
 	guard *Guard
 }
 
-// write runs a write when the guard permits it. A store that delays the write checks the guard
-// again.
+// write performs a write once the guard permits it. If the store delays the write, it checks the guard again before
+// sending it.
 func (s guardedRecords) write(ctx context.Context, op, key string, do func(context.Context) error) error {
 	defer s.guard.Busy()()
 	if err := s.guard.Check(ctx, op, key); err != nil {

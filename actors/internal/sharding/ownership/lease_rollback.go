@@ -26,7 +26,8 @@ type Recovery interface {
 	Restore(ctx context.Context, key string) error
 }
 
-// Position orders one node's leases, even across restarts.
+// Position is a sequence number for a node's lease writes. It tells which of two leases was written later, even across
+// restarts.
 type Position struct{ Epoch, Renewals uint64 }
 
 // PositionOf returns the position of a lease, or the zero value for nil.
@@ -40,9 +41,10 @@ func (p Position) Before(other Position) bool {
 }
 
 type (
-	// RolledBack notifies the holder that the record at Key is older than the version that this node wrote.
+	// RolledBack notifies the lease holder that the stored record at Key is older than the version that this node
+	// wrote.
 	RolledBack struct{ Key string }
-	// restored is the result of [Recovery.Restore].
+	// restored tells the lease holder that [Recovery.Restore] has finished.
 	restored struct{ err error }
 )
 
@@ -52,9 +54,10 @@ type outdatedError struct{ version storage.Version }
 
 func (e *outdatedError) Error() string { return "state store contains an outdated lease" }
 
-// explainMissing determines why a running node's lease is missing. If the store still belongs to this cluster, it was
-// rolled back to before the node's first start, and the result is an outdatedError. If the store was emptied or a
-// backup is being imported, the result is a different error, and the node does not write a new lease to that store.
+// explainMissing determines why a running node's lease is missing. If the store still belongs to this cluster, it must
+// have been rolled back to before the node first started, so explainMissing returns an outdatedError. If the store was
+// emptied or a backup is being imported, it returns a different error, which keeps the node from writing a new lease to
+// that store.
 func (cfg *LeaseConfig) explainMissing(ctx context.Context, missing error) error {
 	rec, err := cfg.Records.Get(ctx, record.ClusterKey)
 	if err != nil {
@@ -67,7 +70,7 @@ func (cfg *LeaseConfig) explainMissing(ctx context.Context, missing error) error
 	return &outdatedError{}
 }
 
-// onOutdated handles a rolled-back lease by making the next write replace it.
+// onOutdated handles a lease that was rolled back in the store, arranging for the next write to replace it.
 func (h *holder) onOutdated(ctx actor.Context, e *outdatedError) {
 	h.endRenewal()
 	h.version = e.version
@@ -93,7 +96,8 @@ func (h *holder) onRolledBack(ctx actor.Context, evidence string) {
 	})
 }
 
-// onRestored writes the lease of the new incarnation.
+// onRestored is called when recovery from a state store rollback has finished. It writes the lease for the node's new
+// incarnation, so that jobs can restart.
 func (h *holder) onRestored(ctx actor.Context, msg *restored) {
 	if msg.err != nil {
 		h.cfg.Logger.Error("failed to fully restore syncs: runs may fail and inbox events may be lost", slog.Any("error", msg.err))
@@ -103,7 +107,8 @@ func (h *holder) onRestored(ctx actor.Context, msg *restored) {
 	h.schedule(ctx)
 }
 
-// verify checks for a rollback that lost other records but not the latest lease renewal.
+// verify checks in the background whether the state store was rolled back. A successful lease renewal does not rule
+// that out, because a rollback may lose other records and leave the lease intact.
 func (h *holder) verify(ctx actor.Context) {
 	h.scope.Go(ctx, func(c context.Context) any {
 		h.cfg.Recovery.Verify(c)

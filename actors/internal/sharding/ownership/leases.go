@@ -14,14 +14,14 @@ import (
 const (
 	// defaultLeaseTimeout applies to leases that do not specify a timeout.
 	defaultLeaseTimeout = 10 * time.Second
-	// neverExpires is the value written to a lease's Timeout field, which older versions read. Those versions take the
-	// shards of an expired lease without revoking it. If they saw the real timeout, this node could later renew its
-	// lease and resume jobs in shards that it had lost.
+	// neverExpires is written to a lease's Timeout field so that older versions, which read that field, never consider
+	// the lease expired. They would take over its shards without revoking it, and this node could then renew the lease
+	// and resume jobs in shards that it had already lost.
 	neverExpires = 365 * 24 * time.Hour
 )
 
-// SetTimeout sets the Timeout and Expiry of a lease. timeout is how long the lease's node keeps
-// working without a renewal.
+// SetTimeout sets a lease's Timeout and Expiry fields. timeout is how long the node may keep working without renewing
+// the lease.
 func SetTimeout(lease *recordpb.Lease, timeout time.Duration) {
 	lease.Timeout = durationpb.New(neverExpires)
 	lease.Expiry = durationpb.New(timeout * 3 / 2)
@@ -43,18 +43,19 @@ func expiry(lease *recordpb.Lease) time.Duration {
 // how long this node has observed a lease without a renewal.
 type leases map[string]*observedLease
 
-// observedLease is a node's lease as last read.
+// observedLease is the most recently read state of another node's lease.
 type observedLease struct {
 	// Lease is nil if the lease is missing or invalid.
 	Lease   *recordpb.Lease
 	Version storage.Version
-	// unchangedSince is when this renewal was first seen. readAt and readEnd are the start and end of the latest read.
+	// unchangedSince is when the lease's latest renewal was first observed. readAt and readEnd are the start and end
+	// times of the latest read.
 	unchangedSince, readAt, readEnd time.Time
 }
 
-// observe adds a lease that was read between began and ended. The time without a renewal restarts at zero
-// after a gap in the observation, because the store may have been unavailable to the owner during the gap. It
-// also restarts when an idle lease is woken, because an idle owner has had no reason to renew.
+// observe records a read of a node's lease, given the read's start and end times. The lease's expiry countdown restarts
+// after a gap in observations, because the store may have been unavailable to the owner during the gap. It also
+// restarts when a lease stops being idle, because an idle owner had no reason to renew it.
 func (l leases) observe(node string, now observedLease, began, ended time.Time) {
 	now.unchangedSince = ended
 	now.readAt = began
@@ -66,8 +67,8 @@ func (l leases) observe(node string, now observedLease, began, ended time.Time) 
 	l[node] = &now
 }
 
-// sameRenewal reports whether two reads saw the same renewal, meaning that the lease's own node did not write it in
-// between. Other nodes may have.
+// sameRenewal reports whether two reads saw the same renewal, meaning that the lease's owner did not write it in
+// between. Other nodes may still have modified it.
 func (o *observedLease) sameRenewal(other *observedLease) bool {
 	if o.Lease == nil || other.Lease == nil {
 		return o.Version == other.Version
@@ -75,30 +76,32 @@ func (o *observedLease) sameRenewal(other *observedLease) bool {
 	return o.Lease.GetIncarnation() == other.Lease.GetIncarnation() && o.Lease.GetRenewals() == other.Lease.GetRenewals()
 }
 
-// evidence is what a node knows about a suspected owner, apart from its lease.
+// evidence holds what a node knows about a shard owner that may be dead, apart from the owner's lease.
 type evidence struct {
-	// Known is a time at which the owner was known to exist.
+	// Known is a time at which the owner's process is known to have existed. A lease that was read before then may
+	// belong to an earlier process.
 	Known time.Time
 	// Refused is true if the owner's port used to accept connections and now refuses them.
 	Refused bool
-	// Late is when the observer's own lease was last late. Time before then does not count toward
-	// the expiry of the owner's lease, because the store may have been unavailable to the owner
-	// too.
+	// Late is the last time this node's own lease renewal was overdue. The owner's lease is given its full timeout from
+	// then on, because the store may have been unavailable to the owner too.
 	Late time.Time
 }
 
-// decision is the next step for a suspected owner.
+// decision is the action to take for a shard owner that may be dead.
 type decision int
 
 const (
 	// wait means that the owner may be alive.
 	wait decision = iota
-	// wake means that the lease is idle and must be replaced with [Woken]. A live owner notices the
-	// change and renews the lease.
+	// wake means that the owner has stopped renewing its lease because it is idle, so it may be alive or dead. To find
+	// out, the caller must replace the lease with the result of [Woken]. A live owner notices the change and renews the
+	// lease.
 	wake
-	// revoke means that the lease must be replaced with [Revoked]. If that write succeeds, the owner counts as dead.
+	// revoke means that the lease must be replaced with the result of [Revoked]. If that write succeeds, the owner is
+	// considered dead.
 	revoke
-	// Ended means that the lease is released or revoked, or belongs to a newer incarnation.
+	// Ended means that the lease was released or revoked, or now belongs to a newer incarnation of the node.
 	Ended
 )
 
@@ -121,10 +124,10 @@ func (l leases) judge(o Owner, e evidence) decision {
 	case seen.Lease.GetReleased():
 		return Ended
 	case e.Refused && !seen.Lease.GetPortRefused():
-		// A port that starts refusing connections usually means that the process died, so the takeover does not wait
-		// for the lease to expire. A firewall can cause the same symptom on a live node, which would then repeatedly
-		// lose its lease and its running jobs. The first revocation therefore sets a flag, which a live node copies
-		// into its later leases. See TestMisleadingRefusal in package systemtest.
+		// A port that starts refusing connections usually means that the process died, so revoke the lease without
+		// waiting for it to expire. A firewall can cause the same symptom on a live node, which would then lose its
+		// lease and its jobs over and over. To prevent that, the revocation sets PortRefused, which a live node keeps
+		// in its later leases and which disables this shortcut. See TestMisleadingRefusal in package systemtest.
 		return revoke
 	case seen.Lease.GetIdle():
 		// An idle owner does not renew its lease, so the lease looks the same whether the owner is alive or dead.
@@ -133,9 +136,9 @@ func (l leases) judge(o Owner, e evidence) decision {
 		// TestIdleLeaseIsWokenAndThenExpires.
 		return wake
 	case min(seen.readAt.Sub(seen.unchangedSince), seen.readAt.Sub(e.Late)) >= expiry(seen.Lease):
-		// The lease expired. Only the time since e.Late counts, because no lease is renewed while the store rejects
-		// writes from all nodes. The first node to recover would otherwise revoke the leases of healthy nodes and
-		// interrupt their transfers. See the case "outage counts" in TestBrokenRulesAreFound.
+		// The lease has expired. Only the time since our own lease was last overdue counts, because no node can renew
+		// while the store is rejecting all writes. Otherwise the first node to recover would revoke the leases of
+		// healthy nodes and interrupt their transfers. See the case "outage counts" in TestBrokenRulesAreFound.
 		return revoke
 	}
 	return wait
@@ -148,8 +151,8 @@ func Woken(lease *recordpb.Lease) *recordpb.Lease {
 	return woken
 }
 
-// Revoked returns a copy of o's lease, marked as revoked by the node named by. lease may be nil. refused is true if the
-// owner's port refused connections.
+// Revoked returns a copy of o's lease that is marked as revoked by the given node. lease may be nil. refused is true if
+// the owner's port refused connections.
 func Revoked(lease *recordpb.Lease, o Owner, by string, refused bool) *recordpb.Lease {
 	revoked := &recordpb.Lease{Node: o.Node, Incarnation: o.Incarnation}
 	proto.Merge(revoked, lease)

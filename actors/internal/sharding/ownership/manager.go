@@ -24,7 +24,7 @@ const (
 	leaseCheckInterval = 250 * time.Millisecond
 	// errorBackoff is the delay before retrying after a store error.
 	errorBackoff = 500 * time.Millisecond
-	// conflictBackoff is the pause after every maxConflicts write conflicts.
+	// conflictBackoff is how long to pause after every maxConflicts write conflicts.
 	conflictBackoff = 20 * time.Millisecond
 	maxConflicts    = 5
 	// requestTimeout is the timeout for a single store request.
@@ -72,7 +72,7 @@ type Manager struct {
 	conflicts   int
 	// idle is true if no action is needed for the current table and topology.
 	idle bool
-	// giving maps the shards that this node is handing off to their new owners.
+	// giving maps each shard that this node is handing off to its new owner.
 	giving map[int]Owner
 	// contacts tracks the nodes that are unreachable according to gossip but still hold a lease.
 	contacts map[Owner]*contact
@@ -142,7 +142,8 @@ func (mgr *Manager) Run(ctx context.Context) {
 	mgr.startedAt = time.Now()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	// Clear the partition flag on exit. The next Manager reports only changes, so it would never clear the flag itself.
+	// On exit, stop reporting this node as cut off from the cluster. The next Manager reports only changes, so it would
+	// never clear that state itself.
 	defer mgr.setCutOff(false)
 	for {
 		select {
@@ -249,7 +250,8 @@ func (mgr *Manager) readTable(ctx context.Context) error {
 	rec, err := mgr.cfg.Records.Get(ctx, Key)
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
-		// The store is new or was written by an older version, so all shards are free.
+		// There is no ownership table because the store is new or was written by an older version, so all shards are
+		// free.
 		mgr.table = make(Table, mgr.cfg.Shards)
 		mgr.record = nil
 		mgr.version = ""

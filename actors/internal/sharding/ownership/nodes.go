@@ -36,30 +36,30 @@ type Nodes struct {
 
 	mu     sync.Mutex
 	leases leases
-	// ended is the set of incarnations that are known to be dead.
+	// ended is the set of node incarnations that are known to have ended.
 	ended map[Owner]bool
 }
 
-// OwnLease is the lease of the observing node.
+// OwnLease is the interface to this node's own lease.
 type OwnLease interface {
 	// Wake takes the lease out of the idle state, or resets its inactivity timer.
 	Wake()
-	// LastLate returns when the lease was last late, or the zero time if it never was.
+	// LastLate returns the last time at which the lease renewal was overdue, or the zero time if it never was.
 	LastLate() time.Time
 }
 
 // maxEnded limits the size of Nodes.ended.
 const maxEnded = 1000
 
-// Resolve reports whether an incarnation is definitely dead. It reads the incarnation's lease, and wakes or revokes it
-// when necessary. On a store error, the incarnation is assumed to be alive.
+// Resolve reports whether a node incarnation has definitely ended, based on its lease. If necessary, it clears the
+// lease's idle flag so that it can expire, or revokes it. On a store error, the incarnation is assumed to be alive.
 func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
 	if decision, seen := n.judge(o, e); decision == Ended && time.Since(seen.readEnd) < recentRead {
 		return true
 	}
 	if n.Own != nil {
-		// An idle node writes nothing, so it would not notice that the store rejects all writes, and would attribute
-		// the missing renewals to the owner; see evidence.Late.
+		// Resume renewing our own lease. An idle node writes nothing, so it would not notice that the store is
+		// rejecting all writes, and would blame the other node for the missing renewals; see evidence.Late.
 		n.Own.Wake()
 	}
 	ctx = storage.WithPriority(ctx, storage.PriorityLease)
@@ -76,7 +76,8 @@ func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
 	return decision == Ended
 }
 
-// judge returns the decision about an incarnation and the lease that it is based on.
+// judge decides what to do about a shard owner that may be dead. It also returns the lease on which the decision is
+// based.
 func (n *Nodes) judge(o Owner, e evidence) (decision, *observedLease) {
 	if n.Own != nil {
 		e.Late = n.Own.LastLate()
@@ -111,8 +112,8 @@ func (n *Nodes) observe(node string, now observedLease, began time.Time) {
 	n.leases.observe(node, now, began, time.Now())
 }
 
-// replace writes the lease of another node if the lease still has the old version. If the write
-// fails or its outcome is unknown, replace reads the lease again and returns false.
+// replace overwrites another node's lease, provided that its version has not changed. If the write fails or its outcome
+// is unknown, replace rereads the lease and returns false.
 func (n *Nodes) replace(ctx context.Context, node string, lease *recordpb.Lease, old storage.Version) bool {
 	began := time.Now()
 	body, err := proto.Marshal(lease)
@@ -163,8 +164,8 @@ func (n *Nodes) usesOwners(o Owner) bool {
 	return seen != nil && seen.Lease.GetUsesOwners() && seen.Lease.GetIncarnation() == o.Incarnation
 }
 
-// Member builds a member from the lease of an owner that is unknown to gossip. It returns nil if the lease was not
-// read, is released, or belongs to a different incarnation.
+// Member builds a cluster member from the lease of a shard owner that gossip does not know about. It returns nil if the
+// lease has not been read, was released, or belongs to a different incarnation of the node.
 func (n *Nodes) Member(o Owner) *placement.Member {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -206,8 +207,8 @@ func (n *Nodes) checkEnded(ctx context.Context, o Owner) bool {
 	return true
 }
 
-// wasRevoked reports whether an incarnation's lease is revoked. It rereads the lease unless it was read after since or
-// the incarnation is known to be dead.
+// wasRevoked reports whether a node incarnation's lease has been revoked. It rereads the lease unless it has been read
+// since the given time or the incarnation is known to have ended.
 func (n *Nodes) wasRevoked(ctx context.Context, o Owner, since time.Time) bool {
 	e := evidence{Known: since}
 	decision, seen := n.judge(o, e)
@@ -221,8 +222,8 @@ func (n *Nodes) wasRevoked(ctx context.Context, o Owner, since time.Time) bool {
 	return seen != nil && seen.Lease.GetIncarnation() == o.Incarnation && seen.Lease.GetRevokedBy() != ""
 }
 
-// IsHeld reports whether a running process holds a lease that was just read. It polls the lease until the owner renews
-// it, or until it expires and is revoked. It fails only if ctx is done.
+// IsHeld reports whether the given lease, which must have just been read, is held by a running process. It polls until
+// the owner renews the lease, or until the lease expires and is revoked. It fails only if ctx is done.
 func IsHeld(ctx context.Context, store storage.RecordStore, lease *recordpb.Lease) (bool, error) {
 	o := Owner{lease.GetNode(), lease.GetIncarnation()}
 	n := &Nodes{Self: o.Node, Records: store, Prefix: LeasePrefix}

@@ -11,32 +11,34 @@ import (
 	"godwit/internal/panics"
 )
 
-// In a network partition, an owner may be able to reach the state store while other nodes cannot reach the owner. It
-// keeps renewing its lease, so no node can revoke it, but requests for its shards fail. The majority side therefore
-// requests the minority's shards through the table, and ignores the minority's own requests. If both sides are the same
-// size, no shards move.
+// During a network partition, a shard owner may be able to reach the state store even though other nodes cannot reach
+// it. It keeps renewing its lease, so the lease cannot be revoked, but requests for its shards fail. The majority side
+// therefore uses the ownership table to request the minority's shards, and ignores the minority's own requests. If both
+// sides are the same size, no shards move.
 
 const (
 	// probeInterval is how often this node probes an owner that it has no connection to. Other members may relay the
 	// probe.
 	probeInterval = 2 * time.Second
-	// cutOffTime is how long an owner must be unresponsive to count as partitioned. It is longer than the lease expiry,
-	// so that a dead owner never counts.
+	// cutOffTime is how long an owner must be unresponsive to be considered partitioned. It is longer than the lease
+	// expiry, so that a dead owner is never mistaken for a partitioned one.
 	cutOffTime = 10 * time.Second
 )
 
 // contact tracks the probes to an owner that this node has no connection to.
 type contact struct {
 	began, called time.Time
-	// answered is the time of the last response, or nil before the first.
+	// answered is when the owner last responded to a probe, or nil if it never has.
 	answered atomic.Pointer[time.Time]
-	// logged is true if the owner's current partition has been logged.
+	// logged is true once the partition from this owner has been logged.
 	logged bool
 }
 
-// smallerSide holds the owners on the other side of a partition, if that side is the minority.
+// smallerSide holds the shard owners that are cut off from this node by a network partition. It is filled in only if
+// they are the minority, since only then may this node ask for their shards.
 type smallerSide struct {
-	// silent is the set of unresponsive owners. cutOff is the subset that has been unresponsive for cutOffTime.
+	// silent is the set of unresponsive owners. cutOff is the subset that has been unresponsive for at least
+	// cutOffTime.
 	silent, cutOff map[Owner]bool
 }
 
@@ -96,7 +98,8 @@ func (mgr *Manager) setCutOff(cutOff bool) {
 	}
 }
 
-// call sends the next probe to an owner if one is due.
+// call checks in the background whether shard owner o is reachable, and records any response in c. It sends at most one
+// probe per probeInterval.
 func (mgr *Manager) call(ctx context.Context, t *placement.Topology, o Owner, c *contact) {
 	to := member(t, o)
 	if to == nil {
@@ -115,7 +118,7 @@ func (mgr *Manager) call(ctx context.Context, t *placement.Topology, o Owner, c 
 	})
 }
 
-// withCutOff returns a copy of t in which the given owners are marked as cut off.
+// withCutOff returns a copy of t in which the given owners are marked as partitioned.
 func withCutOff(t *placement.Topology, cutOff map[Owner]bool) *placement.Topology {
 	marked := &placement.Topology{Version: t.Version, Members: slices.Clone(t.Members)}
 	for o := range cutOff {

@@ -12,8 +12,8 @@ import (
 // Key is the store key of the ownership table.
 const Key = "owners"
 
-// encode encodes a table as a record. A random ID makes the content of each write unique. Unknown fields in last,
-// written by a newer version, are preserved.
+// encode encodes an ownership table as a record, including a random ID that makes each write unique. It preserves any
+// unknown fields that a newer version wrote to the previous record, last.
 func encode(t Table, last *recordpb.Owners) ([]byte, *recordpb.Owners, error) {
 	rec := &recordpb.Owners{WriteId: make([]byte, 16)}
 	_, _ = rand.Read(rec.WriteId) // never fails, see crypto/rand

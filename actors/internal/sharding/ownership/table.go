@@ -6,7 +6,8 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// Owner is an incarnation of a node. The zero value is Nobody.
+// Owner identifies one incarnation of a node. A node gets a new incarnation ID when it restarts or reacquires a lost
+// lease. The zero value is Nobody.
 type Owner struct{ Node, Incarnation string }
 
 // Record converts the owner to its stored form.
@@ -20,22 +21,22 @@ var Nobody Owner
 // Row holds a shard's current and next owner.
 type Row struct {
 	Owner, Next Owner
-	// Lent is true if the owner received the shard through load balancing. The node proposed by hashing does not
-	// request a lent shard back.
+	// Lent is true if the owner received the shard through load balancing. The shard's default owner, as determined by
+	// hashing, does not ask for such a shard back.
 	Lent bool
 }
 
 // Table has one row per shard.
 type Table []Row
 
-// view is the input for planning changes to the table.
+// view holds the information needed to plan changes to the ownership table.
 type view struct {
 	// Proposed holds the node that should own each shard, or "" if there is none.
 	Proposed []string
-	// Ended reports whether an incarnation is definitely dead.
+	// Ended reports whether a node incarnation has definitely ended.
 	Ended func(Owner) bool
-	// Successors holds the live owners by name. The first node to detect a dead owner assigns all its shards to these
-	// nodes, so that the survivors do not each have to write the table.
+	// Successors holds the live shard owners, keyed by node name. The first node to detect a dead owner distributes all
+	// of its shards among them in one write, so that the survivors do not each have to update the table.
 	Successors map[string]Owner
 	// Releases reports whether an owner may be asked to release a shard.
 	Releases func(Owner) bool
@@ -43,8 +44,8 @@ type view struct {
 	// cordoned. That node may be unaware of this and keep requesting shards. Its requests for active shards are ignored
 	// but left in the table, because it would only write them again.
 	Barred func(Owner) bool
-	// Yields reports whether this node must release a shard although no node has requested it, as in a drain,
-	// and must not acquire it again.
+	// Yields reports whether this node must give up a shard, and not reacquire it, even though no other node has
+	// requested it. This happens during a drain, for example.
 	Yields func(shard int) bool
 	// Recipients maps the shards that this node is handing off to their new owners; see [Directory.Give].
 	Recipients map[int]Owner
@@ -66,7 +67,7 @@ func successors(t Table, alive func(Owner) bool) map[string]Owner {
 type shardState int8
 
 const (
-	// idle means that nothing runs, and nothing may start.
+	// idle means that none of the shard's jobs are running, and none may start.
 	idle shardState = iota
 	// active means that this node owns the shard and runs its jobs.
 	active
@@ -79,7 +80,8 @@ const (
 type heldShards struct {
 	self   Owner
 	states []shardState
-	// ordered holds the sequence number of each shard's latest Orders, and orders is the last number issued.
+	// ordered holds, for each shard, the sequence number of the last [Orders] that started or stopped it, so that late
+	// responses to earlier ones can be ignored. orders is the last sequence number issued.
 	ordered []uint64
 	orders  uint64
 }
@@ -100,7 +102,7 @@ type Orders struct {
 	Complete bool
 }
 
-// apply updates the shard states from a table that was read from or accepted by the store.
+// apply updates the shard states from an ownership table that was read from or successfully written to the store.
 func (h *heldShards) apply(t Table, v *view) Orders {
 	h.orders++
 	out := Orders{Number: h.orders}
@@ -118,11 +120,11 @@ func (h *heldShards) apply(t Table, v *view) Orders {
 			*w = finishing
 			out.Finish = append(out.Finish, n)
 		case *w != active && !v.Yields(n) && !requested:
-			// A shard that is still finishing has not been granted to anyone, so its move can be canceled. No jobs
-			// start while any node is requesting the shard, even a barred one: this node may have granted the request
-			// earlier with a write that timed out but still takes effect, and both nodes would then run the shard.
-			// planOwn first removes a barred node's request with a new write, after which the earlier write can only
-			// fail. See TestIdleShardIsNotGivenToABarredNode.
+			// A shard that is still winding down has not been granted to anyone yet, so its move can be canceled.
+			// However, do not start jobs while any node is requesting the shard, even one that is barred from receiving
+			// it. We may have granted that request earlier with a write that timed out but can still take effect, and
+			// then both nodes would run the shard. planOwn first removes the barred node's request with a new write,
+			// which guarantees that the earlier write fails. See TestIdleShardIsNotGivenToABarredNode.
 			*w = active
 			out.Begin = append(out.Begin, n)
 		}
@@ -189,9 +191,9 @@ func (h *heldShards) planOwn(row *Row, n int, v *view) {
 		row.Next = Nobody
 	}
 	if row.Next != Nobody && h.states[n] == idle && v.Barred(row.Next) {
-		// A barred node requested an idle shard. Granting the request would leave the shard's transfers on a node that
-		// cannot run them. Ignoring it would block them too, because apply does not start a requested shard. The
-		// request is therefore removed. See TestIdleShardIsNotGivenToABarredNode.
+		// The shard is idle and was requested by a node that is barred from receiving shards, so remove the request.
+		// Granting it would leave the shard's transfers on a node that cannot run them. Ignoring it would also block
+		// them, because apply does not start a requested shard. See TestIdleShardIsNotGivenToABarredNode.
 		row.Next = Nobody
 	}
 	if h.states[n] == idle && (v.Yields(n) || row.Next != Nobody) {

@@ -46,18 +46,19 @@ func (mgr *Manager) view(ctx context.Context, t *placement.Topology) (v *view, r
 	eligible := placement.Eligible(t.Members)
 	for _, m := range t.Members {
 		sidelined[m.Name] = t.Sidelined(&m)
-		// A node whose hold or cordon was lifted may request shards before gossip has informed their owners. An owner
-		// that granted them would immediately request them back, and the shards would flap until the gossip arrived.
-		// See TestShardsWaitUntilTheirOwnerKnowsThatANodeIsBack.
+		// A node whose hold or cordon was just lifted may request shards before gossip has told their owners about the
+		// change. An owner that granted the request would immediately ask for the shards back, and they would bounce
+		// between the nodes until the gossip arrived. See TestShardsWaitUntilTheirOwnerKnowsThatANodeIsBack.
 		ineligible[Owner{m.Name, m.Incarnation}] = m.Serves() && !slices.Contains(eligible, m)
 	}
 	return &view{
 		Proposed:   mgr.proposal(t),
 		Ended:      func(o Owner) bool { return ended[o] },
 		Successors: successors(mgr.table, func(o Owner) bool { return isAlive(t, o) }),
-		// A cordoned node keeps running jobs if no other node is available. It then acquires free shards but does not
-		// request any. Shards are not requested from an owner that has lost access to the state store. Otherwise, after
-		// a cluster-wide outage, the first node to recover would request all the other nodes' shards.
+		// A cordoned node keeps running jobs if no other node is available. In that case it acquires free shards but
+		// does not request any from other nodes. Also never request shards from an owner that has lost access to the
+		// state store; otherwise the first node to recover from a cluster-wide outage would request everyone else's
+		// shards.
 		Releases: func(o Owner) bool {
 			return !retains && (others.cutOff[o] || (serves(t, o) && member(t, o).Impairment != placement.NoStore))
 		},
@@ -66,7 +67,7 @@ func (mgr *Manager) view(ctx context.Context, t *placement.Topology) (v *view, r
 	}, len(suspects) > 0
 }
 
-// member returns the topology member with o's name and incarnation, or nil.
+// member returns the topology member with o's node name and incarnation ID, or nil.
 func member(t *placement.Topology, o Owner) *placement.Member {
 	if m := t.Member(o.Node); m != nil && m.Incarnation == o.Incarnation {
 		return m
@@ -87,7 +88,7 @@ func isAlive(t *placement.Topology, o Owner) bool {
 	return m != nil && m.Reachable() && m.Impairment != placement.NoStore
 }
 
-// resolve reports for each suspected owner whether it is dead.
+// resolve reports which of the suspected owners are dead.
 func (mgr *Manager) resolve(ctx context.Context, t *placement.Topology, suspects []Owner) []bool {
 	ended := make([]bool, len(suspects))
 	var all sync.WaitGroup
@@ -120,8 +121,8 @@ func (mgr *Manager) hint(ctx context.Context, t *placement.Topology, before Tabl
 	}
 }
 
-// hintAttempts is the maximum number of attempts to send a hint. An idle member that gets no hint reads the table only
-// after idleReadInterval.
+// hintAttempts is the maximum number of attempts to notify a member of a table change. An idle member that misses the
+// notification does not read the table until idleReadInterval has passed.
 const hintAttempts = 4
 
 func (mgr *Manager) sendHint(ctx context.Context, to placement.Member) {
@@ -135,8 +136,8 @@ func (mgr *Manager) sendHint(ctx context.Context, to placement.Member) {
 	}
 }
 
-// proposal returns the owners proposed by rendezvous hashing. The result is cached per topology, because it takes one
-// hash per shard and member, and every write conflict needs a new view.
+// proposal returns the default owner of each shard according to rendezvous hashing. The result is cached per topology,
+// because it takes one hash per shard and member, and is needed again after every write conflict.
 func (mgr *Manager) proposal(t *placement.Topology) []string {
 	if mgr.proposedFor != t {
 		mgr.proposed = placement.Table(t.Members, mgr.cfg.Shards)

@@ -24,7 +24,7 @@ type Files interface {
 	ReadAll() (map[string][]byte, error)
 }
 
-// checkpointFile is the stored form of a [Checkpoint]. Secrets are sealed, as in the record.
+// checkpointFile is the stored form of a [Checkpoint]. Secrets are encrypted, as they are in the sync's record.
 type checkpointFile struct {
 	Sync     []byte
 	Sequence uint64
@@ -48,8 +48,8 @@ func decodeCheckpoint(content []byte) (*Checkpoint, error) {
 	return c, proto.Unmarshal(file.Sync, c.Sync)
 }
 
-// Load reads the previous process's checkpoints and restores them regardless of their age, because restoring a database
-// may take hours. It must be called before any other method.
+// Load reads and restores the checkpoints left by the previous process. It ignores their age, because restoring a
+// database may take hours. It must be called before any other method.
 func (s *Checkpoints) Load(ctx context.Context) error {
 	if s.Files == nil {
 		return nil

@@ -20,21 +20,22 @@ import (
 )
 
 const (
-	// MaxCheckpointBytes limits the total size of the pages in a node's checkpoints.
+	// MaxCheckpointBytes limits the total size of the sync data pages held in a node's checkpoints.
 	MaxCheckpointBytes = 32 << 20
 	// checkpointLifetime is how long a checkpoint is valid.
 	checkpointLifetime = time.Hour
-	// restoreRetries is how many times restoring a checkpoint is retried after an error.
+	// restoreRetries is the number of times to retry restoring a checkpoint after an error.
 	restoreRetries = 5
 )
 
-// Checkpoint is the state of a sync that moves files and has copied or removed source files, or is about to. Without
-// it, no event would report the copies, and a recipient who clears the destination would destroy them.
+// Checkpoint is a backup of the state of a sync that moves files, kept in case the state store is rolled back. It is
+// taken around the time that source files are copied or removed. Without it, no event would report those copies after a
+// rollback, and a recipient that clears the destination would destroy them.
 type Checkpoint struct {
 	// Sync is the body of the sync's record, and Sequence is that record's sequence number.
 	Sync     *recordpb.Sync
 	Sequence uint64
-	// Pages holds the pages that Sync refers to.
+	// Pages holds copies of the data pages that Sync refers to.
 	Pages pages.Backup
 }
 
@@ -42,7 +43,8 @@ func (c *Checkpoint) expired() bool {
 	return time.Since(c.Sync.GetUpdated().AsTime()) > checkpointLifetime
 }
 
-// supersedes reports whether the stored record is an earlier state of the checkpointed sync.
+// supersedes reports whether rec belongs to the same sync as c but is older, in which case the checkpoint should be
+// restored over it.
 func (c *Checkpoint) supersedes(rec *record.Entity) bool {
 	stored := &recordpb.Sync{}
 	if rec.Envelope.GetSequence() >= c.Sequence || proto.Unmarshal(rec.Body, stored) != nil {
@@ -55,7 +57,7 @@ func (c *Checkpoint) supersedes(rec *record.Entity) bool {
 
 // Checkpoints holds the latest checkpoint for each sync that moves files on a node. It is safe for concurrent use.
 type Checkpoints struct {
-	// Records and Pages must accept writes while the node has no lease.
+	// Records and Pages must accept writes even while the node does not hold its lease.
 	Records *record.Store
 	Pages   pages.Objects
 	// Files is nil if checkpoints are kept only in memory.
@@ -103,8 +105,8 @@ func (s *Checkpoints) Restore(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// Read returns the record of a sync, after restoring its checkpoint if necessary. Another rollback may have
-// undone [Checkpoints.Restore].
+// Read returns a sync's record, first restoring it from its checkpoint if necessary. That may be needed because a
+// second rollback can undo [Checkpoints.Restore].
 func (s *Checkpoints) Read(ctx context.Context, records *record.Store, at record.Address) (*record.Entity, *errcode.Error) {
 	s.mu.Lock()
 	c := s.kept[at]

@@ -18,8 +18,9 @@ const generationSize = 4096
 
 var errOutdated = errors.New("state store was rolled back")
 
-// Detector wraps a store and detects reads that return a version of a shard record that this node already replaced. It
-// catches rollbacks that are too short to undo a lease renewal. It is safe for concurrent use.
+// Detector wraps a store and detects rollbacks by noticing when a read returns a version of a shard record that this
+// node has already replaced. This catches rollbacks that are too short to undo a lease renewal. It is safe for
+// concurrent use.
 type Detector struct {
 	storage.RecordStore
 	// Found is called with the key of a rolled-back record. It must not block.
@@ -28,9 +29,10 @@ type Detector struct {
 	mu sync.Mutex
 	// clock is a logical clock that orders the starts and ends of requests. resetAt is its value at the last reset.
 	clock, resetAt uint64
-	// recent and older record when each version was replaced. The version "" stands for a deletion.
+	// recent and older record when each version was replaced. The empty version represents a deletion.
 	recent, older map[storage.Listed]uint64
-	// last is the most recently written key. suspect is the last key written before an outage, or "".
+	// last is the most recently written key. suspect is the last key written before a store outage, or "". It is the
+	// write most likely to be lost in a failover, so Verify rereads it.
 	last, suspect string
 }
 
@@ -64,8 +66,8 @@ func (d *Detector) Delete(ctx context.Context, key string, old storage.Version) 
 	return d.RecordStore.Delete(ctx, key, old)
 }
 
-// Verify reads the record that was last written before an outage, because a failover loses the last writes
-// first. It sends no request if there has been no outage.
+// Verify rereads the last record written before an outage, since the most recent writes are the first to be lost in a
+// failover. It does nothing if there has been no outage.
 func (d *Detector) Verify(ctx context.Context) {
 	d.mu.Lock()
 	key := d.suspect
@@ -76,7 +78,8 @@ func (d *Detector) Verify(ctx context.Context) {
 	}
 }
 
-// Reset forgets all writes, including those in progress, and so accepts the store's current state.
+// Reset discards the record of past and in-progress writes. The store's current contents are then accepted as correct,
+// so a rollback that was already handled is not reported again.
 func (d *Detector) Reset() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -120,8 +123,9 @@ func (d *Detector) noteOutage() {
 	}
 }
 
-// wasReplaced reports whether a version had already been replaced when a read began. It returns false if the record was
-// deleted afterward, because a delayed request may recreate the first version.
+// wasReplaced reports whether a read returned a version that this node had overwritten before the read began, which
+// indicates a rollback. It returns false if the record was later deleted, because a delayed create request can then
+// bring back the first version without any rollback.
 func (d *Detector) wasReplaced(key string, version storage.Version, began uint64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

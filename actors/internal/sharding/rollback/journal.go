@@ -15,23 +15,24 @@ const (
 	// A Journal keeps the pages written within journalAge of its latest write, up to journalBytes.
 	journalAge   = time.Minute
 	journalBytes = 8 << 20
-	// A missing page is polled every pagePoll for up to pageWait, while the node that wrote it recovers. After such a
-	// wait times out, reads skip waiting for waitPause, since an import or a corrupt store may have lost many pages.
+	// While the node that wrote a missing page recovers, the page is polled every pagePoll for up to pageWait. If that
+	// times out, reads stop waiting for missing pages for waitPause, since an import or a corrupt store may have lost
+	// many of them.
 	pagePoll  = 500 * time.Millisecond
 	pageWait  = 6 * time.Second
 	waitPause = time.Minute
 )
 
-// Journal wraps a page store and keeps its most recent pages, so that they can be rewritten after a rollback. Until its
-// node detects the rollback, a sync may record references to lost pages, and would then lose track of which files it
-// owns. Pages are immutable, so rewriting one is always safe. A Journal is safe for concurrent use.
+// Journal wraps a page store and remembers the most recently written pages, so that they can be rewritten after a
+// rollback. Until the rollback is detected, a sync may record references to lost pages, which would make it lose track
+// of the files it owns. Pages are immutable, so rewriting one is always safe. A Journal is safe for concurrent use.
 type Journal struct {
 	pages.Objects
-	// Lost makes the other nodes call [Journal.RestoreIfWritten].
+	// Lost is called with the key of a missing page. It must make the other nodes call [Journal.RestoreIfWritten].
 	Lost func(ctx context.Context, key string)
 
 	mu sync.Mutex
-	// recent is ordered by time, and size counts its bytes.
+	// recent holds the journaled pages in chronological order. size is their total size in bytes.
 	recent []writtenPage
 	size   int
 	// gaveUp is when a wait for a missing page last timed out.
@@ -52,8 +53,9 @@ func (j *Journal) Create(ctx context.Context, key string, body []byte) (storage.
 	return j.Objects.Create(ctx, key, body)
 }
 
-// Delete implements [pages.Objects]. It adds the page to the journal, because the store may just have been rolled back
-// to a record that refers to the page. Written pages take precedence if the journal is full.
+// Delete implements [pages.Objects]. It saves the deleted page in the journal, because the store may have just been
+// rolled back to a record that still refers to it. If the journal is full, deleted pages are evicted before written
+// ones.
 func (j *Journal) Delete(ctx context.Context, key string, old storage.Version) error {
 	if body := j.bodyOf(ctx, key); body != nil {
 		j.add(writtenPage{key: key, body: body, at: time.Now(), deleted: true})
@@ -92,11 +94,11 @@ func (j *Journal) Get(ctx context.Context, key string) (storage.Record, error) {
 	}
 }
 
-// Restore rewrites the journal's pages that are missing from the store. A later run garbage-collects any that are
-// unreferenced.
+// Restore rewrites any journaled pages that are missing from the store. Those that turn out to be unreferenced are
+// garbage-collected by a later sync run.
 func (j *Journal) Restore(ctx context.Context) error { return j.backup().Restore(ctx, j.Objects) }
 
-// RestoreIfWritten calls Restore if the journal contains the missing page key.
+// RestoreIfWritten calls Restore if the journal contains the page with the given key.
 func (j *Journal) RestoreIfWritten(ctx context.Context, key string) {
 	if j.find(key) != nil {
 		_ = j.Restore(ctx) // the next read shows the outcome
@@ -156,7 +158,8 @@ func (j *Journal) remove(key string) {
 	}
 }
 
-// mayWait reports whether a read that started at began may keep waiting for its page.
+// mayWait reports whether a read that started at began may keep waiting for a missing page to be restored. Once a read
+// has timed out, no read waits for the next waitPause.
 func (j *Journal) mayWait(began time.Time) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()

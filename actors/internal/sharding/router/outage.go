@@ -9,8 +9,8 @@ import (
 )
 
 // ExplainOutage adds the cause to a server.stopping error if all nodes are drained or cannot reach the state store. A
-// node that is waiting for the store is unresponsive, just like a stopped node, but no other node can take over. The
-// error code is unchanged, because released clients retry after server.stopping but not after store.unavailable.
+// node that is waiting for the store looks just like a stopped node, except that no other node can take over. The error
+// code is left unchanged, because existing clients retry after server.stopping but not after store.unavailable.
 func (rt *Router) ExplainOutage(err *errcode.Error) *errcode.Error {
 	if err.Code != errcode.ShuttingDown || rt.stopping.Load() {
 		return err

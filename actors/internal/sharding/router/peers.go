@@ -24,8 +24,7 @@ type Peers interface {
 // had any effect.
 var ErrNotCarriedOut = errors.New("request was not executed")
 
-// Kinds of requests between nodes. They must never change, because nodes of two versions may run
-// in one cluster.
+// Kinds of requests between nodes. The values must never change, because a cluster may run a mix of versions.
 const (
 	KindCreate   = "create"
 	KindCommand  = "command"

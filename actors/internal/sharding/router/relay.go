@@ -36,8 +36,8 @@ func (rt *Router) send(ctx context.Context, to placement.Member, kind string, bo
 	return rt.cfg.Peers.Call(ctx, to, kind, body)
 }
 
-// relays returns up to maxRelays reachable members to relay through, excluding except. The choice is random, so that a
-// retry uses different ones.
+// relays returns up to maxRelays reachable members to relay through, other than the given one. They are chosen at
+// random, so that a retry uses different ones.
 func (rt *Router) relays(except string) []placement.Member {
 	t := rt.Topology()
 	if t == nil {
@@ -72,7 +72,8 @@ func (rt *Router) relay(ctx context.Context, via, to placement.Member, kind stri
 // A Handler executes a request from another node.
 type Handler func(ctx context.Context, from, kind string, body []byte) ([]byte, error)
 
-// ServeRelay forwards a request to its target node, or executes it with here if this node is the target.
+// ServeRelay forwards a request to its target node. If this node is the target, it passes the request to the given
+// handler instead.
 func (rt *Router) ServeRelay(ctx context.Context, c *clusterpb.RelayCall, here Handler) (*clusterpb.RelayResult, error) {
 	if c.GetTo() == rt.cfg.Node {
 		answer, err := here(ctx, c.GetFrom(), c.GetKind(), c.GetBody())

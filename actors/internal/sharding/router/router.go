@@ -38,7 +38,8 @@ type Config struct {
 	Random func() float64
 }
 
-// Router routes requests to shard owners and is safe for concurrent use. All methods but Call return *errcode.Error errors.
+// Router routes requests to shard owners. It is safe for concurrent use. All methods except Call return errors of type
+// *errcode.Error.
 type Router struct {
 	cfg Config
 	// routes is nil until a topology is known.
@@ -102,8 +103,8 @@ func (rt *Router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 func (rt *Router) withRouteTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, expire := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(rt.cfg.RouteTimeout, panics.Guard(ctx, func() {
-		// Allow extra time for a failover if a node has lost access to the state store. An idle node may not notice that its writes fail
-		// until this request arrives.
+		// If some node has lost access to the state store, double the timeout to give other nodes time to take over its
+		// shards. An idle node may not notice that its writes fail until this request reaches it.
 		if r := rt.routes.Load(); r != nil && len(r.storeLost) > 0 {
 			_ = retry.Sleep(ctx, rt.cfg.RouteTimeout)
 		}
@@ -148,7 +149,8 @@ func (rt *Router) fromStore(ctx context.Context, id string, why *errcode.Error) 
 
 // mayRetry reports whether a request can safely be retried after err.
 func (rt *Router) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
-	// The command may already have run. Repeating it would then fail its ETag check or append the same headers twice.
+	// The command may already have been applied. If so, repeating it would fail its ETag check or append the same
+	// headers twice.
 	if c, ok := msg.(*message.Command); ok && !errors.Is(err, record.ErrNotHere) {
 		update, _ := c.Event.(transfer.Update)
 		if c.ETag != "" || len(update.AppendHeaders) > 0 {
@@ -176,7 +178,7 @@ func (rt *Router) requestOnce(ctx context.Context, msg message.ForTransfer) *mes
 	if res.Holder == "" || res.Holder == to.Name {
 		return res
 	}
-	// The other node has newer information about the owner.
+	// The node that we asked knows of a newer owner, so our ownership table is stale.
 	rt.cfg.Owners.Refresh()
 	if holder, err := rt.Member(res.Holder); err == nil {
 		return rt.requestAt(ctx, holder, msg)
@@ -184,7 +186,7 @@ func (rt *Router) requestOnce(ctx context.Context, msg message.ForTransfer) *mes
 	return res
 }
 
-// requestAt sends a request to one node.
+// requestAt sends a request to the given node.
 func (rt *Router) requestAt(ctx context.Context, to placement.Member, msg message.ForTransfer) *message.Result {
 	if to.Name != rt.cfg.Node {
 		return rt.remote(ctx, to, msg)

@@ -9,12 +9,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// routes is a topology with the proposed owner of each shard.
+// routes holds a topology along with each shard's default owner.
 type routes struct {
 	topology placement.Topology
 	proposed []string
-	// alone is set if the node is not part of a cluster. cordoned is set if the node starts no new jobs even though no
-	// other node is available.
+	// alone is set if the node is not part of a cluster. cordoned is set if the node must not start new jobs, even
+	// though no other node is available to run them.
 	alone, cordoned bool
 	// storeLost is the set of members that cannot reach the store while others can.
 	storeLost map[string]bool
@@ -44,9 +44,9 @@ func (rt *Router) SetTopology(t placement.Topology, alone bool) (uncordoned bool
 	return before != nil && before.cordoned && !next.cordoned
 }
 
-// enteredAt returns when a member of the new topology entered its current state, counting cordon and impairment
-// changes. A suspect member that is declared dead keeps its time, because that is when it stopped responding. r may be
-// nil.
+// enteredAt returns when a member of the new topology entered its current state. Changes to its cordon or impairment
+// count as state changes. The time is not reset when a suspect member is declared dead, so that it still shows when the
+// member stopped responding. r may be nil.
 func (r *routes) enteredAt(m *placement.Member) time.Time {
 	if r == nil {
 		return time.Now()
@@ -62,7 +62,7 @@ func (r *routes) enteredAt(m *placement.Member) time.Time {
 	return time.Now()
 }
 
-// StateSince returns when this node saw a member enter its state, or zero for an unknown member.
+// StateSince returns when this node saw a member enter its current state, or the zero time for an unknown member.
 func (rt *Router) StateSince(name string) time.Time {
 	if r := rt.routes.Load(); r != nil {
 		return r.since[name]
@@ -70,7 +70,7 @@ func (rt *Router) StateSince(name string) time.Time {
 	return time.Time{}
 }
 
-// DownSince is like [Router.StateSince], but returns zero for a member that responds.
+// DownSince is like [Router.StateSince], but returns the zero time if the member is responsive.
 func (rt *Router) DownSince(name string) time.Time {
 	if m, err := rt.Member(name); err != nil || m.Reachable() {
 		return time.Time{}
@@ -146,7 +146,7 @@ func (rt *Router) Serves(o ownership.Owner) bool {
 	return m != nil && m.Incarnation == o.Incarnation && m.Serves()
 }
 
-// OwnerName returns the node that owns an id, or "" if there is none.
+// OwnerName returns the name of the node that owns the given ID, or "" if there is none.
 func (rt *Router) OwnerName(id string) string {
 	m, _ := rt.owner(id)
 	return m.Name
@@ -163,12 +163,12 @@ func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 		return r.topology.Members[0], nil
 	}
 	owner := rt.cfg.Owners.Owner(shard)
-	// If this node cannot reach the store, its table is stale. Route to the proposed member, which knows the current
-	// owner.
+	// Route to the shard's default owner if the shard has no owner, or if this node cannot reach the store and its
+	// ownership table may be stale. The default owner knows the current one.
 	if owner == ownership.Nobody || r.storeLost[rt.cfg.Node] {
 		return freeFor(r, id)
 	}
-	// A member that is dead or unknown according to gossip may still respond.
+	// A member may still respond even if gossip considers it dead or does not know about it.
 	m := r.topology.Member(owner.Node)
 	if m == nil || m.Incarnation != owner.Incarnation {
 		m = rt.cfg.Nodes.Member(owner)
@@ -177,7 +177,8 @@ func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 		return placement.Member{}, record.NotHere(id)
 	}
 	if m.Impairment == placement.Outdated && r.topology.Sidelined(m) {
-		// An outdated node would report records that it cannot decode as not found.
+		// Do not route to a node running an outdated version, because it would report records that it cannot decode as
+		// not found.
 		e := record.NotHere(id)
 		e.Message = "owner node " + m.Name + " runs an outdated version and is handing off its jobs; try again in a moment"
 		return placement.Member{}, e
@@ -185,8 +186,9 @@ func (rt *Router) owner(id string) (placement.Member, *errcode.Error) {
 	return *m, nil
 }
 
-// RequireFormat returns an error if a new record's format is too new for some member. Writing the record would cost
-// that member its shards and prevent a downgrade to its version. format is called only if versions differ.
+// RequireFormat returns an error if a new record's format is too new for some member. Writing such a record would make
+// that member lose its shards and would prevent a downgrade to its version. The format function is called only if some
+// member runs an older version.
 func (rt *Router) RequireFormat(format func() uint32) *errcode.Error {
 	t := rt.Topology()
 	if t == nil {
@@ -202,7 +204,8 @@ func (rt *Router) RequireFormat(format func() uint32) *errcode.Error {
 	return nil
 }
 
-// freeFor returns the member that is about to acquire id's currently unowned shard.
+// freeFor returns the default owner of the shard that id belongs to. It is used when the shard has no known owner,
+// since that member is the one that will acquire it.
 func freeFor(r *routes, id string) (placement.Member, *errcode.Error) {
 	if m := r.topology.Member(r.proposed[record.ShardOf(id)]); m != nil {
 		return *m, nil

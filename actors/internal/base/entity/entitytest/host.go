@@ -26,9 +26,10 @@ import (
 )
 
 const (
-	// retryDelay is the delay before a request is repeated, or an idle entity is woken at the earliest.
+	// retryDelay is the delay before a request is retried. It is also the minimum delay before an idle entity is
+	// reactivated.
 	retryDelay = 100 * time.Millisecond
-	// maxRecords is more than any test has.
+	// maxRecords is larger than the number of records in any test.
 	maxRecords = 1000
 )
 
@@ -36,30 +37,30 @@ const (
 // for a request, stops it when it is idle, and starts it again when it is due. It implements
 // [entity.Requester] and [entity.Lister].
 type Host struct {
-	// Config is the configuration for the entities of the host.
+	// Config is the configuration for the host's entities.
 	Config *entity.Config
 
 	t      *testing.T
 	system *actor.ActorSystem
-	// ctx ends when the host is killed.
+	// ctx is canceled when the host is killed.
 	ctx  context.Context
 	kill context.CancelFunc
-	// pids has the top-level actors; the first is the parent of the entities.
+	// pids lists the top-level actors. The first one is the parent of all entity actors.
 	pids     []*actor.PID
 	newActor func(entity.Start) actor.Actor
 	rows     map[record.Address]*row
 }
 
-// row is an entity of the host.
+// row holds the host's bookkeeping for one entity.
 type row struct {
-	// pid is nil while the entity is idle. sent counts the requests to it.
+	// pid is nil while the entity is idle. sent is the number of requests sent to the actor.
 	pid    *actor.PID
 	sent   int
 	expiry record.Expiry
 	timer  *time.Timer
 }
 
-// due starts the actor of an entity.
+// due is sent when it is time to start an entity's actor.
 type due struct{ at record.Address }
 
 // NewHost returns a host that is killed at the end of the test.
@@ -87,14 +88,13 @@ func NewHost(t *testing.T, records storage.RecordStore, incarnation string) *Hos
 	return h
 }
 
-// Settle advances the time, and waits until all goroutines are blocked.
+// Settle advances the fake clock by d and waits until all goroutines are blocked.
 func Settle(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }
 
-// Admission starts the actor that grants slots, with a limit for the slots and for the connections to
-// one host.
+// Admission starts the actor that grants slots. limit is both the number of slots and the per-host connection limit.
 func (h *Host) Admission(limit int) *actor.PID {
 	self := h.Config.Self
 	pid := h.spawn(admission.NewSlots(admission.Config{Node: self.Node, Slots: limit, HostRules: actorstest.HostConnections(limit)}))
@@ -103,7 +103,7 @@ func (h *Host) Admission(limit int) *actor.PID {
 	return pid
 }
 
-// spawn starts an actor that ends with the host.
+// spawn starts an actor that is stopped when the host is killed.
 func (h *Host) spawn(producer actor.Producer) *actor.PID {
 	pid := h.system.Root.Spawn(actor.PropsFromProducer(producer, actor.WithSupervisor(failOnCrash{h.t})))
 	h.pids = append(h.pids, pid)
@@ -120,7 +120,7 @@ func (f failOnCrash) HandleFailure(
 	parent.StopChildren(pid)
 }
 
-// Start starts the entities that have a record. newActor returns the actor of an entity.
+// Start starts an actor for each entity that has a record, using newActor to create it.
 func (h *Host) Start(newActor func(entity.Start) actor.Actor) {
 	h.newActor = newActor
 	all, err := h.addresses(h.ctx)
@@ -132,7 +132,7 @@ func (h *Host) Start(newActor func(entity.Start) actor.Actor) {
 	}
 }
 
-// Kill ends the host at once, as the death of its process does.
+// Kill stops the host immediately, simulating a process crash.
 func (h *Host) Kill() {
 	if h.ctx.Err() != nil {
 		return
@@ -171,7 +171,7 @@ func (h *Host) receive(ctx actor.Context) {
 	}
 }
 
-// wake returns the row of an entity, whose actor is running.
+// wake starts an entity's actor if it is not running, and returns the entity's row.
 func (h *Host) wake(ctx actor.Context, at record.Address) *row {
 	if h.rows[at] == nil {
 		h.rows[at] = &row{}
@@ -186,7 +186,7 @@ func (h *Host) wake(ctx actor.Context, at record.Address) *row {
 	return r
 }
 
-// Request implements [entity.Requester]. There are no transfers.
+// Request implements [entity.Requester]. Requests for transfers always fail with a not-found error.
 func (h *Host) Request(ctx context.Context, request message.ForTransfer) (*message.Result, error) {
 	if _, ok := request.(*message.EntityRequest); !ok {
 		return nil, record.NotFound(request.TransferID())

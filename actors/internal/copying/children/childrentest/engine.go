@@ -23,8 +23,8 @@ import (
 // Engine implements [children.Engine]. Its transfers stay queued until a command or [Engine.Set]
 // changes them.
 type Engine struct {
-	// Before, if not nil, is called before each request: "start", "get", "pause", "resume", "retry",
-	// "cancel" or "purge". The request fails with its error.
+	// Before, if not nil, is called before each request, with op set to "start", "get", "pause", "resume", "retry",
+	// "cancel" or "purge". If it returns an error, the request fails with that error.
 	Before func(op, id string) error
 
 	hits     *faulttest.Counter
@@ -35,7 +35,7 @@ type Engine struct {
 	changes  []string
 }
 
-// NewEngine returns an engine without transfers. The test fails if a Before never returns an error.
+// NewEngine returns an empty engine. If its Before hook is set but never returns an error, the test fails.
 func NewEngine(t testing.TB) *Engine {
 	e := &Engine{states: map[string]*record.View{}}
 	e.hits = faulttest.ExpectField(t, &e.Before)
@@ -43,7 +43,7 @@ func NewEngine(t testing.TB) *Engine {
 	return e
 }
 
-// oneNode lets a hub read the transfers of an engine.
+// oneNode adapts an Engine to watch.Cluster, so that a watch.Hub can read its transfers.
 type oneNode struct {
 	watch.Cluster
 	engine *Engine
@@ -53,7 +53,7 @@ func (n oneNode) View(ctx context.Context, request message.ForTransfer) (*record
 	return n.engine.Get(ctx, request.TransferID())
 }
 
-// Transfers returns a manager for the transfers of the engine.
+// Transfers returns a manager for the engine's transfers.
 func (e *Engine) Transfers() *children.Transfers {
 	return &children.Transfers{Engine: e, Logger: slog.New(slog.DiscardHandler), Random: func() float64 { return 0.5 }}
 }
@@ -73,7 +73,7 @@ func (e *Engine) set(s transfer.State) *record.View {
 	return view
 }
 
-// States returns the states of all transfers, in the order of their ids.
+// States returns the states of all transfers, sorted by ID.
 func (e *Engine) States() (all []transfer.State) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -83,7 +83,7 @@ func (e *Engine) States() (all []transfer.State) {
 	return all
 }
 
-// Changes returns the requests that have changed a transfer, in order and separated by spaces.
+// Changes returns a space-separated list of the requests that modified a transfer, in order.
 func (e *Engine) Changes() string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
