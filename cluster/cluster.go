@@ -21,7 +21,7 @@ import (
 // Cluster is this node's membership in a cluster. It is safe for concurrent use.
 type Cluster struct {
 	cfg Config
-	// log writes through passing, which drops all log records after shutdown.
+	// log discards all records once passing is shut, so that nothing is logged after shutdown.
 	log     *slog.Logger
 	passing *gate
 	// id is this instance's memberlist name, addr its gossip address.
@@ -35,15 +35,15 @@ type Cluster struct {
 	topology atomic.Pointer[Topology]
 	failed   chan error
 
-	// ctx is canceled by Leave or Close, which stops the goroutines tracked by publishing and wg. A join in progress
-	// stops only when the transport shuts down.
+	// ctx is canceled by Leave or Close to stop the goroutines tracked by the two wait groups. It does not interrupt a
+	// join in progress, which stops only when the transport shuts down.
 	ctx            context.Context
 	stop           context.CancelFunc
 	publishing, wg sync.WaitGroup
 
 	// ending serializes Leave and Close.
 	ending sync.Mutex
-	// mu guards the flags and serializes updates.
+	// mu guards left and closed, and serializes metadata updates.
 	mu           sync.Mutex
 	left, closed bool
 }
@@ -166,7 +166,7 @@ func (c *Cluster) announce(meta Meta) error {
 	if err := c.describe(meta, false); err != nil {
 		return err
 	}
-	// The error only means that no node has been notified yet. Gossip will do that later.
+	// Ignore the error, which only means that no other node has received the update yet. Gossip delivers it later.
 	_ = c.list.UpdateNode(time.Nanosecond)
 	c.spread()
 	return nil
@@ -204,18 +204,17 @@ func (c *Cluster) VersionOf(name string) string {
 	return newest.meta.Version
 }
 
-// Failed returns a channel that delivers at most one error, a *NameTakenError, if a different
-// instance with this node's name takes precedence in the cluster. The receiver must then stop this
-// node, because the other instance owns the node's records.
+// Failed returns a channel that receives a *NameTakenError if another process with this node's name takes precedence in
+// the cluster. The caller must then stop this node, because the other process owns its records. At most one error is
+// sent.
 func (c *Cluster) Failed() <-chan error { return c.failed }
 
 // leaveTimeout is the time limit for sending the leave message.
 const leaveTimeout = 2 * time.Second
 
-// Leave notifies the other nodes of a graceful departure and stops publishing topologies. It
-// returns when they have been notified, at the deadline of ctx, or after two seconds; the error
-// means that they may not have been notified. Leave does nothing when called again or after Close.
-// The caller must call Close afterwards.
+// Leave announces a graceful departure to the other nodes and stops publishing topologies. It waits until they have
+// been notified, ctx's deadline passes, or two seconds elapse. An error means that some nodes may not have been
+// notified. Leave does nothing if it was already called or the cluster is closed. The caller must still call Close.
 func (c *Cluster) Leave(ctx context.Context) error {
 	c.ending.Lock()
 	defer c.ending.Unlock()
@@ -254,7 +253,8 @@ func (c *Cluster) Leave(ctx context.Context) error {
 	return nil
 }
 
-// end sets a shutdown flag, which prevents further updates. It reports whether that flag or c.closed was already set.
+// end marks the cluster as left or closed, which prevents further updates. flag must point to c.left or c.closed. It
+// reports whether that flag was already set or the cluster was already closed.
 func (c *Cluster) end(flag *bool) (already bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -274,8 +274,8 @@ func (c *Cluster) notifyLeaving(ctx context.Context, within time.Duration) (told
 	if err != nil {
 		return false
 	}
-	// Skip instances that are still joining. Their start may have failed, and otherwise other nodes will relay the
-	// leave message to them.
+	// Skip nodes that are still joining, since they may have failed to start. Those that did start will get the leave
+	// message from other nodes.
 	others := slices.DeleteFunc(c.instances.others(c.id), func(l instance) bool { return l.joining })
 	answers := make(chan error, len(others))
 	for _, other := range others {
@@ -299,8 +299,8 @@ func (c *Cluster) notifyLeaving(ctx context.Context, within time.Duration) (told
 	return told
 }
 
-// Close stops gossip immediately and waits for running goroutines. Without a prior Leave, the other
-// nodes detect this as a failure. Close does nothing when called again.
+// Close stops gossiping immediately and waits for background goroutines to exit. Unless Leave was called first, the
+// other nodes see this as a failure. Subsequent calls do nothing.
 func (c *Cluster) Close() error {
 	c.ending.Lock()
 	defer c.ending.Unlock()
@@ -324,8 +324,8 @@ func (c *Cluster) wait() {
 	c.passing.shut()
 }
 
-// abandon cleans up after a failed Start. No node considers this instance a member yet, so the leave message only stops
-// the others from probing it.
+// abandon cleans up after a failed Start. The node never became a member, so it sends a leave message only to stop the
+// others from probing it.
 func (c *Cluster) abandon() {
 	c.stop()
 	if c.list != nil {
@@ -358,7 +358,8 @@ func (c *Cluster) keepPublishing() {
 	}
 }
 
-// publish merges the states from gossip and the watcher into a topology, and reports whether the topology changed.
+// publish rebuilds the topology from the gossip state and the state of the connections to other nodes. If the members
+// changed, it stores the new topology and returns true.
 func (c *Cluster) publish() bool {
 	lives := c.instances.snapshot(c.cfg.DeadRetention)
 	counted := current(lives)

@@ -41,10 +41,12 @@ type Config struct {
 	// Seeds are the host:port addresses of any nodes in the cluster, possibly including this one. A host name expands
 	// to all its addresses.
 	Seeds []string
-	// Contact is an optional extra seed that is used only by Start. It is not rejoined after its node leaves.
+	// Contact is an optional extra seed address that is used only during Start. Unlike Seeds, it is not retried after
+	// its node leaves.
 	Contact string
-	// Check, if set, is called by Start with the discovered nodes before they accept this node as a member. Only their
-	// Name, Incarnation and RemoteAddr are set. If Check returns an error, Start fails with it.
+	// Check, if set, lets the caller inspect the existing nodes before this node becomes a member. Start calls it with
+	// the nodes that it discovered, and fails if it returns an error. Only the Name, Incarnation and RemoteAddr fields
+	// of the nodes are set.
 	Check func(found []Member) error
 	// Key is the 32-byte gossip encryption key. If it is empty, gossip is not encrypted.
 	Key []byte
@@ -77,12 +79,13 @@ type Config struct {
 	// DeadRetention is how long a dead member stays in topologies.
 	DeadRetention time.Duration
 
-	// Transport replaces UDP and TCP for gossip. Dial replaces the watcher's dialer.
+	// Transport is used for gossip instead of UDP and TCP, if set. Dial, if set, opens the connections used to monitor
+	// other nodes.
 	Transport Transport
 	Dial      func(ctx context.Context, addr string) (net.Conn, error)
 }
 
-// Transport carries the packets and connections of gossip.
+// Transport carries gossip packets and connections.
 type Transport = memberlist.Transport
 
 // withDefaults validates the configuration and fills in unset fields.
@@ -120,11 +123,11 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// keepAlive makes the kernel detect an unreachable peer within two seconds, without waking any process.
+// keepAlive configures TCP keep-alives so that the kernel detects an unreachable peer within two seconds, without
+// involving either process.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: 1}
 
-// streamTimeout limits the dial, and then the reads and writes, of a full state exchange with
-// another member.
+// streamTimeout is the timeout for connecting to another member, and separately for exchanging the full state with it.
 const streamTimeout = 2 * time.Second
 
 // memberlist converts a validated Config to a memberlist configuration for the instance id.
@@ -156,8 +159,8 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 	out.RetransmitMult = retransmitMult
 	// Packets hold only a few hundred bytes, and compressing them costs more than all other processing combined.
 	out.EnableCompression = false
-	// With the default of 1,400 bytes, a network path that drops large packets would also drop the gossip that reports
-	// this fault.
+	// Use packets smaller than the default of 1,400 bytes. Otherwise a network path that drops large packets would also
+	// drop the gossip messages that report the problem.
 	out.UDPBufferSize = 1200
 	out.Delegate = g
 	out.Events = g
@@ -169,14 +172,14 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 	return out, nil
 }
 
-// retransmitMult, multiplied by the logarithm of the number of nodes, is how often each node
-// retransmits an update. With memberlist's default of 4, one of five nodes misses an update every
-// few dozen changes, as do briefly unreachable nodes, until the next full state exchange. The
-// higher value costs nothing while there are no updates.
+// retransmitMult determines how many times each node retransmits an update; memberlist multiplies it by the logarithm
+// of the cluster size. With memberlist's default of 4, one of five nodes misses an update every few dozen changes, as
+// does a node that is briefly unreachable, and it stays out of date until the next full state exchange. A higher value
+// costs nothing while there are no updates.
 const retransmitMult = 20
 
-// suspicionMaxMult is how many times longer an unconfirmed suspicion lasts than a confirmed one.
-// It applies only with a SuspicionMult of 3 or more. Below that, as by default, memberlist expects no
+// suspicionMaxMult is the factor by which the suspicion timeout is extended while no other node confirms the suspicion.
+// It applies only if SuspicionMult is at least 3. With a lower value, including our default, memberlist expects no
 // confirmations and always uses the shortest timeout.
 const suspicionMaxMult = 3
 
@@ -209,8 +212,7 @@ func splitAddr(ctx context.Context, addr string) (ip string, port int, err error
 	return ips[0], int(number), nil
 }
 
-// newID returns the memberlist name of a new instance. Ten characters of base 32
-// hold 50 random bits.
+// newID returns a unique memberlist name for this process. The ten random base32 characters provide 50 bits of entropy.
 func newID(name string) string {
 	return name + idMark + strings.ToLower(rand.Text()[:10])
 }

@@ -16,8 +16,7 @@ var (
 // Field names a value that all nodes of a cluster must have in common.
 type Field string
 
-// The fields of Meta that nodes compare. FieldMeta stands for all fields when a node's metadata
-// cannot be decoded.
+// The Meta fields that must match across nodes. FieldMeta is reported if a node's metadata cannot be decoded at all.
 const (
 	FieldClusterID Field = "cluster id"
 	FieldShards    Field = "shards"

@@ -152,8 +152,8 @@ func (c *Cluster) spread() {
 	for _, other := range others[:min(len(others), spreadTo)] {
 		c.wg.Go(func() { c.ping(other) })
 	}
-	// These nodes may have been declared dead by mistake. Ping twice: a live node learns of the mistake from the first ping, and
-	// refutes it in its second reply, before the topology is updated.
+	// These nodes may have been declared dead by mistake, so ping each one twice. A live node learns from the first
+	// ping that it was declared dead, and refutes that in its reply to the second, before the topology is updated.
 	for _, other := range givenUp {
 		c.wg.Go(func() {
 			if c.ping(other) {

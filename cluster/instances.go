@@ -11,25 +11,26 @@ import (
 	"time"
 )
 
-// Limits of the instance table.
+// Size and age limits for the table of known node processes.
 const (
 	// maxDeparted is the maximum number of dead or departed instances to keep.
 	maxDeparted = 256
 	// maxPeers is the maximum number of addresses to remember for rejoining.
 	maxPeers = 1024
-	// peerMemory is how long attempts to rejoin an address continue after its node was last alive.
+	// peerMemory is how long to keep trying to rejoin an address after a node was last seen alive there.
 	peerMemory = 24 * time.Hour
 )
 
 // instanceTable holds the instances known from gossip. Memberlist's callbacks write it and this
 // package's loops read it. No method blocks, because the callbacks run under memberlist's locks.
 type instanceTable struct {
-	// kick is signaled after any change, and ended after an instance dies or leaves. Each channel buffers one signal.
+	// kick is signaled after any change to the table, and ended after a node dies or leaves. Both channels have a
+	// buffer of one.
 	kick, ended chan struct{}
 
 	mu        sync.Mutex
 	instances map[string]instance
-	// peers maps each gossip address to rejoin to the last time a node was known to be alive there.
+	// peers holds the gossip addresses to try to rejoin, each with the last time a node was seen alive there.
 	peers map[string]time.Time
 }
 
@@ -104,7 +105,8 @@ func (l *instanceTable) end(id string, how gossipState) {
 	signal(l.ended) // it may restart without seeds, so trigger a rejoin
 }
 
-// snapshot evicts instances that died or left more than keep ago, and returns the rest in no particular order.
+// snapshot evicts instances that have been dead or gone for longer than keep, and returns the rest in no particular
+// order.
 func (l *instanceTable) snapshot(keep time.Duration) []instance {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -172,7 +174,8 @@ func (l *instanceTable) departed() (ids []string) {
 	return ids
 }
 
-// absent returns the addresses, from addrs and the remembered peers, that have no live instance.
+// absent returns the addresses that this node should try to rejoin: those in addrs or in the list of former peers at
+// which no node is currently alive.
 func (l *instanceTable) absent(addrs []string) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -20,7 +20,8 @@ import (
 const (
 	// otherSeedsTimeout is how long Start keeps waiting for other seeds after joining one.
 	otherSeedsTimeout = 500 * time.Millisecond
-	// Each round joins at most maxRejoins addresses, rejoinsAtOnce at a time.
+	// maxRejoins is the maximum number of addresses to rejoin per round, and rejoinsAtOnce is how many are tried
+	// concurrently.
 	maxRejoins    = 16
 	rejoinsAtOnce = 4
 	// resolveEvery is how long a seed's resolved addresses are cached. They are not cached while the node has no peers.
@@ -109,8 +110,8 @@ func (c *Cluster) firstJoin() error {
 		case <-ctx.Done():
 		}
 	}
-	// A successful join does not prove that a peer accepted this node, because a seed may be this node itself behind a
-	// proxy.
+	// Fail if a seed refused this node and no other node is known. A successful join is not enough evidence of a peer,
+	// because that seed may be this node itself behind a proxy.
 	if len(refusals) > 0 && len(c.instances.others(c.id)) == 0 {
 		return refusals[0]
 	}
@@ -225,8 +226,8 @@ func (c *Cluster) rejoin() {
 		half := c.cfg.RejoinInterval / 2
 		_ = retry.Sleep(c.ctx, half+rand.N(2*half))
 		for c.ctx.Err() == nil && !c.joinAbsent() {
-			// No peer is missing until a node dies or a seed's name resolves to a different
-			// address.
+			// All peers are present. Wait until a node dies, or until it is time to check whether a seed's address has
+			// changed.
 			select {
 			case <-c.ctx.Done():
 			case <-c.instances.ended:
@@ -252,7 +253,7 @@ func (c *Cluster) joinAbsent() (any bool) {
 	round.SetLimit(rejoinsAtOnce)
 	for _, addr := range absent {
 		round.Go(func() error {
-			// An earlier join may already have discovered this node.
+			// An earlier join in this round may already have discovered the node at addr.
 			if c.ctx.Err() != nil || c.instances.isAlive(addr) {
 				return nil
 			}

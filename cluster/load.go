@@ -46,8 +46,9 @@ func (c *Cluster) SetLoad(load placement.Load) {
 	c.sendLoad(c.gossip.loads.recipients(c.id, c.instances.others(c.id), isPartner))
 }
 
-// recipients returns the peers that should receive the next load report: the next few in round-robin order, plus those for which
-// isPartner returns true. others must be sorted by ID.
+// recipients returns the peers that should receive the next load report: the next few in round-robin order, plus those
+// for which isPartner returns true. It returns nil once every peer has been sent the current load. others must be
+// sorted by ID.
 func (t *loadTable) recipients(self string, others []instance, isPartner func(instance, placement.Load) bool) (to []instance) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -92,8 +93,8 @@ func (c *Cluster) Loads() map[string]placement.Load {
 	return loads
 }
 
-// setOwn updates this node's load and returns the previous value of Load.Helps, the node from which it offered to take
-// jobs.
+// setOwn updates this node's load. It returns the previous value of Load.Helps, which names the node whose jobs this
+// node had offered to take.
 func (t *loadTable) setOwn(id string, load placement.Load) (helped string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -79,7 +79,7 @@ type gate struct {
 	isShut bool
 }
 
-// shut blocks further records and waits for the records in progress.
+// shut discards all future log records, and waits for those that are being written.
 func (g *gate) shut() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

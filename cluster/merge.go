@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// gossipState is the state of an instance according to gossip.
+// gossipState is a node process's state as reported by gossip.
 type gossipState int
 
 const (
@@ -18,7 +18,7 @@ const (
 	gossipAlive
 )
 
-// instance is one process known from gossip.
+// instance is a single node process, as known from gossip.
 type instance struct {
 	// id is the memberlist name, name@xxxxxxxx, and name is the node name.
 	id, name string
@@ -32,7 +32,7 @@ type instance struct {
 	port  uint16
 }
 
-// connState is the state of an instance according to the watcher.
+// connState is a node process's state as determined by the connection watcher.
 type connState int
 
 const (
@@ -40,23 +40,23 @@ const (
 	untried connState = iota
 	// connected means that a connection is open.
 	connected
-	// unreachable means that dialing fails without proving that the process exited.
+	// unreachable means that dialing fails, but not in a way that proves that the process has exited.
 	unreachable
 	// refused means that the port is closed, so the process exited.
 	refused
 )
 
-// connKey identifies the instance, incarnation and address that a connState applies to. If the
-// incarnation or the address changes, the instance starts with a new connState.
+// connKey identifies the process and address that a connState describes. The connState is reset if the node's
+// incarnation ID or address changes.
 type connKey struct {
 	id, incarnation, addr string
 }
 
 func (l instance) key() connKey { return connKey{l.id, l.meta.Incarnation, l.meta.RemoteAddr} }
 
-// outranks reports whether l takes precedence over other, an instance with the same name. The later
-// epoch wins, whether that instance is dead or alive. Within an epoch, a live instance wins.
-// Between two live instances the greater incarnation wins, so that all nodes make the same choice.
+// outranks reports whether l takes precedence over another instance with the same node name. A later epoch always wins,
+// even if that instance is dead. Within an epoch, a live instance wins over a dead one. Remaining ties go to the
+// greater incarnation ID, so that all nodes make the same choice.
 func (l instance) outranks(other instance) bool {
 	return cmp.Or(
 		cmp.Compare(l.meta.Epoch, other.meta.Epoch),
@@ -66,8 +66,9 @@ func (l instance) outranks(other instance) bool {
 	) > 0
 }
 
-// current returns the instance that takes precedence for each name, if any, ordered by name.
-// Instances that left are included, so that older instances cannot reappear.
+// current picks one instance for each node name, since gossip may know several processes with the same name, for
+// example after a restart. The result is ordered by name. An instance that has left can still be picked, so that an
+// older one does not reappear in its place.
 func current(lives []instance) []instance {
 	best := make(map[string]instance)
 	for _, l := range lives {
@@ -78,7 +79,7 @@ func current(lives []instance) []instance {
 	return slices.SortedFunc(maps.Values(best), func(a, b instance) int { return cmp.Compare(a.name, b.name) })
 }
 
-// members merges the states from gossip and the watcher into the members of a topology.
+// members builds a topology's member list from the gossip state and the connection watcher's state.
 func members(lives []instance, seen map[connKey]connState) []Member {
 	var list []Member
 	for _, l := range current(lives) {

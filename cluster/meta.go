@@ -21,7 +21,7 @@ const (
 	causeOverhead = 4
 )
 
-// Meta is the metadata that a node announces. See [Member] for the fields that both types have.
+// Meta is the metadata that a node announces. Fields shared with [Member] are documented there.
 type Meta struct {
 	Incarnation              string
 	Epoch                    uint64
@@ -148,7 +148,7 @@ func decodeLeaving(body []byte) string {
 	return note.GetLeaving()
 }
 
-// encodeLeft encodes the ids of the instances that left.
+// encodeLeft encodes the IDs of the node processes that have left the cluster.
 func encodeLeft(ids []string) []byte {
 	body, err := proto.Marshal(&clusterv1.State{Left: ids})
 	if err != nil {

@@ -35,8 +35,7 @@ const (
 	bindAttempts = 10
 	// maxPacket is the maximum size of a UDP packet.
 	maxPacket = 1 << 16
-	// packetBuffer is the size of the receive buffer in bytes, which is above the kernel's usual
-	// default.
+	// packetBuffer is the size in bytes of the UDP receive buffer. It is larger than the usual kernel default.
 	packetBuffer = 2 << 20
 	// listenPause is the delay after an accept or read error, such as too many open files.
 	listenPause = 100 * time.Millisecond

@@ -22,8 +22,8 @@ const (
 	// Failed attempts are retried with a backoff that grows from minPause to maxPause.
 	minPause = 250 * time.Millisecond
 	maxPause = 2 * time.Second
-	// steadyAfter is how long a connection must last to be redialed immediately. A shorter
-	// connection is followed by a backoff, like a failed attempt.
+	// steadyAfter is how long a connection must stay up to be considered stable. A stable connection is redialed
+	// immediately when it breaks; any other is treated as a failed attempt and retried after a backoff.
 	steadyAfter = time.Second
 )
 
@@ -34,10 +34,10 @@ type dialFunc func(ctx context.Context, addr string) (net.Conn, error)
 // then refuses connections, the process probably exited.
 type watcher struct {
 	dial dialFunc
-	// sameInstance checks whether the process at an instance's gossip address is that instance. It
-	// waits no longer than a few probes take.
+	// sameInstance checks that the process listening at an instance's gossip address has not been replaced, for example
+	// by a restart. It blocks for at most a few gossip probes.
 	sameInstance func(instance) bool
-	// changed is called after a state changed.
+	// changed is called whenever the state of a connection changes.
 	changed func()
 
 	mu      sync.Mutex
@@ -46,7 +46,7 @@ type watcher struct {
 	wg      sync.WaitGroup
 }
 
-// watchedConn is the watcher's state for one instance.
+// watchedConn holds the watcher's connection state for a single node process.
 type watchedConn struct {
 	stop context.CancelFunc
 	// hangUp closes the open connection, if any.
@@ -65,8 +65,8 @@ func newWatcher(dial dialFunc, sameInstance func(instance) bool, changed func())
 	}
 }
 
-// watch updates the set of instances to monitor until ctx is done. It reconnects to an instance that gossip declared
-// dead, because the old connection may stay open for minutes if the host is down.
+// watch updates the set of node instances to monitor. They are monitored until ctx is done. When gossip declares an
+// instance dead, watch reconnects to it, because the old connection may stay open for minutes if the host is down.
 func (w *watcher) watch(ctx context.Context, lives []instance) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -163,9 +163,9 @@ func (w *watcher) watchInstance(ctx context.Context, l instance) {
 	}
 }
 
-// holdConn marks the instance as connected, waits until the connection breaks, and reports whether it lasted for
-// steadyAfter. If the port previously refused a connection, a different instance of the node may have reopened it, so
-// holdConn first verifies the instance with a ping.
+// holdConn marks the node instance as connected, blocks until the connection breaks, and reports whether it stayed up
+// for at least steadyAfter. If the port previously refused a connection, the node may have restarted since, so holdConn
+// first pings it to verify that it is the same instance.
 func (w *watcher) holdConn(ctx context.Context, l instance, conn net.Conn) (lasted bool) {
 	defer conn.Close()
 	if w.state(l.key()) == refused && !w.sameInstance(l) {
@@ -188,8 +188,8 @@ func (w *watcher) holdConn(ctx context.Context, l instance, conn net.Conn) (last
 	return time.Since(began) >= steadyAfter
 }
 
-// backoff is the delay between failed attempts: secondLook, then minPause, then doubling up to
-// maxPause.
+// backoff computes the delay between failed connection attempts. The first delay is secondLook and the second is
+// minPause, which then doubles up to maxPause.
 type backoff struct {
 	last time.Duration
 }

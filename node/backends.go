@@ -24,7 +24,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// SSH holds a user's ssh setup, or the SFTP settings of a service.
+// SSH holds a user's SSH configuration or a service's SFTP settings.
 type SSH = attach.SSH
 
 // providers are the object stores other than S3.
@@ -99,7 +99,7 @@ func UserSSH(lookup func(string) (string, bool)) SSH {
 	return settings
 }
 
-// serviceSSH returns a service's SFTP settings, which include no identity.
+// serviceSSH returns the SFTP settings of a service. They include known hosts but no keys to log in with.
 func (n *Node) serviceSSH() SSH { return SSH{KnownHosts: []string{n.cfg.KnownHosts}} }
 
 // urlRules returns a function that checks a URL against rules. It is for URLs that are not part of a transfer.

@@ -16,7 +16,7 @@ import (
 	"godwit/storage/backend/s3/aws"
 )
 
-// Cookies are the cookies of a command.
+// Cookies holds the HTTP cookies used by a CLI command.
 type Cookies = attach.Cookies
 
 // ownSettings returns the settings and the secrets of the command in this process.
@@ -69,8 +69,7 @@ func (n *Node) openCallers() error {
 	return nil
 }
 
-// interrupt stops jobs that were abandoned by their commands. It does nothing while the node is stopping, which stops
-// them anyway.
+// interrupt pauses jobs whose CLI commands have exited. It does nothing during shutdown, which stops all jobs anyway.
 func (n *Node) interrupt(ids []string) {
 	if n.readiness.check() != nil {
 		return
@@ -107,8 +106,8 @@ func (n *Node) openCaller(settings attach.Settings, secrets attach.Secrets) (*ba
 	return n.newResolver(n.access, routes, settings.SSH, settings.Hub, objects, own, files), nil
 }
 
-// openWaitingS3 returns an S3 backend whose requests all fail with a temporary error without being sent, so that a
-// transfer waits for its command.
+// openWaitingS3 returns an S3 backend that fails every request with a temporary error, without sending it. This makes a
+// transfer wait until the command that started it is run again.
 func openWaitingS3(pool *backend.BufferPool) (*s3.Backend, error) {
 	cfg, err := s3.Config{Pool: pool}.WithSettings(aws.Settings{}, func(context.Context, aws.Server) (aws.Credentials, error) {
 		return aws.Credentials{}, &aws.CredentialsError{

@@ -10,15 +10,16 @@ import (
 	"godwit/storage/disk"
 )
 
-// checkpointsName is the name of the checkpointFolder in a service's data folder. Its files are replaced by renaming
-// checkpointDraft.
+// checkpointsName is the name of the checkpoint folder in a service's data folder. Each checkpoint is written to
+// checkpointDraft and then renamed into place.
 const (
 	checkpointsName  = "inbox-checkpoints"
 	checkpointDraft  = "draft"
 	checkpointSuffix = ".json"
 )
 
-// checkpointFolder is the path of a folder that implements [godwit/actors.CheckpointFiles]. The first write creates it.
+// checkpointFolder implements [godwit/actors.CheckpointFiles] using the folder at this path. The folder is created on
+// the first write.
 type checkpointFolder string
 
 func (f checkpointFolder) path(name string) string { return filepath.Join(string(f), name) }

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// These are the crash files in the data folder of a command's node. The first line of each is an incarnation, which
-// identifies one run of the node. The rest is the Go runtime's crash report for that run.
+// Names of the crash log files in an embedded node's data folder. The first line of each file is the incarnation ID,
+// which identifies one run of the node. The rest is the Go runtime's crash report for that run.
 const (
 	// crashFile belongs to the running process, and lastCrashFile to the last process that crashed.
 	crashFile     = "node.crash"
@@ -54,8 +54,8 @@ func (n *Node) stopRecordingCrashes() {
 	}
 }
 
-// crashedIncarnation returns the incarnation in a file that has a crash report, or "". A report
-// caused by SIGQUIT is ignored, because that signal comes from a user.
+// crashedIncarnation returns the ID of the node run recorded in the crash log at path, or "" if the file has no crash
+// report. Reports caused by SIGQUIT are ignored, because that signal is sent by a user.
 func crashedIncarnation(path string) string {
 	f, err := os.Open(path)
 	if err != nil {

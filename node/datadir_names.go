@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Names are the ids and names in the default namespace of a data folder.
+// Names lists the transfer IDs, sync names and remote names in a data folder's default namespace.
 type Names struct {
 	Transfers, Syncs, Remotes []string
 }

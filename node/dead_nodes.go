@@ -28,13 +28,15 @@ const maxLeases = 1_000_000
 // restart, but their leases stay in the state store. A node that stopped gracefully released its lease.
 type deadNodes struct {
 	*storeCheck
-	// leases caches the leases of the nodes that were not serving at the last listing. listedAt is in Unix seconds.
+	// leases caches the leases of nodes that were not serving when the leases were last listed. listedAt is the time of
+	// that listing, in Unix seconds.
 	leases   atomic.Pointer[[]*recordpb.Lease]
 	listedAt atomic.Int64
-	// versions has the versions of those leases. Only the function that updates leases uses it.
+	// versions holds the record versions of the cached leases. It is accessed only by the function that refreshes the
+	// cache.
 	versions []storage.Listed
-	// firstSeen records when each incarnation was first listed. That is used as the time of death if the lease has
-	// none, because version 0.9.0 revoked it or the node died without shards.
+	// firstSeen records when this node first saw each dead incarnation. It stands in for the time of death if the lease
+	// does not record one, which happens if version 0.9.0 revoked the lease or the node died without shards.
 	firstSeen sync.Map
 }
 
@@ -65,7 +67,8 @@ func (d *deadNodes) listLeases(members []actors.NodeStatus) {
 		return
 	}
 	d.listedAt.Store(time.Now().Unix())
-	// Omit the leases of serving members, because they may stop gracefully before the next listing.
+	// Do not cache the leases of serving members. If one stopped gracefully before the next listing, its cached lease
+	// would make it look dead.
 	members = slices.Clone(members) // the caller may modify members while the listing still runs
 	serves := func(name string) bool {
 		return slices.ContainsFunc(members, func(m actors.NodeStatus) bool { return m.Name == name && m.Serves() })
@@ -73,7 +76,8 @@ func (d *deadNodes) listLeases(members []actors.NodeStatus) {
 	listed := d.reads.DoChan(actors.LeasePrefix, func() (any, error) {
 		ctx, cancel := context.WithTimeout(d.node.killed, leaseListAge)
 		defer cancel()
-		// Every node name ever used keeps its lease, so read the leases only if their versions changed.
+		// There may be many leases, because every node name ever used keeps one. List only their versions first, and
+		// read the leases only if those have changed.
 		versions, err := d.node.records.ListVersions(ctx, actors.LeasePrefix, "", maxLeases)
 		versions = slices.DeleteFunc(versions, func(l storage.Listed) bool { return serves(strings.TrimPrefix(l.Key, actors.LeasePrefix)) })
 		if err != nil || slices.EqualFunc(versions, d.versions, func(a, b storage.Listed) bool { return a == b && a.Version != "" }) {

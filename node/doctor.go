@@ -110,7 +110,8 @@ func (d *doctor) add(area, check string, severity Severity, detail string) {
 	d.report.Findings = append(d.report.Findings, Finding{area, check, severity, detail})
 }
 
-// note adds an error finding for err. If err is nil, it adds an OK finding with the text well.
+// note records the result of a check: an error finding if err is non-nil, and otherwise an OK finding with the given
+// message.
 func (d *doctor) note(area, check string, err error, well string) {
 	if err != nil {
 		d.add(area, check, SeverityError, err.Error())
@@ -196,7 +197,8 @@ func (d *doctor) certificate() {
 	d.note(area, check, err, "certificate is valid until "+d.cert.Expiry().UTC().Format(time.DateOnly))
 }
 
-// addresses attempts to listen on the node's addresses, unless a node is already running.
+// addresses checks that the node's listen addresses are free, by briefly listening on each. It skips the check if a
+// node is already running on the data folder.
 func (d *doctor) addresses(cfg config.Config) {
 	const area = "addresses"
 	if serviceRuns(cfg.DataDir) {
@@ -231,7 +233,7 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	if closer, ok := records.(io.Closer); ok {
 		defer closer.Close()
 	}
-	// If the store cannot be used, every check would report the same error.
+	// Stop early if the store is unusable, because every later check would report the same error.
 	switch _, err := records.Get(d.ctx, statestore.ProbePrefix+"/reach"); storage.KindOf(err) {
 	case storage.ErrUnavailable, storage.ErrDenied, storage.ErrInvalid, storage.ErrUnsupported:
 		d.add(area, "reach", SeverityError, err.Error())

@@ -22,7 +22,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// lockFile and socketFile are in the data dir of an embedded node.
+// lockFile and socketFile are the names of the lock file and Unix socket in an embedded node's data folder.
 const (
 	lockFile   = "node.lock"
 	socketFile = "node.sock"
@@ -48,9 +48,9 @@ const EmbeddedName = record.LocalNode
 // node. Login, Netrc, SSH and this process's environment apply to the transfers of this attachment,
 // even if another process runs the node.
 type EmbedConfig struct {
-	// DataDir holds state, key, lock and socket. Required.
+	// DataDir is the folder that holds the node's state, secrets key, lock file and socket. It is required.
 	DataDir string
-	// Version is shown to users; Logger may be nil.
+	// Version is the version string shown to users. Logger is optional.
 	Version string
 	Logger  *slog.Logger
 	// Slots and MemoryBudget are as in [config.Config], but Slots limits only this attachment's transfers.
@@ -64,17 +64,19 @@ type EmbedConfig struct {
 	Cookies Cookies
 	// SSH is the user's ssh setup.
 	SSH SSH
-	// Group, unless it is 0, replaces this process's primary group; see [attach.View.WithGroup].
+	// Group is the Unix group for the files that transfers create. If it is 0, this process's primary group is used;
+	// see [attach.View.WithGroup].
 	Group int
 	// Library is set for a program other than godwit. Such a program always runs the node itself, and fails with
 	// [ErrInUse] if it cannot. Its node resumes unfinished jobs and runs schedules like a service, but leaves crash
 	// reports and service manager notifications to the program.
 	Library bool
-	// Keeper is this process's name if it is a background worker. HandsOverTo is the name of the background worker that
-	// takes over this process's jobs. They then run with that worker's settings.
+	// Keeper is this process's name if it is a background worker. HandsOverTo names the background worker that takes
+	// over this process's jobs, which then run with the worker's settings.
 	Keeper, HandsOverTo string
 	// LeaveToBackgroundWorker, if not nil, is called before each attempt to attach. While it returns true, this process
-	// does not host the node. If it did, background jobs would be stopped and restarted when it exits.
+	// waits for the background worker to run the node instead of running it itself. Otherwise background jobs would be
+	// stopped and restarted when this process exits.
 	LeaveToBackgroundWorker func(context.Context) (bool, error)
 	// Waiting, if not nil, is called once with a message for the user if the node does not respond.
 	Waiting func(why string)
@@ -83,7 +85,7 @@ type EmbedConfig struct {
 // ErrInUse is returned if a library cannot get exclusive use of a data folder.
 var ErrInUse = errors.New("data folder is in use")
 
-// AttachedURL is the URL of the API for the client of an [Attachment].
+// AttachedURL is the base URL for API requests made with the HTTP client of an [Attachment].
 const AttachedURL = "http://localhost"
 
 // Attachment is a connection to the node of a data dir, which runs in this process or in another.
@@ -92,7 +94,7 @@ type Attachment struct {
 	closed chan struct{}
 	// stop stops the node or, if another process runs the node, only detaches from it.
 	stop context.CancelFunc
-	// callers is nil unless the node runs in this process.
+	// callers tracks the attached commands. It is nil if the node runs in another process.
 	callers *attach.Registry
 	// err is the exit error of the node in this process. It is set before closed is closed.
 	err error
@@ -168,7 +170,8 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings attach.Settings, 
 	}
 }
 
-// lockToHost acquires the data folder's lock. It returns nil if another process runs the node or is about to.
+// lockToHost acquires the data folder lock so that this process can run the node. It returns a nil lock if another
+// process is running the node or is about to.
 func (cfg *EmbedConfig) lockToHost(ctx context.Context, dataDir string) (io.Closer, error) {
 	if cfg.LeaveToBackgroundWorker != nil {
 		if leave, err := cfg.LeaveToBackgroundWorker(ctx); leave || err != nil {
@@ -182,7 +185,8 @@ func (cfg *EmbedConfig) lockToHost(ctx context.Context, dataDir string) (io.Clos
 	return lock, nil
 }
 
-// joinHolder joins the node at the default socket, or else at the socket named in the lock file.
+// joinHolder connects to the node run by the process that holds the data folder lock. It tries the default socket
+// first, and then the one named in the lock file.
 func joinHolder(ctx context.Context, dataDir, socket string, settings attach.Settings, secrets attach.Secrets) (*Attachment, error) {
 	a, err := join(ctx, socket, settings, secrets)
 	if err == nil {
@@ -217,7 +221,7 @@ func host(ctx context.Context, cfg config.Config, r role, settings attach.Settin
 	if err := clearSpool(n.state.SpoolDir()); err != nil {
 		n.cfg.Logger.WarnContext(ctx, "failed to remove incomplete spool files", slog.Any("error", err))
 	}
-	// The node outlives this call; Close stops it.
+	// Ignore the cancellation of ctx, because the node must keep running after this call returns, until Close stops it.
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	a := &Attachment{closed: make(chan struct{}), stop: stop, callers: n.callers}
 	a.client = &http.Client{Transport: asCaller{&inProcess{
@@ -251,7 +255,7 @@ func clearSpool(folder string) error {
 		return nil
 	}
 	for _, entry := range entries {
-		// The names of complete sources do not begin with a dot.
+		// Partial spool files start with a dot; complete ones do not.
 		if strings.HasPrefix(entry.Name(), ".") {
 			err = errors.Join(err, os.Remove(filepath.Join(folder, entry.Name())))
 		}
@@ -286,8 +290,8 @@ func join(ctx context.Context, socket string, settings attach.Settings, secrets 
 var errOutdatedHolder = errcode.Errorf(errcode.NodeOutdated,
 	"data folder is in use by a much older version of godwit: wait for it to exit, or choose another folder with --data-dir")
 
-// introduce opens a connection and sends this process's settings. The connection stays open until ctx is done or the
-// node stops. The returned function serves it until then.
+// introduce connects to the node and sends this process's settings. It returns a function that answers the node's
+// queries on that connection until ctx is done or the node stops.
 func (a *Attachment) introduce(ctx context.Context, plain transport, settings attach.Settings, secrets attach.Secrets) (func(context.Context), error) {
 	stream, err := a.call(ctx, api.AttachPath, http.Header{"Connection": {"Upgrade"}, "Upgrade": {attach.Protocol}})
 	if err != nil {

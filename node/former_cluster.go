@@ -11,13 +11,13 @@ import (
 	"godwit/storage"
 )
 
-// An empty state store looks like a first start, even if the database was lost or --state-store was changed. Only the
-// data folder shows that the node had jobs. The node runs anyway, and saves the last known state of its former cluster
-// in formerFile. It warns until it rejoins that cluster or the file is deleted.
+// formerFile records the last known state of a cluster that the node no longer finds in its state store. If the
+// database was lost or --state-store was changed, the empty store looks like a first start, and only the data folder
+// shows that the node had jobs. The node runs anyway, but warns until it rejoins that cluster or the file is deleted.
 const formerFile = "former-cluster.json"
 
-// formerCluster returns the ID of the cluster that a data folder's node left, or would leave by using a store with the
-// given cluster ID. It returns "" if there is none, or if the node moved to a cluster that has jobs.
+// formerCluster returns the ID of the cluster that the node in folder previously belonged to, if that differs from the
+// given cluster. It returns "" if there is none, or if the node has moved to a cluster that already has jobs.
 func formerCluster(ctx context.Context, folder, cluster string, records storage.RecordStore) (string, error) {
 	kept := readFacts(folder, formerFile).Cluster
 	former := cmp.Or(kept, readFacts(folder, lastSeenFile).Cluster)
@@ -27,18 +27,20 @@ func formerCluster(ctx context.Context, folder, cluster string, records storage.
 	case kept != "":
 		return kept, nil
 	}
-	// Another node may have just created the cluster, so check for jobs instead of relying on its age.
+	// If the new cluster already has jobs, assume that the node was moved there on purpose. The cluster's age would not
+	// tell us that, because another node may have just created it.
 	if hasWork, err := statestore.HasWork(ctx, records); hasWork || err != nil {
 		return "", err
 	}
 	return former, nil
 }
 
-// keepFormerCluster creates formerFile, or restores lastSeenFile from it if the node is back in that cluster.
+// keepFormerCluster preserves what the node knew about its previous cluster when it finds a different one in the state
+// store, by renaming lastSeenFile to formerFile. It renames the file back if the node has returned to that cluster.
 func (n *Node) keepFormerCluster(ctx context.Context, cluster string) error {
 	folder := n.cfg.DataDir
 	former, err := formerCluster(ctx, folder, cluster, n.records)
-	// Ignore errors: a rename can fail only in a folder that the node could not have locked either.
+	// Ignore rename errors. The node has already locked the data folder, so the folder is writable.
 	switch kept := readFacts(folder, formerFile).Cluster; {
 	case kept == cluster:
 		_ = os.Rename(filepath.Join(folder, formerFile), filepath.Join(folder, lastSeenFile))
@@ -48,7 +50,8 @@ func (n *Node) keepFormerCluster(ctx context.Context, cluster string) error {
 	return err
 }
 
-// warnOfFormerCluster warns while formerFile exists.
+// warnOfFormerCluster raises a warning if the state store no longer contains the cluster that the node previously
+// belonged to. It clears the warning once formerFile is gone.
 func (n *Node) warnOfFormerCluster() {
 	var err error
 	if former := readFacts(n.cfg.DataDir, formerFile).Cluster; former != "" {
@@ -62,8 +65,8 @@ func lacksCluster(former string) string {
 		"then either fix state-store, or restore the previous state ('godwit state export', then import with --replace) and keep its secrets key"
 }
 
-// formerCluster warns if the node would start on a store that does not contain its cluster. A running node reports this
-// itself.
+// formerCluster warns if the state store does not contain the cluster that the node previously belonged to. The warning
+// is omitted if the node is running, because it then reports the problem itself.
 func (d *doctor) formerCluster(folder string, records storage.RecordStore) {
 	cluster, _ := statestore.ClusterID(d.ctx, records) // a new store has none
 	if former, _ := formerCluster(d.ctx, folder, cluster, records); former != "" && !serviceRuns(folder) {

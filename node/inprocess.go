@@ -7,8 +7,9 @@ import (
 	"net/http"
 )
 
-// inProcess calls the API handler of a node in this process directly, because the socket accounts for most of the cost
-// of a short call. Streams, and calls made after the node stopped, use the socket.
+// inProcess is an HTTP transport for a node that runs in the same process. It calls the node's API handler directly,
+// because the socket accounts for most of the cost of a short call. Streams, and calls made after the node stopped,
+// still use the socket.
 type inProcess struct {
 	*http.Transport
 	handler http.Handler

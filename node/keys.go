@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// helloText is encrypted to check that nodes can decrypt each other's secrets. helloName is the name under which it
-	// is encrypted, which binds it to this purpose.
+	// helloText is the plaintext that nodes encrypt to check that they can decrypt each other's secrets. helloName is
+	// the associated data that ties the ciphertext to this purpose.
 	helloName, helloText = "hello", "godwit"
 	// keyCheckTimeout is the timeout for checking reloaded keys.
 	keyCheckTimeout = 30 * time.Second
@@ -32,8 +32,8 @@ func (n *Node) keyFile() string {
 	return cmp.Or(n.cfg.SecretsKeyFile, filepath.Join(n.cfg.DataDir, secret.KeyFile))
 }
 
-// checkKeys checks the keys against the state store. A command's node accepts any keys, because its next transfer does
-// not need the old records.
+// checkKeys verifies that the secrets keys can decrypt the records in the state store. A node embedded in a CLI command
+// skips the check, because new transfers do not depend on old records.
 func (n *Node) checkKeys(ctx context.Context) error {
 	err := statestore.LoadKeyHistory(ctx, n.records, n.sealer)
 	if err == nil && !n.role.foreground {
@@ -45,8 +45,8 @@ func (n *Node) checkKeys(ctx context.Context) error {
 	return err
 }
 
-// reloadKeys reloads the secrets keys. New keys can decrypt records immediately. The node switches its encryption key,
-// or drops a key, only if it could start with the new file.
+// reloadKeys reloads the secrets key file. Added keys are used for decryption immediately. Changing the encryption key
+// or removing a key takes effect only if the new file passes the same checks as at startup.
 func (n *Node) reloadKeys() error {
 	next, err := secret.FindSealer(n.keyFile(), "")
 	if err != nil {
@@ -75,7 +75,8 @@ func (n *Node) reloadKeys() error {
 	return statestore.LoadKeyHistory(ctx, n.records, n.sealer)
 }
 
-// keyHello returns a Hello message that lists a sealer's keys.
+// keyHello returns a Hello message with which another node can check that its secrets keys are compatible with those of
+// sealer. It contains the key IDs and an encrypted test text.
 func keyHello(sealer *secret.Sealer) (*clusterpb.Hello, error) {
 	sealed, err := sealer.Seal(helloName, []byte(helloText))
 	return &clusterpb.Hello{Sealed: sealed, Keys: sealer.KeyIDs(), Marker: markerPrefix, Format: record.NewestFormat}, err

@@ -13,7 +13,8 @@ import (
 	"godwit/actors/record"
 )
 
-// lastSeenFile, in a service's data folder, holds a storeFacts. It is replaced by renaming lastSeenDraft.
+// lastSeenFile is the file in a service's data folder that holds a JSON-encoded storeFacts. It is written to
+// lastSeenDraft and then renamed into place.
 const (
 	lastSeenFile  = "last-seen.json"
 	lastSeenDraft = lastSeenFile + ".new"
@@ -26,7 +27,7 @@ type storeFacts struct {
 	// Renewed is when Lease was written. It is zero in files from version 0.9.0.
 	Renewed time.Time
 	Revoked []record.Fingerprint
-	// Troubles has the faults of members by name, for Doctor. The next process ignores them.
+	// Troubles maps member names to their current faults. It is read by Doctor and ignored when the node restarts.
 	Troubles map[string]string `json:",omitempty"`
 }
 

@@ -14,8 +14,8 @@ import (
 // errLocked reports that another process holds a lock.
 var errLocked = errors.New("locked by another process")
 
-// serveLock is held by the one `serve` that may run on a data dir. Embedded nodes use a different
-// lock, because they may share the state store with a server.
+// serveLock is the lock file that prevents more than one `serve` process from using a data folder. Embedded nodes use a
+// different lock, because they may share the state store with a server.
 const serveLock = "serve.lock"
 
 // lockDataDir creates the data dir and locks it for this process. On systems without locks, the
@@ -81,7 +81,7 @@ func (l locks) Close() (err error) {
 	return err
 }
 
-// tryLock waits up to probeLockTimeout for [isLocked] probes to finish, and retries every probeLockPoll.
+// tryLock retries every probeLockPoll for up to probeLockTimeout, because [isLocked] may be holding the lock briefly.
 const (
 	probeLockTimeout = 2 * time.Second
 	probeLockPoll    = 5 * time.Millisecond

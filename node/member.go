@@ -26,19 +26,20 @@ import (
 )
 
 const (
-	// holdTime is how long a node that rejoins after a crash gets no shards, so that a flapping node does not cause
-	// shard moves each time. It doubles, up to maxHoldTime, each time the process loses its lease again within
-	// steadyTime.
+	// holdTime is how long a node that rejoins after a crash must wait before it is assigned shards, so that a flapping
+	// node does not keep moving shards around. It doubles, up to maxHoldTime, each time the process loses its lease
+	// again within steadyTime.
 	holdTime    = 5 * time.Second
 	maxHoldTime = 40 * time.Second
 	steadyTime  = 2 * time.Minute
-	// established is how much earlier than this node another member must have started to show that the cluster kept
-	// running without this node.
+	// established is used to tell whether the cluster stayed up while this node was down. We assume that it did if
+	// another member has been running at least this much longer than this node.
 	established = 10 * time.Second
-	// wireVersion distinguishes incompatible versions of godwit. It increases with the record
-	// format, and also by one when requests are added that the previous version cannot serve.
+	// wireVersion is the version of the protocol between nodes. It increases with the record format, and also whenever
+	// requests are added that the previous version cannot serve.
 	wireVersion = record.Format + 1
-	// freePort replaces a default address that is in use. Other nodes find the actual port in the lease.
+	// freePort is the listen address used if the default port is already taken. Other nodes read the actual port from
+	// this node's lease.
 	freePort = "127.0.0.1:0"
 )
 
@@ -60,8 +61,8 @@ type member struct {
 	// admitted is set once the node holds its lease and can be assigned shards. held is set while a node that rejoined
 	// the cluster gets no shards; see holdTime. leaving is set when the node is about to stop.
 	admitted, held, leaving bool
-	// holding is the incarnation for which the hold started. lastHold is the duration of the last hold, and holdEnd is
-	// when it ends.
+	// These fields track the hold, the time for which a rejoining node gets no shards; see holdTime. holding is the
+	// incarnation that is held. lastHold is the duration of the latest hold, and holdEnd is when it ends.
 	holding  string
 	lastHold time.Duration
 	holdEnd  time.Time
@@ -106,9 +107,8 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 	return m, nil
 }
 
-// needsFreePort reports whether err means that a node without cluster settings found a default port in use. The process
-// on that port may be a node with the same state store, so this node must pick another port instead of running without
-// one.
+// needsFreePort reports whether err means that a standalone node's default port is already in use. The node must then
+// listen on another port rather than none at all, because the other process may be a node that shares its state store.
 func (n *Node) needsFreePort(err error) bool {
 	return n.cfg.Standalone() && errors.Is(err, syscall.EADDRINUSE)
 }
@@ -186,7 +186,8 @@ func (m *member) Loads() map[string]placement.Load {
 	return m.gossip.Loads()
 }
 
-// became records the node's new identity and role. It does not block.
+// became is called when the node's incarnation or role changes. It records the new values and schedules an announcement
+// to the other nodes. It does not block.
 func (m *member) became(self actors.Self) {
 	m.mu.Lock()
 	m.self = self
@@ -272,7 +273,8 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 	return joinError(err)
 }
 
-// startGossip listens for gossip at addr, and joins the seeds and the contact.
+// startGossip listens for gossip at addr and joins the cluster through the configured seed nodes and the given contact
+// address.
 func (m *member) startGossip(ctx context.Context, addr, contact string) (err error) {
 	cfg := &m.node.cfg
 	var transport cluster.Transport
@@ -412,7 +414,8 @@ func (m *member) hold() {
 	}
 }
 
-// release makes the node eligible for shards again, unless its incarnation changed since the hold began.
+// release ends the waiting period of a node that rejoined the cluster, so that it can be assigned shards again. It does
+// nothing if the node has a new incarnation by now.
 func (m *member) release(incarnation string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -422,7 +425,7 @@ func (m *member) release(incarnation string) {
 	}
 }
 
-// missed reports whether the cluster kept running without this node.
+// missed reports whether the cluster kept running while this node was down.
 func (m *member) missed() bool {
 	ours, err := ulid.Parse(m.self.Incarnation)
 	if err != nil {

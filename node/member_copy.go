@@ -32,8 +32,8 @@ func (n *Node) checkLeaseHolders(ctx context.Context, clusterID string) error {
 		}
 		var holders []actors.Member
 		for _, lease := range leases {
-			// Address the node by cluster ID, which, unlike the lease's incarnation, still works if it restarted after
-			// the copy was made.
+			// This store may be a copy of one that the node is still using. If the node has restarted since the copy
+			// was made, the incarnation in its lease is stale, so address it by cluster ID instead.
 			holders = append(holders, actors.Member{Name: lease.GetNode(), Incarnation: clusterID, RemoteAddr: lease.GetRemoteAddr()})
 		}
 		return n.checkSameStore(ctx, holders)

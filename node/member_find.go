@@ -45,10 +45,10 @@ func (m *member) findContact(ctx context.Context) (contact string) {
 	return contact
 }
 
-// findOthers joins all running nodes, after this node took its lease. If two nodes start together, at least the one
-// that wrote its lease last sees the other's lease.
+// findOthers connects to all running nodes. It is called after this node has acquired its lease, so if two nodes start
+// at the same time, at least the later one sees the other's lease.
 func (m *member) findOthers(incarnation string) {
-	// Usually there is no node left to join, so this node is ready immediately.
+	// In the common case all running nodes have already been joined, so this node is ready immediately.
 	if leases, err := m.unjoinedNodes(m.running); m.gossip == nil || (err == nil && len(leases) == 0) {
 		m.node.readiness.apart.Store(false)
 		return

@@ -33,8 +33,8 @@ func (n *Node) checkFormat(ctx context.Context) error {
 	return nil
 }
 
-// isOutdated reports whether a node is older than the previous release. 0.8.0 has the same record format as 0.9.0, so
-// it is identified by its version.
+// isOutdated reports whether a node runs a release older than the previous one. The record format usually shows this,
+// but 0.8.0 has the same format as 0.9.0 and must be recognized by its version string.
 func isOutdated(format uint32, version string) bool {
 	return format < record.LastReleaseFormat || strings.HasPrefix(version, "0.8.")
 }
@@ -49,9 +49,9 @@ func checkRelease(other actors.Member) error {
 		other.Name, other.Version, record.LastRelease)
 }
 
-// clusterFormat returns the record format that this node requires of all members. An outdated node that is running
-// anyway, because it started alone, therefore hands off its shards. A node that is still joining must not have that
-// effect on a cluster of outdated nodes. The caller holds m.mu.
+// clusterFormat returns the record format that this node requires all members to support. This forces an outdated node,
+// such as one that started while alone, to hand off its shards. The requirement is not raised until this node has been
+// admitted, so that a joining node cannot disrupt a cluster of outdated nodes. The caller must hold m.mu.
 func (m *member) clusterFormat() uint32 {
 	if !m.admitted {
 		return m.node.formats.Known()

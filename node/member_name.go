@@ -24,7 +24,8 @@ func (n *Node) checkName(ctx context.Context, lease *recordpb.Lease) error {
 	if addr == "" || lease.GetReleased() || n.holderIsGone(ctx, lease) {
 		return nil
 	}
-	// A response does not prove that the process still renews the lease.
+	// The previous process may still respond even though it no longer holds the name, so check whether its lease is
+	// still being renewed.
 	n.cfg.Logger.InfoContext(ctx, "checking whether a previous process with this node name is still running", slog.String("addr", addr))
 	held, err := actors.LeaseIsHeld(ctx, n.records, lease)
 	if held {

@@ -14,7 +14,7 @@ import (
 	"godwit/node/config"
 )
 
-// The indexes of [placement.Settings]. They are part of the protocol between nodes.
+// Indexes into [placement.Settings]. The values are part of the protocol between nodes.
 const (
 	settingKey = iota
 	settingTokens
@@ -48,7 +48,8 @@ func sharedSettings() []sharedSetting {
 // same value.
 func (s sharedSetting) compare(self *actors.Member, others []actors.Member) (different []string, same int) {
 	for _, other := range others {
-		// During a secrets key rotation, equal values have different hashes.
+		// The hashes are keyed with the secrets key, so they cannot be compared with those of a member that uses
+		// another key, as happens during a key rotation. Treat its settings as unknown.
 		if other.Settings[settingKey] != self.Settings[settingKey] {
 			other.Settings = placement.Settings{}
 		}

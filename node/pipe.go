@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// PipePath is the route to which a command streams the rest of an input whose beginning it already spooled. The query
-// parameter "start" is the URL of that spooled part. The route is not part of the API, because the source exists only
-// on the node that receives it.
+// PipePath is the endpoint through which a CLI command sends piped input to the node. The command first writes the
+// start of the input to a spool file, passes its URL in the "start" query parameter, and streams the rest as the
+// request body. The endpoint is not part of the public API, because the data is available only on the node that
+// receives it.
 const PipePath = "/attached/pipe"
 
 // pipeHeartbeat is how often the node checks whether the sender of a pipe is still connected.
@@ -25,14 +26,15 @@ func (n *Node) withPipes(next http.Handler) http.Handler {
 	})
 }
 
-// servePipe makes the request body available to a transfer. It responds as soon as that transfer can be created, and
-// keeps the response open until the command disconnects. Chunked encoding distinguishes the end of the input from a
-// broken connection.
+// servePipe lets a transfer read a command's piped input from the request body. It starts its response once the pipe is
+// registered, which tells the command that it can create the transfer, and keeps the response open until the command
+// disconnects. Chunked encoding distinguishes the end of the input from a broken connection.
 func (n *Node) servePipe(w http.ResponseWriter, r *http.Request) {
 	control := http.NewResponseController(w)
 	_ = control.EnableFullDuplex() // cannot fail: the socket has only HTTP/1 clients
 	w.Header().Set("Connection", "close")
-	// Use OnceFunc, because the transfer may call interrupt after this handler returns.
+	// The transfer may call interrupt after this handler has returned, when the connection must no longer be touched.
+	// OnceFunc and the deferred call make such a late call a no-op.
 	interrupt := sync.OnceFunc(func() { _ = control.SetReadDeadline(time.Now()) })
 	defer interrupt()
 	remove, err := n.engine.AddPipe(r.URL.Query().Get("start"), r.Body, interrupt)
@@ -41,7 +43,8 @@ func (n *Node) servePipe(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer remove()
-	// While nothing reads the body, a failed write is the only way to detect that the command is gone.
+	// Send heartbeats. Until something reads the body, a failed write is the only way to detect that the command has
+	// exited.
 	for {
 		if _, err := w.Write([]byte("\n")); err != nil || control.Flush() != nil {
 			return

@@ -12,6 +12,6 @@ func ownedByUs(info os.FileInfo) bool {
 	return ok && int(st.Uid) == os.Getuid()
 }
 
-// closeToOthers makes a socket's mode private before the socket is bound. Linux creates the socket
-// file with that mode. Errors on other systems are ignored.
+// closeToOthers sets a socket's mode to 0600 before it is bound, so that Linux creates the socket file with that mode.
+// Errors, which occur on other systems, are ignored.
 func closeToOthers(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) }

@@ -19,7 +19,7 @@ var (
 type readiness struct {
 	reason   atomic.Pointer[errcode.Error]
 	draining atomic.Bool
-	// apart is set from startup until the node has joined another node or knows that it is the first.
+	// apart is set from startup until the node has joined another node or determined that no others are running.
 	apart atomic.Bool
 	// impaired is the reason why callers should use another node, or nil.
 	impaired atomic.Pointer[errcode.Error]
@@ -51,8 +51,8 @@ func (r *readiness) started() error {
 
 func (r *readiness) drain(on bool) { r.draining.Store(on) }
 
-// impair sets the impairment that excludes the node from shard placement. A node with only a resource shortage stays
-// ready.
+// impair marks the node as not ready because of the given impairment, or clears the mark if i is empty. A node that is
+// merely short of disk space or memory stays ready.
 func (r *readiness) impair(i placement.Impairment) {
 	if i == "" || i == placement.Shortage {
 		r.impaired.Store(nil)

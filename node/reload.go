@@ -25,7 +25,8 @@ func (n *Node) notifyHangup() (<-chan os.Signal, func()) {
 	return hangup, func() { signal.Stop(hangup) }
 }
 
-// lookAgain is how often the node polls its files for changes, because no signal is sent when mounted files change.
+// lookAgain is how often the node polls reloadable files for changes, since updates to mounted files do not trigger a
+// signal.
 const lookAgain = time.Minute
 
 // reloadOn reloads on each signal and whenever a file changes, until ctx is done.
@@ -65,9 +66,8 @@ func (n *Node) files() []os.FileInfo {
 	return out
 }
 
-// unchanged reports whether a and b describe the same, unmodified file. It also compares the
-// identity of the files, because two files that were written together have the same time and often
-// the same size.
+// unchanged reports whether a and b describe the same, unmodified file. It also checks os.SameFile, because different
+// files that were written together have the same modification time and often the same size.
 func unchanged(a, b os.FileInfo) bool {
 	if a == nil || b == nil {
 		return a == b

@@ -25,8 +25,8 @@ func (n *Node) s3Config(ns string, reach network.Config, objects *s3backend.Back
 	}
 }
 
-// remoteCheckInterval is how often a service reads all remotes, which have no owner to notice that they are unreadable.
-// It also reads them at startup, and every minute while any is unreadable.
+// remoteCheckInterval is how often a service checks that all remotes are readable, since no actor owns them and would
+// notice otherwise. The check also runs at startup, and every minute while any remote is unreadable.
 const remoteCheckInterval = time.Hour
 
 // checkRemotes reports unreadable remotes in the metrics until ctx is done.

@@ -30,7 +30,8 @@ type remoteRegistry struct {
 	Check func(ns string, r *remote.Remote) *errcode.Error
 	// Users returns the jobs that use a remote; see [actors.System.UsersOfRemote].
 	Users func(ctx context.Context, name string) ([]string, error)
-	// CheckMove is called before a remote is created, or before its root, server or user changes.
+	// CheckMove returns an error if the new location of a remote would conflict with existing syncs. It is called
+	// before a remote is created, and before its root, server or user changes.
 	CheckMove func(ctx context.Context, r *remote.Remote) error
 
 	cache sync.Map // qualified name to *cachedRemote
@@ -73,7 +74,8 @@ func (g *remoteRegistry) Current(ctx context.Context, name string) (*remote.Remo
 	return g.find(ctx, name, time.Now())
 }
 
-// find returns a remote whose record was read after the given time.
+// find returns the named remote. It uses the cached copy if that was read later than after, and otherwise reads the
+// remote from the state store.
 func (g *remoteRegistry) find(ctx context.Context, name string, after time.Time) (*remote.Remote, error) {
 	name = caller.Qualify(ctx, name)
 	cached, ok := g.cache.Load(name)

@@ -27,11 +27,12 @@ func (n *Node) onRollback(key string) {
 	}
 }
 
-// recordRollback stores a rollback before the node reloads its shards, so that no completion group fires without a
-// warning.
+// recordRollback persists the fact that the state store was rolled back. It runs before the node reloads its shards, so
+// that no completion group fires without a warning about the rollback.
 func (n *Node) recordRollback(key string) {
-	// If the lease was rolled back, its last renewal gives the time of the rollback, even if the node was idle or
-	// stopped. A rollback of any other record is detected before the next write to it.
+	// Estimate when the rollback happened. If it affected this node's lease, use the lease's last renewal, since the
+	// node may have been idle or stopped since then. For any other record use the current time, because its rollback is
+	// detected before the next write.
 	lost := n.lastSeen.get().Renewed
 	if key != "nodes/"+n.cfg.Name || lost.IsZero() {
 		lost = time.Now()
@@ -53,8 +54,9 @@ func (n *Node) warnOfRollback() {
 	n.warn(warnRollback, err)
 }
 
-// restoreRevocations reconciles all nodes' revocations after each rollback, until ctx is done. It also does so at
-// startup, because idle nodes may have revocations that the store lost.
+// restoreRevocations makes sure that a state store rollback does not make revoked credentials valid again. After each
+// rollback, it merges the revocations known to all nodes, until ctx is done. It also does so at startup, because idle
+// nodes may know of revocations that the store has lost.
 func (n *Node) restoreRevocations(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -74,9 +76,9 @@ func (n *Node) restoreRevocations(ctx context.Context) error {
 	}
 }
 
-// continueLease sets an epoch in cfg that no earlier process of this node used, and reports any state store rollback
-// that happened while the node was stopped. A missing lease is not reported, because an import removes leases. It fails
-// if another process holds the lease.
+// continueLease sets cfg.MinEpoch above any lease epoch that this node has used before, and reports any state store
+// rollback that happened while the node was stopped. A missing lease is not reported, because an import removes leases.
+// continueLease fails if another process holds the lease.
 func (n *Node) continueLease(ctx context.Context, cfg *actors.Config) error {
 	var lease *recordpb.Lease
 	var stored actors.LeasePosition

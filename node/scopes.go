@@ -28,7 +28,8 @@ type scope struct {
 
 // grant holds the namespace settings from which a scope is built.
 type grant struct {
-	// foreign lists the roots of other namespaces. Only the default namespace needs them.
+	// foreign lists the file roots that belong to other namespaces and are therefore off limits. It is set only for the
+	// default namespace.
 	roots, foreign, commands []string
 	networks                 []netip.Prefix
 }

@@ -53,10 +53,10 @@ func wantsStoreCheck(ctx context.Context) bool {
 	return ok && call.RequestHeader().Get("Godwit-Check-Store") != ""
 }
 
-// start starts a check, and returns a function that waits for its result. Concurrent checks share one read, which also
-// picks up rollbacks that other nodes detected.
+// start begins a state store check and returns a function that waits for the result. Concurrent checks share a single
+// read, which also picks up rollbacks detected by other nodes.
 func (c *storeCheck) start() (readable func() bool) {
-	// A read from a hung mount ignores its context.
+	// Use a separate timer, because a read from a hung mount ignores its context.
 	timeout := time.After(storeCheckTimeout)
 	read := c.reads.DoChan("", func() (any, error) {
 		ctx, cancel := context.WithTimeout(storage.WithPriority(c.node.killed, storage.PriorityLease), storeCheckTimeout)

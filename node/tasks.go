@@ -53,8 +53,8 @@ func (o *taskActions) hasChannel(name string) bool {
 	return ok
 }
 
-// forTasks returns the actions in the form that the actors use. cluster identifies the source of events, and address is
-// the API address used in their links.
+// forTasks returns the callbacks with which the actors deliver webhooks and run commands. cluster is the cluster ID
+// that events carry as their source, and address is the API address used in their links.
 func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 	finished := func(id string, at time.Time, c *actors.Completion, data []byte, err error) (webhook.Event, error) {
 		return webhook.Event{
@@ -140,8 +140,8 @@ func (n *Node) missingCommand(ctx context.Context, command string) string {
 	return message + "; add it to the configuration of " + n.cfg.Name + " and restart that node before you redeliver the task"
 }
 
-// notice returns the event for a notification. The event has a human-readable text, an expiry time,
-// and a tag. It replaces earlier notifications with the same tag.
+// notice returns the webhook event for a notification. The event carries a human-readable text, an expiry time and a
+// tag; a notification replaces earlier ones with the same tag.
 func notice(id, cluster string, at time.Time, t *task.State) (webhook.Event, error) {
 	data := struct {
 		Text            string     `json:"text"`

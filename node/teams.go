@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// kindTeams is the request that makes a node reload the teams record.
+	// kindTeams is the request that tells another node to reload the namespaces and tokens from the state store.
 	kindTeams = "teams"
 	// announceTimeout is the timeout for a kindTeams request.
 	announceTimeout = 3 * time.Second
@@ -86,7 +86,8 @@ func (m *member) announceTeams(ctx context.Context) error {
 	return failure
 }
 
-// teams checks the issuers' keys, and whether namespaces and bindings are consistent with the configuration.
+// teams checks that the signing keys of the OIDC issuers are available, and that the stored namespaces and role
+// bindings are consistent with the configuration.
 func (d *doctor) teams(cfg config.Config, records storage.RecordStore) {
 	const area = "teams"
 	set, err := auth.NewIssuers(cfg.Issuers, cfg.Logger)

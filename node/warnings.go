@@ -120,8 +120,8 @@ func (n *Node) warnOfCertificate() {
 	}
 }
 
-// warnOfHistory warns if the number of finished transfers is close to what fits in memory. Memory for any excess is
-// taken from the buffer pool, or the next large transfers would get the node OOM-killed.
+// warnOfHistory warns if the finished transfers are close to exhausting the available memory. It shrinks the buffer
+// pool to make room for any excess, because otherwise the next large transfers would get the node OOM-killed.
 func (n *Node) warnOfHistory(ctx context.Context, most int) {
 	ctx, cancel := context.WithTimeout(ctx, warningInterval)
 	defer cancel()

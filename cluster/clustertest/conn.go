@@ -18,7 +18,7 @@ type conn struct {
 	host        string
 	local, peer net.Addr
 	in, out     *stream
-	// owner is the process that has this end, or nil. The network's mutex guards it.
+	// owner is the process that owns this end of the connection, or nil. It is guarded by the network's mutex.
 	owner    *Host
 	closed   chan struct{}
 	once     sync.Once
@@ -66,13 +66,14 @@ func (c *conn) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Close implements net.Conn. Written data still arrives, unless this end has unread data.
+// Close implements net.Conn. Data already written is still delivered, unless this end has unread data, in which case
+// the connection is reset.
 func (c *conn) Close() error {
 	c.end(io.EOF)
 	return nil
 }
 
-// abort breaks the connection for both ends.
+// abort resets both ends of the connection.
 func (c *conn) abort() { c.end(errReset) }
 
 func (c *conn) end(how error) {
@@ -103,7 +104,7 @@ func (c *conn) SetReadDeadline(t time.Time) error {
 	return nil
 }
 
-// SetWriteDeadline implements net.Conn; writes never wait.
+// SetWriteDeadline implements net.Conn. It has no effect, because writes never block.
 func (c *conn) SetWriteDeadline(time.Time) error { return nil }
 
 // stream is one direction of a connection.
@@ -113,11 +114,11 @@ type stream struct {
 
 	mu   sync.Mutex
 	data []byte
-	// held begins with a write of heldSize bytes that a filter has dropped, and has all later writes.
+	// held buffers the data that a network filter is delaying: the first blocked write and all writes after it.
+	// heldSize is the size of that first write.
 	held     []byte
 	heldSize int
-	// ended is the error that the reader gets after the data. unread is set once the reader has
-	// gone.
+	// ended is the error to return once all data has been read. unread is set once the reading end is closed.
 	ended   error
 	unread  bool
 	changed chan struct{}
@@ -150,7 +151,7 @@ func (s *stream) write(p []byte) error {
 	return nil
 }
 
-// finish ends the stream from the writer's side. A reset discards the data in transit.
+// finish closes the writing end of the stream. If the connection was reset, data in transit is discarded.
 func (s *stream) finish(how error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -164,7 +165,7 @@ func (s *stream) finish(how error) {
 	}
 }
 
-// abandon ends the stream from the reader's side and reports whether data is left.
+// abandon closes the reading end of the stream and reports whether any data was left unread.
 func (s *stream) abandon() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -195,7 +196,7 @@ func (s *stream) read(p []byte, closed, late <-chan struct{}) (int, error) {
 	}
 }
 
-// take reads the data that has arrived, or returns a channel to wait on.
+// take reads any available data. If there is none, it returns a channel to wait on.
 func (s *stream) take(p []byte, up bool) (int, <-chan struct{}, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

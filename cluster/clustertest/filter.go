@@ -6,19 +6,20 @@ import (
 	"slices"
 )
 
-// Filter drops a part of the traffic of a host, in both directions. An open connection stalls at the first
-// write that is dropped, and resumes when the filter is removed.
+// Filter drops some of a host's traffic, in both directions. An open connection stalls at the first dropped write and
+// resumes when the filter is removed.
 type Filter struct {
 	Host string
-	// Peers are the other ends, each as ip or ip:port.
+	// Peers lists the remote addresses to filter, each as ip or ip:port.
 	Peers []string
-	// Above is the size in bytes of the largest packet or write that passes. With 0, dials get no response.
+	// Above limits the filter to packets and writes larger than this many bytes. If it is 0, all traffic is dropped,
+	// including connection attempts.
 	Above int
-	// Unreachable makes dials fail at once, as without a route.
+	// Unreachable makes dials fail immediately, as if there were no route to the host.
 	Unreachable bool
 }
 
-// covers reports whether the filter applies between two ip:port addresses.
+// covers reports whether the filter applies to traffic between two ip:port addresses.
 func (f *Filter) covers(a, b string) bool {
 	if hostOf(b) == f.Host {
 		a, b = b, a
@@ -39,7 +40,7 @@ func (n *Network) AddFilter(f Filter) (remove func()) {
 	}
 }
 
-// dropping returns a filter that drops this many bytes between two ip:port addresses, or nil.
+// dropping returns the first filter that would drop a write of the given size between two ip:port addresses, or nil.
 func (n *Network) dropping(from, to string, size int) *Filter {
 	n.mu.Lock()
 	defer n.mu.Unlock()

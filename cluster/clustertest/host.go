@@ -12,38 +12,38 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// defaultFreeSpace is the disk space of a host in bytes, until SetFreeSpace changes it.
+// defaultFreeSpace is a host's free disk space in bytes, unless it is overridden by SetFreeSpace.
 const defaultFreeSpace = 1 << 40
 
-// Host is a host of the network as one process sees it. It implements the Host of a node's
-// configuration. A process that starts again needs a new Host.
+// Host is a single process's view of a simulated machine. It implements the Host interface in a node's configuration. A
+// restarted process needs a new Host.
 type Host struct {
 	network *Network
 	ip      string
-	// ctx ends when the process is killed.
+	// ctx is canceled when the process is killed.
 	ctx  context.Context
 	stop context.CancelFunc
-	// closers close the ports of the process. The network's mutex guards them.
+	// closers holds the functions that close the process's ports. It is guarded by the network's mutex.
 	closers []func() error
 }
 
-// Host starts a process on the host with an IP address.
+// Host returns a Host for a new process on the machine with the given IP address.
 func (n *Network) Host(ip string) *Host {
 	h := &Host{network: n, ip: ip}
 	h.ctx, h.stop = context.WithCancel(context.Background())
 	return h
 }
 
-// SetName gives a name to the host with an IP address.
+// SetName assigns a host name to the given IP address.
 func (n *Network) SetName(name, ip string) {
 	n.change(func() { n.names[name] = netip.MustParseAddr(ip) })
 }
 
-// SetFreeSpace sets the disk space that a host reports.
+// SetFreeSpace sets the free disk space that a host reports.
 func (n *Network) SetFreeSpace(ip string, bytes float64) { n.change(func() { n.free[ip] = bytes }) }
 
-// Kill closes the ports of the process and breaks its connections. From then on it can neither
-// listen nor dial. The program itself is not notified.
+// Kill closes the process's ports and resets its connections. Afterward it can neither listen nor dial. The code
+// running on the host is not notified.
 func (h *Host) Kill() {
 	h.stop()
 	var broken []*conn
@@ -64,7 +64,8 @@ func (h *Host) Kill() {
 	}
 }
 
-// keep makes a port close with the process. It fails if the process has been killed.
+// keep registers a port to be closed when the process is killed. It returns an error if the process has already been
+// killed.
 func (h *Host) keep(p *port, closePort func() error) error {
 	h.network.mu.Lock()
 	p.owner = h
@@ -77,7 +78,7 @@ func (h *Host) keep(p *port, closePort func() error) error {
 	return nil
 }
 
-// bind returns the ip:port that an address to listen on stands for.
+// bind resolves a listen address to a concrete ip:port, choosing a free port if the port is 0.
 func (h *Host) bind(addr string) (string, error) {
 	ip, port, err := net.SplitHostPort(addr)
 	switch {
@@ -108,7 +109,8 @@ func (h *Host) Listen(addr string) (net.Listener, error) {
 	return own, h.keep(l.(*listener).port, l.Close)
 }
 
-// hostListener hides from a program that it has been killed: Accept fails only after Close.
+// hostListener is a listener whose Accept method fails only after Close, so that a killed process does not notice that
+// it was killed.
 type hostListener struct {
 	net.Listener
 	ctx  context.Context
@@ -130,7 +132,7 @@ func (l *hostListener) Close() error {
 	return l.Listener.Close()
 }
 
-// Gossip is like Listen, for the packets and connections of gossip.
+// Gossip is like Listen, but returns a transport for gossip packets and connections.
 func (h *Host) Gossip(addr string) (memberlist.Transport, error) {
 	addr, err := h.bind(addr)
 	if err != nil {
@@ -156,12 +158,13 @@ func (h *Host) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	// The delay keeps a killed program from retrying without any time passing.
+	// Abort the dial when the process is killed, but only after a delay. The killed process's goroutines keep running,
+	// and would otherwise retry in a busy loop that stops virtual time from advancing.
 	defer context.AfterFunc(h.ctx, func() { time.AfterFunc(Latency, cancel) })()
 	return h.network.dial(ctx, h, h.ip, net.JoinHostPort(ips[0].String(), port))
 }
 
-// Lookup returns the address that a name was given with SetName, or that it spells.
+// Lookup resolves a host name that was registered with SetName, or parses an IP address literal.
 func (h *Host) Lookup(_ context.Context, name string) ([]netip.Addr, error) {
 	if ip, err := netip.ParseAddr(name); err == nil {
 		return []netip.Addr{ip}, nil
@@ -174,7 +177,7 @@ func (h *Host) Lookup(_ context.Context, name string) ([]netip.Addr, error) {
 	return nil, &net.DNSError{Err: "no such host", Name: name, IsNotFound: true}
 }
 
-// FreeSpace returns the disk space of the host, which is the same for all folders.
+// FreeSpace returns the host's free disk space, which is the same for all folders.
 func (h *Host) FreeSpace(string) (float64, error) {
 	h.network.mu.Lock()
 	defer h.network.mu.Unlock()
@@ -184,10 +187,10 @@ func (h *Host) FreeSpace(string) (float64, error) {
 	return defaultFreeSpace, nil
 }
 
-// Mount returns the root, because all hosts have the same folders.
+// Mount returns root unchanged, because all simulated hosts share the same file system.
 func (*Host) Mount(root string, _ bool) (string, error) { return root, nil }
 
-// Client returns an HTTP client of the process.
+// Client returns an HTTP client that dials from this host.
 func (h *Host) Client() *http.Client {
 	dial := func(ctx context.Context, _, addr string) (net.Conn, error) { return h.Dial(ctx, addr) }
 	return &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: backlog}}

@@ -19,15 +19,14 @@ import (
 	"godwit/internal/faulttest"
 )
 
-// Latency is how long a packet takes, and each half of a dial.
+// Latency is the one-way delay of a packet. A dial takes twice as long.
 const Latency = time.Millisecond
 
-// backlog is how many packets or connections wait at a port before more are
-// lost or refused.
+// backlog is the number of packets or connections that can be queued at a port. Beyond that, packets are dropped and
+// connections are refused.
 const backlog = 1024
 
-// Network connects hosts, each known by its IP address. All of its methods may
-// be called from any goroutine.
+// Network is a simulated network of hosts, identified by IP address. It is safe for concurrent use.
 type Network struct {
 	hits *faulttest.Counter
 
@@ -37,25 +36,27 @@ type Network struct {
 	random  *rand.Rand
 	ports   map[string]*port
 	conns   map[*conn]bool
-	// group is the side of a partition that a host is on, 0 by default.
+	// group maps each host to its side of the current partition. The default is 0.
 	group map[string]int
 	// partition describes the current partition.
 	partition string
 	paused    map[string]bool
 	cuts      map[route]bool
 	filters   []*Filter
-	// names has the address of each host name, and free the disk space of each host.
+	// names maps host names to addresses. free maps hosts to their free disk space.
 	names map[string]netip.Addr
 	free  map[string]float64
-	// loss is the share of all packets that are lost, and lossAt that of the packets to each host.
+	// loss is the fraction of packets dropped across the whole network. lossAt is the fraction dropped for each
+	// destination host.
 	loss   float64
 	lossAt map[string]float64
 	last   int
-	// packets and bytes count the traffic of packets and connections, without headers.
+	// packets is the number of packets sent. bytes is the payload size of all packets and connection data, excluding
+	// headers.
 	packets, bytes int64
 }
 
-// route is one direction between two hosts.
+// route is a one-way path from one host to another.
 type route struct{ from, to string }
 
 // port is an address with a listener.
@@ -63,12 +64,12 @@ type port struct {
 	incoming chan net.Conn
 	closed   chan struct{}
 	packet   func(from string, body []byte)
-	// owner is the process that listens, or nil. The network's mutex guards it.
+	// owner is the listening process, or nil. It is guarded by the network's mutex.
 	owner *Host
 }
 
-// NewNetwork returns an empty network whose random decisions are determined by seed. The test fails if a partition,
-// cut, pause, loss or filter affects no traffic. Outside tests, t is nil.
+// NewNetwork returns an empty network that uses seed for its random decisions. It fails the test if an injected fault
+// (a partition, cut, pause, packet loss or filter) never affects any traffic. t may be nil outside of tests.
 func NewNetwork(t testing.TB, seed uint64) *Network {
 	return &Network{
 		hits:    faulttest.For(t),
@@ -103,8 +104,8 @@ func (n *Network) Partition(groups ...[]string) {
 // Heal ends a partition.
 func (n *Network) Heal() { n.change(func() { clear(n.group) }) }
 
-// Cut stops what one host sends to another until Uncut. Packets and data still travel the other way,
-// but neither host can dial the other.
+// Cut blocks traffic from one host to another until Uncut is called. Traffic still flows in the opposite direction, but
+// neither host can dial the other.
 func (n *Network) Cut(from, to string) {
 	n.hits.Expect(cutFault(from, to))
 	n.change(func() { n.cuts[route{from, to}] = true })
@@ -113,7 +114,7 @@ func (n *Network) Cut(from, to string) {
 // Uncut ends a cut.
 func (n *Network) Uncut(from, to string) { n.change(func() { delete(n.cuts, route{from, to}) }) }
 
-// Pause takes hosts off the network; nothing reaches or leaves them until Resume.
+// Pause disconnects hosts from the network until Resume is called.
 func (n *Network) Pause(hosts ...string) {
 	n.change(func() {
 		for _, host := range hosts {
@@ -123,7 +124,7 @@ func (n *Network) Pause(hosts ...string) {
 	})
 }
 
-// Resume brings paused hosts back.
+// Resume reconnects paused hosts.
 func (n *Network) Resume(hosts ...string) {
 	n.change(func() {
 		for _, host := range hosts {
@@ -140,7 +141,7 @@ func (n *Network) Drop(share float64) {
 	n.change(func() { n.loss = share })
 }
 
-// DropAt is like Drop, for the packets to one host.
+// DropAt is like Drop, but applies only to packets sent to the given host.
 func (n *Network) DropAt(host string, share float64) {
 	if share > 0 {
 		n.hits.Expect(lossFault(host))
@@ -154,8 +155,8 @@ func pauseFault(host string) string { return "pause of " + host }
 
 func lossFault(host string) string { return "loss of packets to " + host }
 
-// Crash simulates the death of all processes of a host: its ports close, its connections break, and
-// dials to it are refused. The programs themselves are not notified.
+// Crash simulates a crash of all processes on a host: its ports are closed, its connections are reset, and dials to it
+// are refused. The code running on the host is not notified.
 func (n *Network) Crash(host string) {
 	n.mu.Lock()
 	shut := maps.Clone(n.ports)
@@ -174,8 +175,8 @@ func (n *Network) Crash(host string) {
 	}
 }
 
-// Traffic returns how many packets were sent so far, and how many bytes in
-// packets and connections together.
+// Traffic returns the number of packets sent so far, and the total number of bytes sent in packets and over
+// connections.
 func (n *Network) Traffic() (packets, bytes int64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -190,15 +191,16 @@ func (n *Network) change(how func()) {
 	n.changed = make(chan struct{})
 }
 
-// link reports whether what one host sends reaches another, and returns a channel that is closed when
-// that may have changed.
+// link reports whether traffic can flow from one host to another, and returns a channel that is closed when that may
+// have changed.
 func (n *Network) link(from, to string) (up bool, changed <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.linked(from, to), n.changed
 }
 
-// linked reports whether what one host sends reaches another, and counts a hit for each fault that prevents it.
+// linked reports whether traffic can flow from one host to another. Each injected fault that blocks the traffic is
+// counted as having had an effect.
 func (n *Network) linked(from, to string) bool {
 	var faults []string
 	for _, host := range []string{from, to} {
@@ -218,7 +220,7 @@ func (n *Network) linked(from, to string) bool {
 	return len(faults) == 0
 }
 
-// loses decides whether a packet to a host is lost.
+// loses randomly decides whether to drop a packet sent to host.
 func (n *Network) loses(host string) bool {
 	chance := n.random.Float64()
 	if chance < n.loss {
@@ -242,7 +244,7 @@ func (n *Network) open(addr string, packet func(string, []byte)) (*port, error) 
 	return p, nil
 }
 
-// shut releases an address and breaks the connections that have not been accepted.
+// shut releases an address and resets any connections that have not been accepted yet.
 func (n *Network) shut(addr string, p *port) {
 	n.mu.Lock()
 	held := n.ports[addr] == p
@@ -261,7 +263,7 @@ func (n *Network) shut(addr string, p *port) {
 	}
 }
 
-// send carries a packet, or loses it.
+// send delivers a packet after Latency, unless a fault drops it.
 func (n *Network) send(from, to string, body []byte) {
 	n.mu.Lock()
 	n.packets++
@@ -345,7 +347,7 @@ func (n *Network) connect(owner *Host, host, addr string) (net.Conn, error) {
 	return near, nil
 }
 
-// freeAddress returns an address of a host whose port has not been used lately. mu is held.
+// freeAddress returns an address on host with a port that has not been used recently. The caller must hold n.mu.
 func (n *Network) freeAddress(host string) string {
 	const first = 1 << 15
 	n.last++

@@ -10,22 +10,21 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Transport is a gossip transport on the network.
+// Transport is a gossip transport that uses the simulated network.
 type Transport struct {
 	network *Network
 	addr    netip.AddrPort
 	port    *port
 	packets chan *memberlist.Packet
 	dial    func(context.Context, string) (net.Conn, error)
-	// ctx is canceled by Shutdown, which ends pending dials and dialed connections.
+	// ctx is canceled by Shutdown, which aborts pending dials and closes outgoing connections.
 	ctx  context.Context
 	stop context.CancelFunc
 }
 
 var _ memberlist.NodeAwareTransport = (*Transport)(nil)
 
-// Transport listens for packets and connections at ip:port. It fails when the
-// address is taken.
+// Transport returns a transport that listens for packets and connections at ip:port. It fails if the address is in use.
 func (n *Network) Transport(addr string) (*Transport, error) {
 	parsed, err := netip.ParseAddrPort(addr)
 	if err != nil {
@@ -86,7 +85,7 @@ func (t *Transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 	return &dialled{Conn: c, forget: context.AfterFunc(t.ctx, func() { c.Close() })}, nil
 }
 
-// dialled is a connection that ends with the transport.
+// dialled is an outgoing connection that is closed when its transport shuts down.
 type dialled struct {
 	net.Conn
 	forget func() bool
@@ -120,7 +119,7 @@ type listener struct {
 	port    *port
 }
 
-// Listen accepts connections at ip:port. It fails when the address is taken.
+// Listen accepts connections at ip:port. It fails if the address is in use.
 func (n *Network) Listen(addr string) (net.Listener, error) {
 	p, err := n.open(addr, nil)
 	if err != nil {

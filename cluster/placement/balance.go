@@ -10,10 +10,10 @@ import (
 const (
 	// maxMoves is the maximum number of shard moves in one plan, across all nodes.
 	maxMoves = 256
-	// refill determines how many jobs a node may receive beyond its free slots, as a multiple of the sending node's
-	// [Load.Turnover]. The extra jobs keep the receiver busy for a few seconds even if they are short.
+	// refill limits how many jobs a node may be sent beyond its free slots, as a multiple of the sender's
+	// [Load.Turnover]. The extra jobs keep the receiver busy for a few seconds even if each job is short.
 	refill = 8
-	// A running job moves only if it has at least minLeft remaining.
+	// minLeft is how much run time a running job must have left for it to be worth moving to another node.
 	minLeft = 2 * time.Second
 )
 
@@ -28,32 +28,34 @@ type Move struct {
 // below the sender's old level. Each move therefore lowers the higher of the two levels, and moving the shard back is
 // never an improvement.
 type measure struct {
-	// weight returns a shard's weight, or 0 if the shard should not move under this measure.
+	// weight returns how much a shard contributes to a node's load, or 0 if the shard should not be moved to balance
+	// this kind of load.
 	weight func(Work) int64
-	// side evaluates a node's load under this measure.
+	// side computes how loaded a node is according to this rebalancing criterion.
 	side func(Load) side
 }
 
-// side describes a node's load under one measure, both as a sender and as a receiver of shards.
+// side describes a node's load according to one rebalancing criterion, including how much it can give away or accept.
 type side struct {
-	// surplus is the maximum weight that the node can give away, and shortfall is the weight that it can accept. The
-	// last shard that moves may exceed either amount.
+	// surplus is the total shard weight that the node can give away, and shortfall is the total that it can accept.
+	// Shards cannot be split, so the last move may exceed either amount.
 	surplus, shortfall int64
-	// atLeast and atMost are lower and upper bounds on the node's level. Senders use atLeast and receivers use atMost,
-	// so that uncertainty never causes a move.
+	// atLeast and atMost are lower and upper bounds on how loaded the node is. A node that gives away shards is judged
+	// by atLeast and one that receives them by atMost, so that an imprecise estimate never causes a move.
 	atLeast, atMost int64
-	// refill is how much weight other nodes may take from this node beyond their shortfall.
+	// refill is the extra shard weight that other nodes may take from this node, beyond what they can use immediately,
+	// to keep their slots busy.
 	refill int64
 }
 
 // measures lists the rebalancing criteria in order of precedence. Gossip identifies them by index.
 var measures = [measureCount]measure{
-	// Jobs wait for a slot while another node has a free one.
+	// Rebalance when jobs are waiting for a slot while another node has a free one.
 	{
 		weight: func(w Work) int64 { return when(w.Waiting > 0 && w.lasts() && w.Unsaved == 0, int64(w.jobs())) },
 		side:   func(l Load) side { return queueSide(l, -l.room(), l.Turnover+l.TurnoverHigh) },
 	},
-	// High-priority jobs wait while another node runs lower-priority jobs.
+	// Rebalance when high-priority jobs are waiting while another node runs lower-priority jobs.
 	{
 		weight: func(w Work) int64 { return when(w.Running == 0, int64(w.WaitingHigh)) },
 		side: func(l Load) side {
@@ -71,8 +73,8 @@ func when(condition bool, n int64) int64 {
 	return 0
 }
 
-// queueSide describes a node by its queue length, which is negative if the node has free capacity.
-// Jobs that would get a slot before a move could finish are not moved.
+// queueSide returns a node's load based on its queue length, which is negative if the node has free capacity. Jobs that
+// would start before a shard move could finish do not count toward the surplus.
 func queueSide(l Load, length, turnover int) side {
 	stuck := int64(length - turnover)
 	return side{
@@ -105,7 +107,7 @@ func Balance(self string, loads map[string]Load, work []Work) []Move {
 	return nil
 }
 
-// party is the state of a node during planning.
+// party is a node that may give away or receive shards in a rebalancing plan.
 type party struct {
 	side
 	name  string
@@ -113,14 +115,14 @@ type party struct {
 	takes bool
 }
 
-// planner plans shard moves for one measure.
+// planner plans the shard moves for a single rebalancing criterion.
 type planner struct {
 	*measure
 	self    string
 	parties []*party
 }
 
-// plan returns the moves of this node, and reports whether any node has a move to make.
+// plan returns the shard moves that the local node should make, and reports whether it planned a move for any node.
 func (p *planner) plan(work []Work) (moves []Move, planned bool) {
 	work = slices.DeleteFunc(slices.Clone(work), func(w Work) bool { return p.weight(w) <= 0 })
 	for n := 0; n < maxMoves; {
@@ -162,8 +164,8 @@ func (p *planner) fullest() (best *party) {
 	return best
 }
 
-// next returns the node that should receive the next shard of the node from, or nil if there is
-// none. If from is the local node, next also returns the index of that shard in work.
+// next plans one shard move away from the node from. It returns the node that should receive the shard, or nil if no
+// move is worthwhile. If from is the local node, next also chooses the shard and returns its index in work.
 func (p *planner) next(from *party, work []Work) (to *party, at int) {
 	smallest := from.offer.Smallest
 	for _, n := range p.parties {
@@ -186,11 +188,12 @@ func (p *planner) next(from *party, work []Work) (to *party, at int) {
 	return to, at
 }
 
-// pays reports whether moving the given weight leaves the receiver less loaded than the sender was.
+// pays reports whether a shard move is worthwhile, that is, whether the receiver would still be less loaded than the
+// sender was before the move.
 func pays(from, to *party, weight int64) bool { return to.atMost+weight < from.atLeast }
 
-// compare orders candidate shards by preference: first shards without running jobs, then shards with high-priority
-// jobs, then shards that best equalize the two nodes' levels.
+// compare orders the candidates for a shard move. It prefers shards without running jobs, then shards with
+// high-priority jobs, and then the shard that best evens out the load of the two nodes.
 func (p *planner) compare(from, to *party, a, b Work) int {
 	highest := func(w Work) int64 { return max(from.atLeast-p.weight(w), to.atMost+p.weight(w)) }
 	return cmp.Or(

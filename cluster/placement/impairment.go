@@ -19,8 +19,9 @@ const (
 	Outdated Impairment = "outdated"
 )
 
-// NoRootAnywhere replaces [NoRoot] while no other member is healthier, and causes no shard moves. Members detect a
-// shared fault at different times, so with NoRoot the last one to detect it would receive all shards.
+// NoRootAnywhere is reported instead of [NoRoot] as long as no other member is healthier. Unlike NoRoot, it does not
+// cause shards to move. Members detect a fault that affects them all at different times, so the last one to detect it
+// would otherwise receive every shard.
 const NoRootAnywhere Impairment = "no-root-anywhere"
 
 // Impairments lists all impairments, most serious first.
@@ -61,8 +62,8 @@ func (m *Member) Trouble() string {
 	return cmp.Or(m.Cause, m.Impairment.Describe())
 }
 
-// Sidelined reports whether a member gets no shards because healthier members are available. This is always true for a
-// member that is cut off, even though the healthier members are missing from its topology.
+// Sidelined reports whether a member is assigned no shards because healthier members are available. This is always true
+// for a member that is cut off from the cluster, even though it cannot see the healthier members.
 func (t *Topology) Sidelined(m *Member) bool {
 	if m == nil || m.Impairment == "" {
 		return false

@@ -7,32 +7,35 @@ import (
 
 // Load is a node's workload, as reported through gossip. Loads can be compared with ==.
 type Load struct {
-	// Slots is how many jobs the node runs at a time.
+	// Slots is the maximum number of jobs that the node runs concurrently.
 	Slots int
 	// Running counts the jobs that hold a slot. Waiting counts the jobs that are waiting only for a slot or for a
 	// connection to their host. WaitingHigh counts the waiting jobs that have high priority.
 	Running, Waiting, WaitingHigh int
 	// Preemptible counts the running jobs that would yield their slot to a high-priority job.
 	Preemptible int
-	// TurnoverHigh is the number of slots that high-priority jobs freed in the time that one shard move takes. Turnover
-	// is the same count for all other jobs.
+	// Turnover and TurnoverHigh measure how quickly the node frees up slots. Each is the number of slots freed
+	// recently, over about the time that a shard move takes. TurnoverHigh counts high-priority jobs, and Turnover all
+	// others.
 	Turnover, TurnoverHigh int
-	// Remaining is an estimate of the bytes that running and waiting jobs have left. Rate is the
-	// node's limit in bytes per second, 0 for none.
+	// Remaining is the estimated number of bytes that running and waiting jobs have yet to transfer. Rate is the node's
+	// rate limit in bytes per second, or 0 if it has none.
 	Remaining, Rate int64
 	// Speed is the node's throughput in bytes per second when it was last busy, or 0 if unknown. SlowSource is set if
 	// the node's jobs were equally slow on another node. See [Speedometer].
 	Speed      int64
 	SlowSource bool
-	// Server is a hash of the server with which Speed was measured, or 0 if there were several or it is unknown.
+	// Server is a hash of the server that the node was using when Speed was measured. It is 0 if the server is unknown
+	// or if there were several.
 	Server uint64
-	// Helps names the node from which this node offers to take jobs, or is empty; see [Straggler].
+	// Helps is the name of the lagging node whose jobs this node is offering to take over, if any. See [Straggler].
 	Helps string
-	// Spare summarizes the shards that the node could give to a helper.
+	// Spare is the cost of the cheapest shards that this node could hand off. Other nodes use it to decide whether they
+	// can help this node finish sooner.
 	Spare Spare
-	// Closed is set if the node would pause any new job.
+	// Closed is set while the node cannot run new jobs. Any job that it received would be paused.
 	Closed bool
-	// Moving is set if the node just moved shards away, which the reported loads may not reflect yet.
+	// Moving reports whether the node has just handed off shards, in which case the reported loads may be out of date.
 	Moving bool
 	// Offers summarizes the shards that the node could give to a node with free slots; see [Offers].
 	Offers [measureCount]Offer
@@ -48,11 +51,13 @@ func (l Load) room() int { return l.Slots - l.Running - l.Waiting }
 // speed returns the lower of the measured speed and the rate limit, or 0 if the node has neither.
 func (l Load) speed() int64 { return min(cmp.Or(l.Speed, l.Rate), cmp.Or(l.Rate, l.Speed)) }
 
-// Spare holds the cost of a node's cheapest movable shard, in bytes that the receiver would have to transfer. Lossless
-// covers shards without unsaved bytes, and Lossy covers the others. 0 means that there is no such shard.
+// Spare holds the cost of moving a node's cheapest shard, measured in bytes that the new owner would have to transfer.
+// Lossless is the cost among shards that can move without losing progress, and Lossy is the cost among the rest. A
+// field is 0 if there is no such shard.
 type Spare struct{ Lossless, Lossy int64 }
 
-// SpareOf returns the value of [Load.Spare] for a node's movable shards.
+// SpareOf computes [Load.Spare], the cost of moving a node's cheapest shards. work lists the shards that are safe to
+// move.
 func SpareOf(work []Work) (spare Spare) {
 	for _, w := range work {
 		smallest := &spare.Lossless
@@ -66,8 +71,8 @@ func SpareOf(work []Work) (spare Spare) {
 	return spare
 }
 
-// Offer summarizes a node's movable shards under one measure. It holds their total weight and the
-// weight of the smallest shard.
+// Offer summarizes the shards that a node could hand off, for a single rebalancing criterion. It holds their total load
+// and the load of the smallest shard.
 type Offer struct{ Total, Smallest int64 }
 
 // Work summarizes the jobs in a shard that is safe to move.
@@ -86,10 +91,11 @@ func (w Work) jobs() int { return w.Running + w.Waiting }
 // cost returns the number of bytes that a new owner would have to transfer.
 func (w Work) cost() int64 { return w.Remaining + w.Unsaved }
 
-// lasts reports whether every running job has enough time left to be worth a move.
+// lasts reports whether every running job will keep running long enough to make moving the shard worthwhile.
 func (w Work) lasts() bool { return w.Running == 0 || w.Left >= minLeft }
 
-// Offers returns the value of [Load.Offers] for a node's movable shards.
+// Offers computes [Load.Offers]. For each rebalancing criterion, it returns the total weight of the shards in work that
+// could be handed off, and the weight of the smallest one.
 func Offers(work []Work) (offers [measureCount]Offer) {
 	for i, m := range measures {
 		for _, w := range work {

@@ -13,25 +13,26 @@ const (
 	// measured again. The delay doubles from firstRetest to maxRetest while the node stays slow.
 	firstRetest = 10 * time.Second
 	maxRetest   = 10 * time.Minute
-	// worthRetest is the minimum backlog, in seconds, that another node must have before a slow node is retested, so
-	// that a failed test barely delays its jobs.
+	// worthRetest is the backlog, in seconds, that another node must have before a slow node is given jobs to measure
+	// its speed again. With a backlog this long, the jobs are barely delayed if the node is still slow.
 	worthRetest = 30
-	// trialValidity is how long a speed comparison from a shard move counts as evidence that the source is slow.
+	// If this node slows down within trialValidity of offering to take over a slower node's jobs, the slowdown is
+	// attributed to the source of those jobs rather than to this node.
 	trialValidity = 10 * time.Minute
 )
 
 // Speedometer measures a node's throughput, and distinguishes a slow node from a slow source. The caller supplies the
 // time. The zero value is ready to use.
 type Speedometer struct {
-	// samples cover the last speedWindow. There are none while the node is idle.
+	// samples holds the byte counts recorded during the last speedWindow. It is empty while the node is idle.
 	samples []sample
-	// total is the byte count at the last measurement, and busy is when the node last ran a job.
+	// total is the byte count at the last measurement, and busy is the last time the node was running a job.
 	total int64
 	busy  time.Time
 	speed int64
-	// server identifies the server with which speed was measured; see [Load.Server].
+	// server identifies the server that was in use when speed was measured; see [Load.Server].
 	server uint64
-	// retest is the most recent delay before the measured speed was discarded, or 0.
+	// retest is how long the node last waited before discarding its measured speed in order to measure it again, or 0.
 	retest time.Duration
 	trial  trial
 }
@@ -42,15 +43,16 @@ type sample struct {
 	server uint64
 }
 
-// trial records the speeds of this node and a slower straggler at the time this node offered to take its jobs.
+// trial records the speeds of this node and of a slower node when this node offered to take over the slower node's
+// jobs. Comparing them with this node's later speed shows whether the other node or the jobs' source was slow.
 type trial struct {
 	at             time.Time
 	own, straggler int64
 }
 
-// Measure returns own with Speed, Server and SlowSource filled in. On input, own.Server describes the running jobs.
-// total is the number of bytes that the node has transferred so far, and loads holds the loads of all nodes. Call
-// Measure several times per second.
+// Measure returns the local node's load, own, with Speed, Server and SlowSource filled in. On input, own.Server
+// identifies the server that the running jobs use. total is the number of bytes that the node has transferred so far,
+// and loads holds the loads of all nodes. Measure should be called several times per second.
 func (m *Speedometer) Measure(own Load, total int64, loads map[string]Load, now time.Time) Load {
 	if own.Running > 0 && own.Remaining > 0 { // jobs that are only verifying do not indicate speed
 		m.add(total, own.Server, now)
@@ -87,7 +89,8 @@ func (m *Speedometer) add(total int64, server uint64, now time.Time) {
 	}
 }
 
-// reconsider discards a low speed measurement that keeps the node idle, because the cause may have been temporary.
+// reconsider discards a low speed measurement that is preventing the node from receiving jobs, because the slowdown may
+// have been temporary.
 func (m *Speedometer) reconsider(loads map[string]Load, now time.Time) {
 	if m.speed == 0 {
 		return
@@ -110,8 +113,8 @@ func (m *Speedometer) reconsider(loads map[string]Load, now time.Time) {
 	}
 }
 
-// followTrial records both speeds while this node offers to help a slower node. The record is cleared when this node
-// runs out of jobs.
+// followTrial records the speeds of both nodes while this node is offering to take over jobs from a slower one, as a
+// baseline for blamesSource. It clears the baseline when this node runs out of jobs.
 func (m *Speedometer) followTrial(own Load, loads map[string]Load, now time.Time) {
 	straggler, helps := loads[own.Helps]
 	switch {
@@ -122,8 +125,9 @@ func (m *Speedometer) followTrial(own Load, loads map[string]Load, now time.Time
 	}
 }
 
-// blamesSource reports whether the node slowed down after taking a straggler's jobs, which indicates a slow source. If
-// the node is much slower than even the straggler, the node itself is at fault.
+// blamesSource reports whether this node's low speed is caused by the source rather than by the node. That is assumed
+// if the node slowed down after taking over a slow node's jobs, unless it is now less than half as fast as that node
+// was.
 func (m *Speedometer) blamesSource(now time.Time) bool {
 	return now.Sub(m.trial.at) < trialValidity && faster(m.trial.own, m.speed) && 2*m.speed >= m.trial.straggler
 }

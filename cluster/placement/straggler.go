@@ -17,17 +17,19 @@ import (
 const (
 	// moveTime is the approximate duration of a shard move. A node with a shorter backlog counts as idle.
 	moveTime = 1.0
-	// A node helps another only if the other's remaining time exceeds minLag times its own.
+	// A node takes over jobs from another node only if that node needs more than minLag times as long to finish its
+	// work.
 	minLag = 1.5
-	// minGain is the fraction of its remaining time that a straggler must save by moving a shard to an idle node.
+	// minGain is the minimum fraction by which moving a shard to an idle node must reduce the sender's remaining time.
 	minGain = 0.1
-	// After a move, a busy helper's remaining time may be at most maxOvershoot times the straggler's.
+	// maxOvershoot keeps a shard move from overloading a busy node. After the move, the receiver may need at most this
+	// many times as long to finish as the sender.
 	maxOvershoot = 1.15
 	// Speeds that differ by less than this factor count as equal, because measurements vary.
 	speedTolerance = 1.5
 )
 
-// faster reports whether the speed a is clearly higher than the speed b.
+// faster reports whether speed a is significantly higher than speed b.
 func faster(a, b int64) bool { return float64(a) > speedTolerance*float64(b) }
 
 // backlog holds a node's remaining bytes and its speed in bytes per second.
@@ -45,8 +47,9 @@ type helper struct {
 	name string
 	room int
 	idle bool
-	// worthLoss allows moves that cause bytes to be transferred again. Speeds measured against different servers are
-	// not comparable, so it is set only if both nodes use the same server or the straggler has waiting jobs.
+	// worthLoss reports whether a move may discard progress, so that some bytes have to be transferred again. Speeds
+	// measured against different servers are not comparable, so it is set only if both nodes use the same server or the
+	// straggler has waiting jobs.
 	worthLoss bool
 }
 
@@ -61,8 +64,8 @@ func newHelper(name string, l, straggler Load) (helper, bool) {
 	sizesKnown := l.Remaining > 0 || l.Waiting == 0
 	h.idle = h.time() <= moveTime
 	if !h.idle && l.Speed > 0 {
-		// Without this cap, a shard could cycle among three busy nodes if only the fastest and the slowest differ
-		// significantly in speed.
+		// Do not assume that a busy node will run faster than its measured speed. Otherwise a shard could cycle among
+		// three busy nodes if only the fastest and the slowest differ significantly in speed.
 		h.speed = min(h.speed, float64(l.speed()))
 	}
 	return h, sizesKnown && minLag*h.time() < straggler.backlog().time()
@@ -78,8 +81,9 @@ func expectedSpeed(l, straggler Load) int64 {
 	return min(straggler.speed(), cmp.Or(l.Rate, math.MaxInt64))
 }
 
-// takes reports whether the jobs would finish sooner if the helper took the given number of bytes from a straggler. For
-// a lossy move, the number includes the bytes that must be transferred again.
+// takes reports whether it is worthwhile to move the given number of bytes of work from a lagging node to the helper,
+// that is, whether the jobs would finish noticeably sooner. lossy means that the move discards progress, in which case
+// bytes includes the data that must be transferred again.
 func (h *helper) takes(from backlog, bytes int64, lossy bool) bool {
 	after := h.plus(bytes).time()
 	gain := from.time() - after
@@ -91,8 +95,8 @@ func (h *helper) takes(from backlog, bytes int64, lossy bool) bool {
 	case h.idle:
 		return gain > minGain*from.time()
 	}
-	// Do not turn a busy helper into the new straggler, or it would move shards again. It can take the shard once it is
-	// idle.
+	// Avoid overloading a busy node to the point where it finishes last and has to hand off shards itself. It can take
+	// the shard once it is idle.
 	return after <= maxOvershoot*from.plus(-bytes).time()
 }
 
@@ -103,8 +107,9 @@ func canHelp(l, straggler Load) bool {
 	return ok && (h.takes(from, straggler.Spare.Lossless, false) || h.takes(from, straggler.Spare.Lossy, true))
 }
 
-// Straggler returns the node from which self should take jobs, or "". It picks the node that would finish last, taking
-// its other helpers into account. The result is the next value of [Load.Helps].
+// Straggler returns the name of the lagging node from which self should take over jobs, or "" if there is none. It
+// picks the node that would finish last, allowing for the nodes that are already helping it. The caller publishes the
+// result as [Load.Helps].
 func Straggler(self string, loads map[string]Load) string {
 	own, takesPart := loads[self]
 	if !takesPart || own.Moving {
@@ -130,8 +135,8 @@ func Straggler(self string, loads map[string]Load) string {
 			teams[straggler] = team
 		}
 	}
-	// Simulate the choices of undecided nodes in name order, so that nodes that become idle together spread across the
-	// stragglers.
+	// Predict which straggler each undecided node will pick, going in name order, so that nodes that become idle at the
+	// same time do not all pick the same one.
 	var undecided []Load
 	for _, name := range names {
 		if l := loads[name]; keepsHelping(l, loads) {
@@ -146,14 +151,16 @@ func Straggler(self string, loads map[string]Load) string {
 	return lastToFinish(own, teams, loads)
 }
 
-// keepsHelping reports whether a node can still expect jobs from the straggler named in l.Helps.
+// keepsHelping reports whether a node's offer to take over jobs from a lagging node (l.Helps) still stands. It does if
+// the lagging node has just handed off shards, or still has one that is worth moving.
 func keepsHelping(l Load, loads map[string]Load) bool {
 	straggler, ok := loads[l.Helps]
 	return ok && (straggler.Moving || canHelp(l, straggler))
 }
 
-// lastToFinish returns the slowest straggler that a node can help, or "". teams holds the combined backlog of each
-// straggler and its helpers.
+// lastToFinish chooses which lagging node the node with load l should help. Among those that it can help, it returns
+// the one that would finish last, or "" if there is none. teams holds the combined backlog of each lagging node and its
+// current helpers.
 func lastToFinish(l Load, teams map[string]backlog, loads map[string]Load) (last string) {
 	// Times are rounded, so that nodes with slightly different views agree on the order.
 	rounded := func(name string) float64 { return math.Round(2 * math.Log2(teams[name].time())) }
@@ -168,7 +175,8 @@ func lastToFinish(l Load, teams map[string]backlog, loads map[string]Load) (last
 	return last
 }
 
-// Relieve returns the shards that the node self should move to its helpers. work lists self's movable shards.
+// Relieve returns the shards that the node named self should move to the nodes that have offered to take over its jobs.
+// work lists self's movable shards.
 func Relieve(self string, loads map[string]Load, work []Work) (moves []Move) {
 	own := loads[self]
 	var helpers []*helper
@@ -195,8 +203,8 @@ func Relieve(self string, loads map[string]Load, work []Work) (moves []Move) {
 	return moves
 }
 
-// cheapestFirst sorts shards without running jobs or unsaved bytes first, and then by descending size, to minimize the
-// number of moves.
+// cheapestFirst orders shards by how cheap they are to move. Shards without running jobs come first, then shards that
+// would lose no progress. Ties go to the larger shard, to minimize the number of moves.
 func cheapestFirst(a, b Work) int {
 	return cmp.Or(
 		cmp.Compare(min(a.Running, 1), min(b.Running, 1)),
@@ -206,7 +214,7 @@ func cheapestFirst(a, b Work) int {
 	)
 }
 
-// firstToFinish returns the helper that would finish first if given the shard, or nil if no helper can take it.
+// firstToFinish returns the helper node that would finish first if it were given the shard, or nil if none can take it.
 func firstToFinish(helpers []*helper, from backlog, w Work) (first *helper) {
 	for _, h := range helpers {
 		if !w.lasts() || w.jobs() > h.room || !h.takes(from, w.cost(), w.Unsaved > 0) {

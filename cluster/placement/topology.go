@@ -16,22 +16,22 @@ const (
 
 // Member is one node of the cluster. Members can be compared with ==.
 type Member struct {
-	// Name is unique, and stable across restarts and address changes. Incarnation identifies one
-	// process of the node, and Epoch counts these processes. A changed incarnation means that the
-	// member left and rejoined.
+	// Name is unique, and stable across restarts and address changes. Incarnation identifies a single run of the node's
+	// process, and Epoch is the sequence number of that run. A change in Incarnation means that the member left and
+	// rejoined.
 	Name, Incarnation string
 	Epoch             uint64
 	// The member's advertised addresses, as host:port.
 	APIAddr, RemoteAddr, GossipAddr string
 	// Version is the program's version.
 	Version string
-	// Format is the newest record format that the member supports. ClusterFormat is the newest format in the state
-	// store, as far as the member knows.
+	// Format is the newest record format that the member supports. ClusterFormat is the newest format that the member
+	// knows to be in use in the state store.
 	Format, ClusterFormat uint32
 	// Weight is the member's relative share of the shards. Values below 1 are treated as 1.
 	Weight int
-	// A Draining member hands off its shards, and a Cordoned member receives none. A Held member receives none yet,
-	// because it only just rejoined.
+	// These flags restrict shard placement. A draining member hands off its shards, a cordoned member is assigned none,
+	// and a held member is assigned none for now because it has only just rejoined.
 	Draining, Cordoned, Held bool
 	// Impairment is the reason why the member is degraded, if any.
 	Impairment Impairment
@@ -49,7 +49,8 @@ type Member struct {
 	Gone bool
 }
 
-// Settings holds hashes of the other settings that should match on all members, or zeros if they are unknown.
+// Settings holds hashes of additional configuration that should be identical on all members. The hashes are zero if
+// unknown.
 type Settings [4]uint32
 
 // Serves reports whether requests may be sent to the member.
@@ -58,9 +59,8 @@ func (m *Member) Serves() bool { return m.State != Dead && !m.Gone }
 // Reachable reports whether the member is serving and is not suspected of having failed.
 func (m *Member) Reachable() bool { return m.Serves() && m.State != Suspect }
 
-// Topology lists the members of the cluster, as seen by one node at one moment. It determines
-// proposed owners, never actual owners. A Topology and its members are immutable; copy a member to
-// change it.
+// Topology is one node's snapshot of the cluster membership. It determines which node should own each shard, not which
+// node actually does. A Topology and its members are immutable; copy a member to change it.
 type Topology struct {
 	// Version increases with every change. It is local to this node.
 	Version uint64
@@ -79,7 +79,7 @@ func (t *Topology) Member(name string) *Member {
 	return nil
 }
 
-// Retains reports whether a cordoned member keeps its shards because no other member may take them.
+// Retains reports whether a cordoned member keeps its shards because no other member is eligible to take them.
 func (t *Topology) Retains(m *Member) bool {
 	return m.Cordoned && slices.Contains(Eligible(t.Members), *m)
 }

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// bulkActions maps each action to its event and the statuses to which the event applies.
+// bulkActions maps each bulk action to the event it sends and the transfer statuses it applies to.
 var bulkActions = map[pb.BulkTransfersRequest_Action]bulkJob{
 	pb.BulkTransfersRequest_START:  {Event: transfer.Start{}, Statuses: []string{"IDLE"}},
 	pb.BulkTransfersRequest_PAUSE:  {Event: transfer.Pause{}, Statuses: []string{"QUEUED", "RUNNING"}},

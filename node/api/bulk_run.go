@@ -46,11 +46,11 @@ type bulkJob struct {
 
 // bulkOutcome is the result of a [bulkJob].
 type bulkOutcome struct {
-	// Matched counts the transfers to which the job applies. IDs has the ids of the first few.
+	// Matched is the number of matching transfers. IDs lists the first few of them.
 	Matched int
 	IDs     []string
 	Changed int
-	// Kept counts the transfers that were not deleted because their completion group's task needs them.
+	// Kept is the number of transfers that were not deleted because their completion group's task still needs them.
 	Kept int
 	// Refused holds the first errors, keyed by transfer id.
 	Refused map[string]*errcode.Error
@@ -86,8 +86,8 @@ func (r *bulkRun) selected(ctx context.Context) error {
 	q.Descending = false
 	switch r.job.Event.(type) {
 	case transfer.Pause, transfer.Cancel:
-		// Change the newest first. Otherwise queued transfers would start in place of the stopped
-		// transfers.
+		// Process the newest transfers first. Otherwise, stopping a running transfer would free a slot and start a
+		// queued one.
 		if !r.job.DryRun {
 			q.Descending = true
 			q.After = actors.Cursor{Key: began.UnixNano() + 1}
@@ -131,7 +131,7 @@ func (r *bulkRun) each(ctx context.Context, ids []string, do func(ctx context.Co
 	return group.Wait()
 }
 
-// named changes a transfer that was selected by id, if its status allows it.
+// named applies the bulk action to the transfer with the given ID, if its status allows it.
 func (r *bulkRun) named(ctx context.Context, id string) error {
 	view, err := r.transfers.Get(ctx, id)
 	if err == nil && !slices.Contains(r.job.Statuses, view.State.Phase.Status()) {

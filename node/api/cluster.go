@@ -36,8 +36,8 @@ type Cluster interface {
 	RemoveNode(ctx context.Context, name string) error
 	// Hosts returns the servers and buckets that the cluster uses, ordered by name.
 	Hosts(ctx context.Context) ([]hostlimit.Status, error)
-	// Links returns the network links of this node. OpenLink opens a link for all users on behalf
-	// of the user by, and fails with link.not_found if this node does not have the link.
+	// Links returns this node's network links. OpenLink opens the named link to all users for duration d; by names the
+	// requesting user. It fails with link.not_found if the node has no such link.
 	Links() []actors.LinkStatus
 	OpenLink(ctx context.Context, name string, d time.Duration, by string) (actors.LinkStatus, error)
 }
@@ -145,7 +145,7 @@ func (s *service) cordon(cordoned bool) func(context.Context, string) (actors.No
 	}
 }
 
-// longestOpening is the maximum time for which a network link can be opened.
+// longestOpening is the maximum duration for which OpenLink can override a network link's restrictions.
 const longestOpening = 31 * 24 * time.Hour
 
 func (s *service) ListLinks(context.Context, *connect.Request[pb.ListLinksRequest]) (*connect.Response[pb.ListLinksResponse], error) {

@@ -46,8 +46,8 @@ func (s *service) CreateCompletionGroup(ctx context.Context, req *connect.Reques
 	return connect.NewResponse(out), nil
 }
 
-// createCompletion creates a completion group. On entry, *made is the secret that was generated for
-// the group's webhook, or "". *made is cleared if the group keeps a different secret.
+// createCompletion creates a completion group, replacing a finished one if again is set. *made is the webhook secret
+// that the node generated for spec, or "". It is cleared if the group keeps an existing secret instead.
 func (s *service) createCompletion(ctx context.Context, spec completion.Spec, made *string, again bool) (actors.Completion, bool, error) {
 	create := s.sets.CreateCompletion
 	unsigned := spec
@@ -71,8 +71,8 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 	}
 	found, isNew, err := create(ctx, spec)
 	if errors.Is(err, &errcode.Error{Code: errcode.IDConflict}) {
-		// The same request may have created the group before, with a different generated secret, so
-		// try again without a secret.
+		// The conflict may only be due to the generated secret, if this request is a repeat and the group was created
+		// with a different one. Try again without a secret, which matches any.
 		return create(ctx, unsigned)
 	}
 	return found, isNew, err
@@ -135,8 +135,8 @@ func (s *service) DeleteCompletionGroup(ctx context.Context, req *connect.Reques
 	return connect.NewResponse(&pb.DeleteCompletionGroupResponse{}), err
 }
 
-// checkCompletionID checks an id against the rules for new groups, which every existing group
-// satisfies.
+// checkCompletionID validates a completion group ID. It applies the rules for new groups, which all existing groups
+// also satisfy.
 func checkCompletionID(id string) *errcode.Error {
 	_, e := completion.Normalize(completion.Spec{ID: id}, time.Time{})
 	return e

@@ -24,7 +24,7 @@ import (
 // cannot make the node contact a server.
 const filePath = "/v1/content"
 
-// fileSubject returns the signed text that identifies a file within a namespace.
+// fileSubject returns the string to sign for a link to the named file in namespace ns.
 func fileSubject(ns, name string) string { return fmt.Sprintf("link to a file\n%q\n%q", ns, name) }
 
 // fileTarget returns the link target for a file. It checks that the file exists, because browsers do not show why a

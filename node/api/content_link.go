@@ -69,8 +69,8 @@ func (s *service) transferTarget(ctx context.Context, req *pb.LinkContentRequest
 	return linkTarget{path: path, query: url.Values{}, subject: subject}, err
 }
 
-// transferSubject returns the signed text that identifies a transfer, given its qualified id. A later transfer with the
-// same id has a different subject.
+// transferSubject returns the string to sign for a link to the transfer with the given qualified ID. It includes the
+// creation time, so the link is not valid for a later transfer that reuses the ID.
 func (s *service) transferSubject(ctx context.Context, id string) (string, error) {
 	view, err := s.engine.Get(ctx, id)
 	if err != nil {
@@ -90,8 +90,8 @@ func (s *service) requestSubject(r *http.Request, ns string) (string, error) {
 func (s *service) signLink(ctx context.Context, target linkTarget, ttl time.Duration) *pb.LinkContentResponse {
 	access := apigate.AccessOf(ctx)
 	expires := time.Now().Add(ttl).Truncate(time.Second)
-	// Cap the link's lifetime at the expiry of a stored token, which ends its owner's access. An expired OIDC token is
-	// merely renewed.
+	// A link must not outlive the stored token that created it, because the owner loses access when the token expires.
+	// OIDC tokens are exempt because they are routinely renewed.
 	if !access.Expires.IsZero() && !access.OIDC {
 		expires = time.Unix(min(expires.Unix(), access.Expires.Unix()), 0)
 	}
@@ -119,13 +119,13 @@ func signature(key []byte, subject, expires string) string {
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
-// needsSigner is prefixed to the "expires" parameter of links that require the "signer" parameter. The signature covers
-// the prefix, so it cannot be removed. Earlier versions parse it as a leading zero, so they accept the link during an
-// upgrade.
+// needsSigner is prepended to the "expires" parameter of a link that is valid only with a "signer" parameter. The
+// signature covers it, so the requirement cannot be removed. Older versions parse it as a leading zero, so they still
+// accept the link during an upgrade.
 const needsSigner = "0"
 
-// signer returns the "signer" parameter, which binds a signed link to a token's grant without revealing the token or
-// the grant. Unless expires is 0, downloads are cut off at that Unix time; only version 0.8.0 and earlier set it.
+// signer returns the value of the "signer" parameter, which ties a signed link to a token's grant without revealing
+// either. A non-zero expires is the Unix time at which downloads are cut off; only versions up to 0.8.0 set it.
 func signer(key []byte, signature string, grant auth.Grant, expires int64) string {
 	m := hmac.New(sha256.New, key)
 	fmt.Fprintf(m, "signer of a link\n%s\n%d\n%d", signature, grant.Source, expires)

@@ -60,7 +60,8 @@ func (s *service) supply(w http.ResponseWriter, r *http.Request, id string) ([]b
 	return translate.JSONCodec("json").Marshal(translate.ToMessage(view))
 }
 
-// errBodyCut does not wrap its cause, because callers of io.ReadFull treat io.ErrUnexpectedEOF as the end of the data.
+// errBodyCut reports a truncated request body. It must not wrap io.ErrUnexpectedEOF, which callers of io.ReadFull treat
+// as a normal end of data.
 var errBodyCut = errcode.Errorf(errcode.Reset, "request body was truncated or timed out; send the content again")
 
 // sentContent limits the size of a request body and verifies its digests. It keeps the first error.

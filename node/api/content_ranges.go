@@ -46,7 +46,8 @@ func setBrowserPolicy(header http.Header, signed bool) {
 	if signed {
 		embedders = "cross-origin"
 	}
-	// A browser's media player requests the file again, which fails if the sandboxed tab has no origin.
+	// A browser's built-in media player makes its own request for the file, which fails unless the sandboxed tab keeps
+	// its origin.
 	if signed && isPlayable(header.Get("Content-Type")) {
 		sandbox += " allow-same-origin"
 	}
@@ -159,7 +160,8 @@ type contentWriter struct {
 	body   *contentBody
 	head   bool
 	refuse func(error)
-	// begun is set if the content's header was sent. refused is set if an error was sent instead.
+	// begun is set once the header of a successful response has been written. refused is set if an error response was
+	// written instead.
 	begun, refused bool
 }
 

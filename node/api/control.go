@@ -54,7 +54,7 @@ func (s *service) CancelTransfer(ctx context.Context, req *connect.Request[pb.Ca
 	return s.command(ctx, req.Msg.GetId(), ev, "")
 }
 
-// cancelFor returns the event for a cancellation by the caller, with its reason.
+// cancelFor returns a Cancel event that records the caller and the given reason.
 func cancelFor(ctx context.Context, reason string) (transfer.Event, error) {
 	if len(reason) > maxReason || !utf8.ValidString(reason) {
 		return nil, errcode.FieldErrorf(errcode.TooLarge, "reason", "reason must be at most %d bytes", maxReason)
@@ -82,7 +82,8 @@ func (s *service) UpdateTransfer(ctx context.Context, req *connect.Request[pb.Up
 	return s.join(ctx, req.Msg.GetId(), req.Msg.GetCompletionGroup())
 }
 
-// checkNewURL applies [translate.RejectRedactedURL] to a transfer.
+// checkNewURL rejects a replacement URL that is just the redacted form of the transfer's current URL; see
+// [translate.RejectRedactedURL].
 func (s *service) checkNewURL(ctx context.Context, id, url string) error {
 	id, e := transferID(ctx, id)
 	if e != nil {

@@ -24,8 +24,9 @@ import (
 const (
 	// maxCreated is the maximum number of transfers that one call can create.
 	maxCreated = 1000
-	// parallelCreates is the number of transfers recorded concurrently, so that their writes share disk syncs. The
-	// limit for a local disk is lower, because each goroutine needs a large stack and there is less latency to hide.
+	// parallelCreates is the number of transfers to store concurrently, which lets their writes share an fsync.
+	// parallelLocalCreates, used for a local disk, is lower because there is less latency to hide and each goroutine
+	// needs a large stack.
 	parallelCreates      = 256
 	parallelLocalCreates = 64
 	// parallelNames is the number of concurrent file name lookups.
@@ -88,7 +89,8 @@ func (s *service) createWorkers(ctx context.Context, all []*wanted, results []*p
 	return parallelCreates
 }
 
-// createOne creates one transfer. It returns an error if another node must handle the whole call.
+// createOne creates one transfer of a batch. A problem with the transfer itself is reported in the result. An error is
+// returned only if the whole call must fail, for example because another node has to handle it.
 func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.CreateTransferResult, error) {
 	view, err := s.create(ctx, w, start, false)
 	if err == nil {
@@ -172,7 +174,7 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 			continue
 		}
 		others := writers[w.Destination.Qualified()]
-		// A repeated call finds the transfers that it created before.
+		// Ignore the transfer's own ID, since a retried call will find the transfers it created earlier.
 		if other := slices.IndexFunc(others, func(id string) bool { return id != w.ID }); other >= 0 {
 			results[i] = refused(ctx, errcode.FieldErrorf(errcode.DestBusy, "transfer.destination.url",
 				"transfer %s is writing or already wrote to this destination", others[other]))

@@ -25,7 +25,8 @@ type Engine interface {
 	// whether the transfer is new.
 	Create(ctx context.Context, spec request.Spec, start bool) (*record.View, bool, error)
 	Replace(ctx context.Context, spec request.Spec, start bool) (*record.View, error)
-	// Command applies a user's event, if etag is empty or current.
+	// Command applies a user-requested event to a transfer. If etag is not empty, it must match the transfer's current
+	// ETag.
 	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error)
 	Get(ctx context.Context, id string) (*record.View, error)
 	List(ctx context.Context, q actors.Query) (actors.Page, error)
@@ -42,14 +43,15 @@ type Engine interface {
 	FindResult(ctx context.Context, spec request.Spec, adopt bool) (actors.FoundResult, error)
 	// FindIntact finds the completed download with spec's id if its result is intact. It does not contact the source.
 	FindIntact(ctx context.Context, spec request.Spec) (actors.FoundResult, error)
-	// CheckResult fails with id.conflict if spec repeats a completed transfer whose result is missing or was modified.
-	// It stops reading the result at readUntil, unless that is zero.
+	// CheckResult returns an id.conflict error if spec matches a completed transfer whose output is missing or has been
+	// modified. If readUntil is non-zero, it is the deadline for reading the output.
 	CheckResult(ctx context.Context, spec request.Spec, done *record.View, readUntil time.Time) error
 	// Explain returns a transfer, together with sentences that explain why it is not running.
 	Explain(ctx context.Context, id string) (*record.View, []string, error)
 	// Describe returns the metadata of a download's content. It waits for the source's response.
 	Describe(ctx context.Context, id string, timeout time.Duration) (actors.Content, error)
-	// Read streams the result. If the result is still being written, Read follows it to its end.
+	// Read streams a transfer's content. If the content is still being written, the reader waits for more data until it
+	// is complete.
 	Read(ctx context.Context, id string, r actors.ReadOptions) (io.ReadCloser, error)
 	// Watch follows the named transfers, or all transfers, until the watch is closed.
 	Watch(ids []string) Watch
@@ -58,9 +60,9 @@ type Engine interface {
 // Sets is the API's interface for groups and tasks. Specs must be normalized. Lists are sorted by name and start after
 // the given name. Errors are like those of Engine. ChangeGroup also handles pausing, resuming and moving.
 type Sets interface {
-	// CreateCompletion is idempotent by id; the bool reports whether the group is new. If the
-	// webhook in spec has no secret, it matches an existing group with any secret. If no such group
-	// exists, the call fails with completion.not_found instead of creating one.
+	// CreateCompletion creates a completion group, or returns the existing one with the same id and settings. The bool
+	// reports whether the group is new. If spec has a webhook without a secret, the call never creates a group: it
+	// returns a matching group whatever its secret, or fails with completion.not_found.
 	CreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
 	// RecreateCompletion is like CreateCompletion, but replaces a finished group.
 	RecreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
@@ -90,7 +92,7 @@ type Sets interface {
 
 // Watch delivers the latest state of transfers as it changes.
 type Watch interface {
-	// SkipQueued allows the watch to omit the initial state of transfers that are waiting for their first slot.
+	// SkipQueued allows the watch to omit the initial state of queued transfers that have never started.
 	SkipQueued()
 	// Next waits for a change. It returns io.EOF when all named transfers are terminal.
 	Next(ctx context.Context) (*record.View, error)

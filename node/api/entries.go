@@ -86,7 +86,7 @@ func batchOf(first *pb.Entry, more <-chan *pb.Entry) []*pb.Entry {
 	return batch
 }
 
-// listEntries calls send for each entry of a listing; see retryPolicy for announce.
+// listEntries calls send for each entry in a listing. If announce is non-nil, it is called before each retry delay.
 func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, announce func(*pb.RetryWait) error, send func(*pb.Entry) error) error {
 	place := req.GetPlace()
 	if place == nil {
@@ -140,8 +140,8 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, a
 	return nil
 }
 
-// identify sends an entry with a hash of the real path of a folder. The path itself may be outside the
-// caller's roots.
+// identify lets a client tell whether two paths refer to the same folder. It sends a single entry whose ETag is a hash
+// of the folder's real path. The path is hashed because it may lie outside the caller's roots.
 func identify(ctx context.Context, backends *backend.Resolver, at backend.Location, send func(*pb.Entry) error) error {
 	b, err := resolveAllowed(backends, at)
 	if err != nil {

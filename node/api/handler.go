@@ -67,15 +67,15 @@ type Config struct {
 	// SecretsOf returns the secrets of a recorded transfer. It is called only
 	// if there are several WebhookKeys.
 	SecretsOf func(ctx context.Context, id string) TransferSecrets
-	// Started returns an error while calls cannot be served yet. Ready returns an error whenever
-	// the node cannot serve; that error is shown to users.
+	// Started returns an error until the node has started and can serve calls. Ready returns a user-facing error
+	// whenever the node cannot serve.
 	Started func() error
 	Ready   func() error
 	// Closing is closed to terminate all streams, so that the server can stop.
 	Closing <-chan struct{}
 	// Metrics serves /metrics; nil omits the route.
 	Metrics http.Handler
-	// Page serves [ui.Path], the web page; nil omits the route.
+	// Page serves the web UI at [ui.Path]. If it is nil, the route is not registered.
 	Page http.Handler
 	// Called, if not nil, is called after every API call with the method, the error code ("" on
 	// success) and the duration.
@@ -158,8 +158,8 @@ func New(cfg Config) http.Handler {
 // separately, which does not pay off for short ones.
 const minCompressed = 1 << 10
 
-// routes returns the handler for authenticated requests, and the names of its services. Every route
-// passes the guard.
+// routes returns the handler for authenticated requests and the names of the services it provides. Every route is
+// authorized by guard.
 func routes(cfg Config, svc *service, guard apigate.Guard) (http.Handler, []string) {
 	options := connect.WithHandlerOptions(
 		connect.WithCodec(translate.JSONCodec("json")),

@@ -12,8 +12,8 @@ import (
 	"connectrpc.com/grpchealth"
 )
 
-// AttachPath responds with headers and then sends nothing until the node stops. A process that
-// shares the node keeps the response open to detect the stop.
+// AttachPath is an endpoint that sends response headers and then blocks until the node stops. Processes that share the
+// node keep a request open to detect shutdown.
 const AttachPath = "/attached"
 
 func serveLive(w http.ResponseWriter, _ *http.Request) {
@@ -31,7 +31,7 @@ func readiness(ready func() error) http.Handler {
 	})
 }
 
-// Limits for the request of a health check, which needs no credentials.
+// Size and time limits for health check requests, which are unauthenticated.
 const (
 	maxHealthRequest = 1 << 10
 	healthTimeout    = 10 * time.Second

@@ -81,7 +81,8 @@ func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindRe
 	} else {
 		found, err = s.engine.FindResult(ctx, w.Spec, req.Msg.GetAdopt())
 	}
-	// Without an ETag, files from two different URLs may match in name, size and date.
+	// Without an ETag, the existing file was matched only by name, size and date, so it could have come from a
+	// different URL. Do not treat it as up to date if it did.
 	lacksTag := found.Current != nil && found.Current.State.Gen.Validator.ETag == ""
 	if lacksTag && w.autoName && s.engine.CheckName(ctx, w.Spec) != nil {
 		found.Current = nil

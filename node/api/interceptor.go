@@ -94,8 +94,9 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 	return out
 }
 
-// ownedByService converts a not-owner error to a permanent error if the owner is a running service, which never
-// releases the record. After a crash the error stays temporary, because the lease expires.
+// ownedByService makes a not-owner error permanent if a service is running on this node's data folder. The service then
+// owns the job and will never release it, so retrying is pointless. If the service has crashed, the error stays
+// temporary, because its lease will expire.
 func (s *service) ownedByService(err error) error {
 	if s.serviceRuns == nil || !errcode.Has(err, errcode.NotOwner) || !s.serviceRuns() {
 		return err

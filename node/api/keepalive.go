@@ -14,8 +14,8 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// fillers holds the initial keep-alive message for each streaming method that needs one. These messages carry no new
-// information. WatchTransfers has none, because a node that listens for peers resends the states every few seconds, and
+// fillers lists the streaming methods that need keep-alives, each with the message to send initially while the stream
+// is idle. WatchTransfers needs none, because nodes that listen for peers resend transfer states every few seconds, and
 // the Go client reconnects.
 var fillers = map[string]proto.Message{
 	godwitv1connect.PlaceServiceListEntriesProcedure:     &pb.ListEntriesResponse{},
@@ -58,7 +58,8 @@ func (c *filledConn) Send(message any) error {
 	c.busy <- struct{}{}
 	defer func() { <-c.busy }()
 	c.quiet = false
-	// Clients keep the last state and counts, which an empty keep-alive message would erase.
+	// Repeat the latest state and counts in keep-alive messages, because an empty message would make clients discard
+	// them.
 	switch m := message.(type) {
 	case *pb.Sync:
 		c.filler = m

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// unknownOutcome matches the part of an error message that applies only to writes. Text matching is needed because the
-// node that owns a record may run another version, and only its message arrives here.
+// unknownOutcome matches the part of an error message that warns that a write may have taken effect. We have to match
+// on text, because the error may come from a node running another version, and only its message is forwarded.
 var unknownOutcome = lazyregexp.New(` and may or may not have taken effect|; check \w+ current state to see whether the request took effect`)
 
 // explainOutage adds the state store's last error to the error of a call that got no response.

@@ -23,7 +23,8 @@ import (
 //
 // Before Base64 encoding, a token is the position followed by macSize bytes of HMAC-SHA256.
 type pageTokens struct {
-	// keys returns the accepted keys; the first is used for signing. scope is appended to each key.
+	// keys returns the accepted signing keys, of which the first is used for new tokens. scope is appended to each key,
+	// so that a token is valid only in the namespace in which it was issued.
 	keys  func() [][]byte
 	scope string
 }
@@ -34,8 +35,7 @@ const (
 	maxCursor = 512
 )
 
-// in returns the pageTokens for the namespace of ctx. Their tokens are not valid in other
-// namespaces.
+// in returns a copy of p scoped to the namespace in ctx. The tokens it issues are not valid in other namespaces.
 func (p pageTokens) in(ctx context.Context) pageTokens {
 	return pageTokens{keys: p.keys, scope: p.scope + namespace.Prefix(caller.Namespace(ctx))}
 }
@@ -113,8 +113,8 @@ func badToken() *errcode.Error {
 	return errcode.FieldErrorf(errcode.PageToken, "pageToken", "invalid page token for this list; start again without a token")
 }
 
-// mac authenticates a position together with its list, which is identified by the type of the
-// request and all fields that stay the same from page to page.
+// mac returns a MAC that ties a page position to the list being paged. The list is identified by the request type and
+// all request fields except the page size and token.
 func (p pageTokens) mac(key, position []byte, req listRequest) []byte {
 	filters := proto.Clone(req).ProtoReflect()
 	for _, name := range []protoreflect.Name{"page_size", "page_token"} {

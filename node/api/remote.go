@@ -80,7 +80,8 @@ func (s *service) resolveRemotes(ctx context.Context, t *pb.Transfer, parent str
 	return e
 }
 
-// variables restores the braces that were escaped when NAME:PATH was expanded.
+// variables unescapes the braces around template variables, which are percent-encoded when NAME:PATH is expanded to a
+// URL.
 var variables = strings.NewReplacer("%7B", "{", "%7D", "}")
 
 // resolveTemplate is resolveRemotes for the template of a task, whose paths may have variables.

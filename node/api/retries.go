@@ -22,7 +22,7 @@ type retriedRequest interface {
 	GetRetryUnavailable() bool
 }
 
-// retryPolicy returns the retry policy of a request. It passes each wait to announce, which may be nil.
+// retryPolicy returns the retry policy for req. If announce is non-nil, it is called before each retry delay.
 func retryPolicy(req retriedRequest, announce func(*pb.RetryWait) error) (retry.Policy, *errcode.Error) {
 	policy := retry.Policy{Retries: int(req.GetRetries()), Retryable: backend.IsBusy}
 	if req.GetRetryUnavailable() {
@@ -42,7 +42,7 @@ func retryPolicy(req retriedRequest, announce func(*pb.RetryWait) error) (retry.
 
 // sharedStream is a stream with several writing goroutines, some of which may outlive the call.
 type sharedStream[Response any] struct {
-	// idle holds the stream while no goroutine is writing to it.
+	// idle acts as a lock: a goroutine receives the stream from it before writing and sends it back afterwards.
 	idle chan *connect.ServerStream[Response]
 }
 
@@ -61,7 +61,7 @@ func (s sharedStream[Response]) send(response *Response) error {
 	return stream.Send(response)
 }
 
-// watchDotFiles returns a context in which listings send the notice if their server hides dot files.
+// watchDotFiles returns a context that sends notice on the stream if a listing finds that the server hides dot files.
 func (s sharedStream[Response]) watchDotFiles(ctx context.Context, notice *Response) context.Context {
 	return backend.WatchDotFiles(ctx, func() { _ = s.send(notice) }) // the next response reports a broken stream
 }

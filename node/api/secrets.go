@@ -10,9 +10,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// webhookSecrets generates the secrets of webhooks that were requested without one. The same request
-// yields the same secret, which keeps creation idempotent. The secret cannot be computed without a key
-// of the cluster.
+// webhookSecrets generates secrets for webhooks that were created without one. Identical requests yield the same
+// secret, which keeps creation idempotent. Secrets are derived from a cluster key, so they cannot be computed without
+// it.
 type webhookSecrets struct {
 	keys       func() [][]byte
 	ofTransfer func(ctx context.Context, id string) TransferSecrets
@@ -21,9 +21,9 @@ type webhookSecrets struct {
 // TransferSecrets are the secrets that sign requests to a transfer's resolver and webhook. Either may be "".
 type TransferSecrets struct{ Resolver, Webhook string }
 
-// generate derives a secret from name. Any id in name must be qualified with its namespace. recorded returns the
-// webhook's existing secret, or "". If that secret was derived from an older key, it is kept, because the receiver
-// still uses it.
+// generate derives a webhook secret from name and the current cluster key. Any id in name must be qualified with its
+// namespace. recorded returns the webhook's existing secret, or "". If that secret was derived from an older key,
+// generate returns it instead, because the receiver still uses it.
 func (w webhookSecrets) generate(name string, recorded func() string) string {
 	var secrets []string
 	for _, key := range w.keys() {

@@ -43,8 +43,8 @@ func (k kind[T, M]) remove(ctx context.Context, name string, do func(context.Con
 	return do(ctx, name)
 }
 
-// owned is a kind of resource that belongs to a namespace, within which its names are unique. Its
-// methods take plain names, and qualify them with the namespace before passing them on.
+// owned describes a kind of resource whose names are scoped to a namespace. Its methods accept unqualified names and
+// add the caller's namespace.
 type owned[T, M any] struct{ kind[T, M] }
 
 func ownedKind[T, M any](check func(name string) *errcode.Error, name func(T) string, show func(T) *M) owned[T, M] {
@@ -103,8 +103,8 @@ func (k kind[T, M]) collect(ctx context.Context, after string, limit int, fetch 
 	}
 }
 
-// among returns a filter for the statuses that a request names. Without statuses the filter accepts
-// everything.
+// among returns a function that reports whether a status is in statuses. If statuses is empty, the function accepts
+// every status.
 func among[E protoreflect.Enum](statuses []E) (func(string) bool, error) {
 	wanted := make(map[string]bool, len(statuses))
 	for _, status := range statuses {

@@ -95,7 +95,8 @@ func (k kind[T, M]) orderedPage(
 	if e != nil {
 		return nil, "", e
 	}
-	// Pagination is based on names, so prefix each name with the entry's sort key.
+	// Page tokens record the name of the last entry. To page in a different order, prefix each name with the entry's
+	// sort key.
 	sorted := k
 	sorted.name = func(entry T) string { return sortKey(timeOf(entry)) + k.name(entry) }
 	compare := func(a, b string) int {

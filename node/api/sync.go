@@ -25,8 +25,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// A watch polls its sync with a backoff from firstSyncPoll to lastSyncPoll, so that the end of a short run on another
-// node is reported promptly.
+// The polling interval for a watched sync grows from firstSyncPoll to lastSyncPoll. Starting low ensures that a short
+// run on another node is reported as soon as it finishes.
 const (
 	firstSyncPoll = 5 * time.Millisecond
 	lastSyncPoll  = 100 * time.Millisecond
@@ -38,7 +38,8 @@ type Syncs interface {
 	Create(ctx context.Context, spec *plan.Spec, replace, run bool) (*syncs.State, error)
 	// Name returns the unqualified sync name for a normalized spec; see NameSyncRequest.
 	Name(ctx context.Context, spec *plan.Spec, command string) (string, error)
-	// CreateBound and RunBound request a run that is bound to a preview; see SyncPreview.
+	// CreateBound and RunBound request a run that may replace or delete only the files reported by an earlier dry run;
+	// see SyncPreview.
 	CreateBound(ctx context.Context, spec *plan.Spec, replace bool, preview syncs.PreviewID) (*syncs.State, error)
 	RunBound(ctx context.Context, name string, preview syncs.PreviewID) (*syncs.State, error)
 	// RunFailed requests a run of the files that failed in the last run. The preview may be nil.
@@ -52,11 +53,12 @@ type Syncs interface {
 	Run(ctx context.Context, name string, dryRun bool, files ...string) (*syncs.State, error)
 	Pause(ctx context.Context, name string) (*syncs.State, error)
 	Resume(ctx context.Context, name string) (*syncs.State, error)
-	// Repeat is Run with the keep_order option. Continue is Resume with the followed option.
+	// Repeat is like Run, but keeps the previous run's submission time (RunSyncRequest.keep_order). Continue is like
+	// Resume, but for a caller that was following the run when its node exited (ResumeSyncRequest.followed).
 	Repeat(ctx context.Context, name string) (*syncs.State, error)
 	Continue(ctx context.Context, name string) (*syncs.State, error)
 	Cancel(ctx context.Context, name string) (*syncs.State, error)
-	// Approve fails unless run is 0 or the number of the last run.
+	// Approve approves the deletions of a sync's latest run. run must be 0 or the number of that run.
 	Approve(ctx context.Context, name string, run int64) (*syncs.State, error)
 	// ApproveOnly is like Approve, but does not start another run afterwards.
 	ApproveOnly(ctx context.Context, name string, run int64) (*syncs.State, error)
@@ -66,7 +68,8 @@ type Syncs interface {
 	// Report yields a run's entries page by page. If only is not empty, it yields just the entries with those outcomes.
 	// See [syncs.State.Reported] for the meaning of number.
 	Report(ctx context.Context, name string, number int64, only []plan.Outcome) iter.Seq2[[]plan.Entry, error]
-	// Changes is like Report; see ListSyncEntriesRequest.only_changes.
+	// Changes is like Report, but yields only the files that the run changed or failed on, starting after the given
+	// path. See ListSyncEntriesRequest.only_changes.
 	Changes(ctx context.Context, name string, number int64, after string, only []plan.Outcome) iter.Seq2[[]plan.Entry, error]
 	// Verify yields each entry of the index as Unchanged, as Failed with the difference, or as Skipped
 	// if its content cannot be checked.
@@ -86,7 +89,8 @@ type syncService struct {
 var _ godwitv1connect.SyncServiceHandler = syncService{}
 
 var (
-	// syncKind responds with a sync's current or last run. startedSync responds with the run that the call requested.
+	// syncKind converts a sync to an API response that describes its current or most recent run. startedSync describes
+	// the most recently requested run instead, for calls that start one.
 	syncKind = ownedKind(plan.CheckName, func(s *syncs.State) string { return s.Spec.Name }, func(s *syncs.State) *pb.Sync {
 		return translate.ToSync(s, s.Current())
 	})
@@ -158,8 +162,8 @@ func (s syncService) resolveSync(ctx context.Context, m *pb.Sync) (e *errcode.Er
 	return e
 }
 
-// resolveBeside resolves the URL of a backup or archive folder, which must use the same remote as end. The URL may be
-// "".
+// resolveBeside resolves the URL of a backup or archive folder, which must be on the same remote as the given endpoint.
+// An empty URL is returned unchanged.
 func (s syncService) resolveBeside(ctx context.Context, url string, end *pb.Endpoint, field, both string) (string, *errcode.Error) {
 	if url == "" {
 		return "", nil

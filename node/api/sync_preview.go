@@ -46,8 +46,8 @@ func (s syncService) run(ctx context.Context, name string, req *pb.RunSyncReques
 	return s.syncs.RunBound(ctx, name, preview)
 }
 
-// previewOf validates a request's preview and returns its ID. whole must be true, meaning that the request is for a
-// real run without a file list.
+// previewOf validates a request's reference to an earlier dry run, and returns that run's ID. whole reports whether the
+// request is for a real run of all files. It is an error to refer to a preview in any other request.
 func previewOf(ctx context.Context, m *pb.SyncPreview, whole bool) (syncs.PreviewID, *errcode.Error) {
 	if e := plan.CheckName(m.GetName()); e != nil {
 		return syncs.PreviewID{}, errcode.Invalid(e.Code, "preview.name", "%s", e.Message)

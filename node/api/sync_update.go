@@ -46,7 +46,8 @@ func (s syncService) UpdateSync(ctx context.Context, req *connect.Request[pb.Upd
 
 // updated applies an update to the old settings. The result must pass the same checks as a new sync.
 func (s syncService) updated(ctx context.Context, old *plan.Spec, req *pb.UpdateSyncRequest) (*plan.Spec, error) {
-	// A service does not allow this, because another user could steal the stored credentials by setting a proxy.
+	// Only an embedded node allows changing the proxy variables. On a shared service, another user could steal the
+	// stored credentials by setting a proxy.
 	if slices.Equal(req.GetUpdateMask().GetPaths(), []string{"proxy_variables"}) && s.noService {
 		return translate.WithProxyVariables(old, req.GetSync().GetTemplate().GetNetwork())
 	}

@@ -20,7 +20,7 @@ import (
 type teamService struct {
 	teams *auth.Registry
 	roots func(namespace string) []string
-	// authenticates is false for a node without authentication.
+	// authenticates reports whether authentication is enabled on the node.
 	authenticates bool
 	clusterID     func() string
 }
@@ -113,7 +113,7 @@ func changeScope(ctx context.Context) auth.Scope {
 	return auth.Scope{Namespace: access.Namespace, Cluster: access.Role == auth.Root}
 }
 
-// listScope is like changeScope, but covers everything for root unless the call names a namespace.
+// listScope is like changeScope, but lets the root role see all namespaces unless the request specifies one.
 func listScope(ctx context.Context) auth.Scope {
 	if access := apigate.AccessOf(ctx); access.Role == auth.Root && !access.Explicit {
 		return auth.Scope{Cluster: true}

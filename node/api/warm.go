@@ -14,8 +14,8 @@ import (
 
 // WarmSets manages warm sets. Its errors are like those of [Engine]; an unknown name returns warm.not_found.
 type WarmSets interface {
-	// CreateWarmSet is idempotent by name. Unlike the other methods, it takes a plain (unqualified)
-	// name. If the set's webhook has no secret, it gets secret; used reports whether that happened.
+	// CreateWarmSet creates a warm set and is idempotent by name. Unlike the other methods, it takes an unqualified
+	// name. If the set's webhook has no secret, the given secret is assigned to it and used is true.
 	CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error)
 	WarmSet(ctx context.Context, name string) (warm.State, error)
 	WarmSets(ctx context.Context, after string, limit int) (page []warm.State, more bool, err error)

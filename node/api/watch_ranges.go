@@ -4,11 +4,11 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// changes tracks the progress of each transfer of one watch, to find the new ranges.
+// changes holds the last seen progress of each watched transfer, so that newly stored byte ranges can be reported.
 type changes map[string]*pb.Progress
 
-// since returns the ranges stored since the transfer was last seen, and whether it restarted in the meantime. Finished
-// transfers are removed from c.
+// since returns the byte ranges stored since t was last seen, and whether t has restarted in the meantime. It removes
+// finished transfers from c.
 func (c changes) since(t *pb.Transfer) (added []*pb.Range, restarted bool) {
 	before := c[t.GetId()]
 	now := t.GetProgress()

@@ -6,13 +6,13 @@ import (
 	"godwit/node/secret"
 )
 
-// cookiesName is the name used to encrypt the cookies in tickets.
+// cookiesName is the record name passed to the sealer when encrypting and decrypting a ticket's cookies.
 const cookiesName = "background/cookies"
 
-// sealCookies encrypts a command's cookies and adds them to its ticket. A download's record has only the cookies for
-// its own URL, so after a crash a redirect to another host would otherwise lead to a login page
-// (TestCookiesSurviveACrash). Storing the cookie file's path would not work, because scripts remove that file after the
-// command returns.
+// sealCookies encrypts a command's cookies and stores them in its ticket. A download's record holds only the cookies
+// for its own URL, so without these, a download resumed after a crash would get a login page when redirected to another
+// host (TestCookiesSurviveACrash). Storing just the path would not work, because scripts delete the cookie file once
+// the command returns.
 func (f Folder) sealCookies(t *Ticket, c node.Cookies) error {
 	if count, _ := new(cookies.Jar).Load(string(c.File)); count == 0 {
 		return nil

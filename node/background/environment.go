@@ -20,7 +20,7 @@ type Environment struct {
 	Umask   fs.FileMode `json:"umask"`
 	// Group is the primary group ID, or 0 in tickets from earlier releases.
 	Group int `json:"group,omitempty"`
-	// Variables holds the environment variables that are settings.
+	// Variables holds the non-secret environment variables that affect the jobs.
 	Variables map[string]string `json:"variables,omitempty"`
 	// Secrets holds a short hash of each secret variable, to check whether a later command has the same value.
 	Secrets map[string]string `json:"secrets,omitempty"`
@@ -112,9 +112,9 @@ func environmentOf(v Variables) Environment {
 
 func secretHash(name, value string) string { return digest(name, value)[:10] }
 
-// restore returns the variables for a new worker, given the current variables of the process that starts it. Settings
-// come from the ticket. A secret is passed on only if it matches the ticket's hash, because another account's keys
-// would make the jobs fail or deliver their files to that account.
+// restore returns the environment for a new worker by combining the current environment with the settings saved in the
+// ticket. A secret variable is kept only if it matches the saved hash, because keys for a different account would make
+// the jobs fail or send files to the wrong account.
 func (e Environment) restore(now Variables) Variables {
 	restored := now.only(func(name string) bool {
 		return !isSetting(name) || e.Secrets[name] == secretHash(name, now[name])

@@ -18,13 +18,13 @@ const (
 	ticketsFolder = "tickets"
 	startLock     = "start.lock"
 	groupsLock    = "groups.lock"
-	// These suffixes are appended to a worker's key.
+	// A worker's lock files are named after its key, followed by one of these suffixes.
 	workerSuffix = ".lock"
 	usersSuffix  = ".users"
 )
 
-// A process polls for the start lock, beginning at intervals of lockPoll, for at most lockTimeout. The lock is held
-// longest by a worker that saves its jobs before it exits.
+// lockPoll is the initial interval between attempts to acquire the lock that serializes starting and stopping workers,
+// and lockTimeout is how long to keep trying. The longest waits occur while an exiting worker saves its jobs.
 const (
 	lockPoll    = 2 * time.Millisecond
 	lockTimeout = time.Minute
@@ -144,7 +144,8 @@ func (f Folder) workerRunning(key string) bool {
 	return err == nil && !free
 }
 
-// hasUsers reports whether a command is about to give a worker a ticket. The caller holds the start lock.
+// hasUsers reports whether any command is about to hand jobs to the worker with the given key. The caller must hold the
+// start lock.
 func (f Folder) hasUsers(key string) bool {
 	lock, err := os.OpenFile(f.path(key+usersSuffix), os.O_RDWR, 0)
 	if err != nil {
@@ -164,11 +165,11 @@ func (f Folder) forget(key string) {
 	}
 }
 
-// lockStart waits for the start lock.
+// lockStart blocks until it acquires the start lock, which serializes starting and stopping workers.
 func (f Folder) lockStart(ctx context.Context) (*os.File, error) { return f.lock(ctx, startLock) }
 
-// LockGroups acquires the groups lock. It is held while a completion group's ticket is written, and while a worker
-// checks whether a group has finished.
+// LockGroups acquires the lock that keeps a program and a background worker from acting on a completion group at the
+// same time. It is held while a group's ticket file is written, and while a worker checks whether a group has finished.
 func (f Folder) LockGroups(ctx context.Context) (unlock func(), err error) {
 	lock, err := f.lock(ctx, groupsLock)
 	return func() { release(lock) }, err
@@ -181,7 +182,7 @@ func (f Folder) lock(ctx context.Context, name string) (*os.File, error) {
 	return awaitLock(ctx, f.path(name))
 }
 
-// awaitLock creates a file if necessary, and waits for an exclusive lock on it.
+// awaitLock blocks until it acquires an exclusive lock on the file at path, creating the file if necessary.
 func awaitLock(ctx context.Context, path string) (*os.File, error) {
 	lock, err := openLock(path)
 	if err != nil {

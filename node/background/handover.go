@@ -19,8 +19,8 @@ var ErrInit = errors.New("cannot start a background process when running as PID 
 // spareRoom is the free space in bytes that the data folder must have.
 const spareRoom = 64 << 10
 
-// Handover hands this process's jobs to the worker with the same settings. That worker does not exit until the Handover
-// is closed. It is safe for concurrent use.
+// Handover transfers this process's jobs to a background worker with matching settings. The worker does not exit until
+// the Handover is closed. A Handover is safe for concurrent use.
 type Handover struct {
 	folder    Folder
 	launcher  Launcher
@@ -119,16 +119,16 @@ func (f Folder) checkSpace() error {
 	return probe.Close()
 }
 
-// Attach starts the worker if necessary, and connects to the data folder's node. The node never runs in this process,
-// and it runs this process's jobs with the worker's credentials.
+// Attach starts the background worker if necessary and connects to the data folder's node. The node always runs in
+// another process, and uses the worker's credentials for this process's jobs.
 func (h *Handover) Attach(ctx context.Context, cfg node.EmbedConfig) (*node.Attachment, error) {
 	cfg.HandsOverTo = h.setup.Key
 	cfg.LeaveToBackgroundWorker = func(ctx context.Context) (bool, error) { return true, h.ensureWorker(ctx) }
 	return node.Attach(ctx, cfg)
 }
 
-// ensureWorker starts the worker if it is not running. If the previous worker that it started failed, it returns that
-// error once instead. Otherwise a damaged data folder would make it start workers endlessly.
+// ensureWorker starts the background worker if it is not running. If the previously started worker failed, ensureWorker
+// returns that error once instead, so that a damaged data folder does not cause an endless restart loop.
 func (h *Handover) ensureWorker(ctx context.Context) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -153,7 +153,7 @@ func (h *Handover) ensureWorker(ctx context.Context) error {
 	return err
 }
 
-// Work collects the transfers and sync runs for one ticket.
+// Work accumulates the transfers and sync runs to be recorded in a single Ticket.
 type Work struct {
 	Ticket
 	// HasSecret reports whether a remote has its own credentials. It is required.
@@ -183,12 +183,13 @@ func (w *Work) addPlaces(t *pb.Transfer) {
 // Empty reports whether no transfers or syncs were added.
 func (w *Work) Empty() bool { return len(w.Transfers)+len(w.Syncs) == 0 }
 
-// Commit writes the ticket for w. The jobs then continue even if this process exits.
+// Commit hands the jobs in w to the background worker by writing a ticket file for them. The jobs then continue even if
+// this process exits.
 func (h *Handover) Commit(ctx context.Context, w *Work) error {
 	if err := h.writeTicket(ctx, w); err != nil {
 		return err
 	}
-	// The worker may have been killed since its last response.
+	// Restart the worker if it has been killed since we last heard from it.
 	if err := h.ensureWorker(ctx); err != nil {
 		return errors.Join(err, h.folder.Remove(w.Name))
 	}
@@ -207,9 +208,9 @@ func (h *Handover) writeTicket(ctx context.Context, w *Work) error {
 	return h.folder.write(t)
 }
 
-// removeEarlier removes the tickets from earlier invocations of the same command, so that its shell command runs only
-// once. The new ticket needs a different name, because a worker that is just finishing an earlier ticket deletes that
-// file.
+// removeEarlier removes the ticket files left by earlier invocations of the same command, so that its follow-up shell
+// command runs only once. Each invocation needs a file of its own, because a worker that is finishing the old ticket
+// would delete a new one with the same name.
 func (f Folder) removeEarlier(latest Name) {
 	start, err := f.lockStart(context.Background())
 	if err != nil {
@@ -217,7 +218,7 @@ func (f Folder) removeEarlier(latest Name) {
 	}
 	defer release(start)
 	names, _ := f.names()
-	// If two identical commands run concurrently, the second must not remove the ticket that replaced its own.
+	// If a concurrent identical command has already replaced our ticket, leave its ticket in place.
 	if !slices.ContainsFunc(names, func(name Name) bool { return name.ID == latest.ID }) {
 		return
 	}

@@ -15,8 +15,9 @@ var cgroupFile = "/proc/self/cgroup" // tests replace it
 
 var loginCgroup = lazyregexp.New(`/user-(\d+)\.slice/(user@|session-)`)
 
-// login describes where systemd placed a user's process: in a login session, or under the user's service manager, like
-// desktop terminals and the login unit. It is zero for any other process.
+// login describes how a process relates to systemd's user sessions, which determines whether it survives logout. It may
+// run in a login session, or under the user's service manager, as desktop terminals and the login unit do. The zero
+// value means neither.
 type login struct {
 	uid     string
 	managed bool
@@ -31,9 +32,10 @@ func readLogin(path string) login {
 	return login{}
 }
 
-// outlastLogout returns the prefix for a worker's command line, and the cgroup that the worker will run in. A worker
-// that would be killed with its session or terminal is moved to a scope of the user's service manager. This is done
-// even if that manager also stops at logout, so that enabling lingering later still protects the worker.
+// outlastLogout returns a command prefix that lets a worker survive logout, along with the cgroup that the worker will
+// run in. If the worker would be killed with its session or terminal, the prefix uses systemd-run to move it to the
+// user's systemd instance. That instance may stop at logout too, but the user can then still protect the worker by
+// enabling lingering.
 func outlastLogout(ctx context.Context, supervised bool) (words []string, cgroup []byte) {
 	if l := readLogin(cgroupFile); !supervised && (l.managed || l.isKilled(ctx)) {
 		words = []string{"systemd-run", "--user", "--scope", "--quiet", "--collect", "--"}
@@ -67,8 +69,8 @@ func (l login) isKilled(ctx context.Context) bool {
 	return l.uid != "" && l.uid != "0" && !l.managed && askLogind(ctx, "", "Manager", "KillUserProcesses") == "b true"
 }
 
-// hasEnded reports whether the user has logged out. A missing response counts as a logout, because logging out also
-// kills busctl.
+// hasEnded reports whether the user has logged out. No response from logind is treated as a logout, because logging out
+// also kills busctl.
 func (l login) hasEnded(ctx context.Context) bool {
 	return l.uid != "" && slices.Contains([]string{`s "closing"`, ""}, askLogind(ctx, "/user/_"+l.uid, "User", "State"))
 }

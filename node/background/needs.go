@@ -93,7 +93,8 @@ func (d *demand) addVariables(names []string) {
 	}
 }
 
-// needs returns the demanded credentials that the environment actually provides.
+// needs returns the credentials that must be available again when the jobs are resumed: those that the jobs may use and
+// that the current environment provides.
 func (d *demand) needs(ctx context.Context, e Environment, v Variables) Needs {
 	n := Needs{AWSProfiles: d.profiles}
 	for _, name := range slices.Sorted(maps.Keys(e.Secrets)) {
@@ -141,8 +142,9 @@ func (v Variables) lookup(name string) (string, bool) {
 	return value, found
 }
 
-// Lacks describes the ticket's credentials that this process cannot pass to a worker, or that the last worker could not
-// obtain. It returns "" if none are missing.
+// Lacks describes the missing credentials that prevent a ticket's jobs from being resumed, or returns "" if there are
+// none. Credentials are missing if this process cannot pass them to a worker, or if the last worker could not obtain
+// them.
 func (t *Ticket) Lacks(ctx context.Context) string {
 	lacks := t.lacks(ctx, OwnVariables())
 	if lacks == "" && t.Owner == Waiting {
@@ -189,7 +191,8 @@ func (t *Ticket) checkAWS(ctx context.Context) error {
 		return err
 	}
 	for _, profile := range t.Needs.AWSProfiles {
-		// Omitting the endpoint skips the machine's instance role, which a user login could not restore anyway.
+		// Leave the endpoint unset so that the machine's instance role is not checked. Only problems that the user can
+		// fix by logging in again matter here.
 		_, err := aws.Find(ctx, aws.Server{Region: settings.Region, Profile: profile})
 		if failure, ok := errors.AsType[*aws.CredentialsError](err); ok && !failure.Temporary {
 			return err

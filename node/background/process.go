@@ -27,7 +27,7 @@ type setup struct {
 	Key         string
 	Environment Environment
 	Cookies     node.Cookies
-	// Revived is set if the worker was started to resume tickets, not by the command that wrote them.
+	// Revived is set if the worker was started to resume existing tickets rather than by the command that wrote them.
 	Revived bool
 }
 
@@ -43,7 +43,7 @@ type Launcher struct {
 type Process struct {
 	cmd    *exec.Cmd
 	exited chan struct{}
-	// failure is set before exited is closed.
+	// failure is the worker's exit error. It is set before exited is closed.
 	failure error
 }
 

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// These systems also lack file locks, so workers never start on them.
+// The functions below are stubs. These platforms lack file locks, so workers never start on them.
 
 func newSession() *syscall.SysProcAttr { return nil }
 func setUmask(fs.FileMode)             {}

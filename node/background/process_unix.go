@@ -19,8 +19,9 @@ func LeaveTerminal() { _, _ = unix.Setsid() }
 
 func setUmask(mask fs.FileMode) { unix.Umask(int(mask)) }
 
-// closeInherited closes the file descriptors that the worker inherited through the command. Otherwise ssh, $(…) and
-// flock would wait until the worker exits. Descriptors opened by this program are marked close-on-exec and stay open.
+// closeInherited closes file descriptors that the worker inherited from its parent command. Otherwise ssh, flock and
+// shell command substitution would block until the worker exits. Descriptors that godwit opened itself are recognized
+// by their close-on-exec flag and left open.
 func closeInherited() {
 	unix.CloseOnExec(workerLockFD)
 	open, _ := os.ReadDir("/dev/fd") // without /dev/fd, the descriptors stay open

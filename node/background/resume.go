@@ -34,8 +34,8 @@ func (t *Ticket) Expired() bool {
 	return t.Owner == Failed && time.Since(t.Since) > shown
 }
 
-// Resumable reports whether this process may resume an idle ticket automatically, as after a crash or reboot. If asked
-// is set, tickets that were stopped by a signal qualify too.
+// Resumable reports whether this process may automatically resume an idle ticket, for example after a crash or reboot.
+// Tickets whose worker was stopped by a signal qualify only if asked is true.
 func (t *Ticket) Resumable(ctx context.Context, asked bool) bool {
 	if t.Owner == Paused || t.Owner == Failed || (t.Stopped() && !asked) {
 		return false
@@ -43,7 +43,8 @@ func (t *Ticket) Resumable(ctx context.Context, asked bool) bool {
 	return t.lacks(ctx, OwnVariables()) == ""
 }
 
-// Pause parks the idle tickets that list any of the given transfers or the given sync, so that they are not resumed.
+// Pause marks as paused any idle tickets that list one of the given transfers or the given sync, so that they are not
+// resumed.
 func (f Folder) Pause(transfers []string, sync string) (failed error) {
 	idle, _ := f.Idle() // unreadable tickets are not resumed anyway
 	transfers = slices.Sorted(slices.Values(transfers))
@@ -120,8 +121,8 @@ func (t *Ticket) setup(key string) setup {
 	return setup{Key: key, Environment: t.Environment, Cookies: node.Cookies{File: t.cookies}, Revived: true}
 }
 
-// resumeGroup assigns tickets with equal settings to a new worker, and adds them to r. The worker gets a random key,
-// because it may be missing secrets that a new command with the old key would rely on.
+// resumeGroup starts a new worker for a set of tickets with identical settings and records them in r. The worker gets a
+// random key so that new commands do not reuse it, since it may lack secrets that they need.
 func (f Folder) resumeGroup(ctx context.Context, l Launcher, tickets []*Ticket, r *ResumeResult) error {
 	key := strings.ToLower(rand.Text()[:16])
 	var moved []*Ticket

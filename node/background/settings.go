@@ -16,8 +16,8 @@ const (
 	storedPath
 	// sealed settings are saved in the ticket, encrypted like the secrets in records.
 	sealed
-	// hashed settings are saved only as a hash. Jobs that need the value wait for a command that has the same one; see
-	// [Needs].
+	// hashed settings are saved only as a hash. Jobs that need such a setting wait until a later command supplies the
+	// same value; see [Needs].
 	hashed
 	// ofLogin settings are specific to one login session, so the resuming command provides its own value.
 	ofLogin
@@ -28,10 +28,11 @@ const (
 // proxySetting is the setting for the object store proxy. Proxies for other servers are stored in the job's record.
 const proxySetting = "AWS.Proxy"
 
-// settings classifies every setting that a job takes from its command instead of its record. A setting missing from
-// this list would silently be taken from the resuming command (TestEverySettingIsClassed, TestEveryVariableIsClassed).
+// settings lists how to restore each setting that a job inherits from its command rather than from its record. Any
+// setting missing from this list would silently be taken from the command that resumes the job
+// (TestEverySettingIsClassed, TestEveryVariableIsClassed).
 var settings = []struct {
-	// field is a field of attach.Settings or node.EmbedConfig, or "" for the process as a whole.
+	// field names a field of attach.Settings or node.EmbedConfig. It is empty for process-wide settings.
 	field string
 	class class
 	// variables lists the environment variables that the field is derived from, separated by spaces.

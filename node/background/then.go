@@ -15,8 +15,9 @@ import (
 	"godwit/internal/retry"
 )
 
-// thenWrapper runs the shell command in $1, and writes its exit code to descriptor 3. The wrapper holds that file's
-// lock. The command does not inherit it, because any program that it leaves running would keep the lock.
+// thenWrapper is a script that runs the shell command in $1 and writes its exit code to file descriptor 3, which is a
+// locked file. The descriptor is closed for the command itself, because any background process it left running would
+// keep holding the lock.
 const thenWrapper = `/bin/sh -c "$1" 3>&-; echo $? >&3`
 
 // shutdownGrace is how long a worker waits for its own shutdown signal after its shell command was killed.
@@ -56,8 +57,8 @@ type Outcome struct {
 	Status, Attention string
 	// Event is passed on standard input.
 	Event []byte
-	// Announce is called once per ticket. It is called before the shell command, which may open a window and keep
-	// running.
+	// Announce tells the user that the jobs have finished. It is called once per ticket, before the shell command
+	// starts, because that command may open a window and keep running.
 	Announce func()
 }
 
@@ -121,8 +122,9 @@ func (k *Worker) runShell(ctx context.Context, t *Ticket, outcome Outcome, resul
 	}
 	select {
 	case err := <-panics.Start(ctx, cmd.Wait):
-		// During a shutdown the wrapper and the worker are signaled in any order, and the command must run again after
-		// the reboot. A command that killed its own process group must not be rerun, because it would do so again.
+		// If the wrapper script was killed, wait briefly to see whether the worker is signaled too. That indicates a
+		// system shutdown, and the command must run again after the reboot. Otherwise the command may have killed its
+		// own process group, and must not be rerun because it would do so again.
 		if err == nil || retry.Sleep(ctx, shutdownGrace) != nil {
 			return context.Cause(ctx)
 		}

@@ -16,12 +16,12 @@ import (
 
 // Ticket marks one command's transfers and syncs as background jobs. It contains no plaintext credentials.
 type Ticket struct {
-	// Name is stored in the file name.
+	// Name is encoded in the ticket's file name rather than in its contents.
 	Name `json:"-"`
 
 	Transfers []string  `json:"transfers,omitempty"`
 	Syncs     []SyncRun `json:"syncs,omitempty"`
-	// Incomplete is set if part of the command failed before it was recorded.
+	// Incomplete is set if some of the command's jobs failed before they could be recorded.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// NotAsked lists the transfers that were already complete and that the command did not check for changes on the
 	// server.
@@ -32,7 +32,8 @@ type Ticket struct {
 	Dir  string `json:"dir,omitempty"`
 	// Notify requests a desktop notification when the jobs finish.
 	Notify bool `json:"notify,omitempty"`
-	// Group is nil unless the transfers are the members of a completion group. The ticket then has a shell command.
+	// Group is set if the transfers are the members of a completion group, in which case the ticket always has a shell
+	// command.
 	Group *Group `json:"group,omitempty"`
 
 	Environment Environment `json:"environment"`
@@ -56,8 +57,8 @@ type Group struct {
 	Run string `json:"run,omitempty"`
 	// Paths lists the command's arguments that were existing files when the ticket was written.
 	Paths []string `json:"paths,omitempty"`
-	// Retries is the ID of the group that this one is about to retry, or "". If set, the ticket lists that group's
-	// members.
+	// Retries is set if this group is about to be created by retrying another, and holds the ID of that original group.
+	// The ticket then lists the original group's members.
 	Retries string `json:"retries,omitempty"`
 	// Success and Failure are the templates of a desktop notification, or "".
 	Success string `json:"success,omitempty"`
@@ -83,11 +84,11 @@ type RunKind struct {
 type Name struct {
 	// ID is a hash of the command's request, a hyphen, and a random string.
 	ID string
-	// Owner is a worker's key, or the reason why the ticket is parked.
+	// Owner is the key of the worker that owns the ticket, or a special value such as Paused if no worker owns it.
 	Owner string
 }
 
-// The owners of parked tickets.
+// Special values of Name.Owner for tickets that are not assigned to a worker.
 const (
 	// Paused means that the user paused the jobs. The ticket is kept for its shell command.
 	Paused = "paused"
@@ -95,15 +96,15 @@ const (
 	Waiting = "waiting"
 	// Failed means that the jobs finished, but the shell command failed.
 	Failed = "failed"
-	// reissued matches no worker's key, so the ticket is resumed as after a crash.
+	// reissued is a placeholder owner that matches no worker, so the ticket is resumed as if its worker had crashed.
 	reissued = "reissued"
-	// stoppedPrefix is followed by the ID of the boot during which a signal stopped the worker.
+	// stoppedPrefix, followed by the boot ID, marks tickets whose worker was stopped by a signal during that boot.
 	stoppedPrefix = "stopped-"
 )
 
 func (n Name) file() string { return n.ID + "." + n.Owner }
 
-// request returns the part of the ID that is the same when a command is repeated.
+// request returns the request hash at the start of the ID, which is the same each time a command is repeated.
 func (n Name) request() string {
 	request, _, _ := strings.Cut(n.ID, "-")
 	return request
@@ -124,7 +125,7 @@ func (t *Ticket) syncNames() (names []string) {
 	return names
 }
 
-// digest returns a short hash of values that consist of strings.
+// digest returns a short hash of values, which must be strings or composed of strings.
 func digest(values ...any) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", values))
 	return fmt.Sprintf("%x", sum[:8])
@@ -219,8 +220,8 @@ func (f Folder) exists(name Name) bool {
 	return err == nil
 }
 
-// Reissue stores a group's modified ticket under a new name, so that its worker reads it again and its shell command
-// counts as not started. A [Failed] ticket becomes idle.
+// Reissue saves a completion group's modified ticket under a new file name. This makes its worker read it again and
+// treat its shell command as not yet started. A [Failed] ticket can then be resumed.
 func (f Folder) Reissue(t *Ticket) error {
 	if f.BeganThen(t) {
 		t.Group.Success = "" // the notification was already shown

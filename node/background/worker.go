@@ -16,9 +16,11 @@ import (
 type Worker struct {
 	Folder
 	setup setup
-	// locks are held until the process exits. They are kept here because the garbage collector closes files.
+	// locks are held until the process exits. References are kept here to stop the garbage collector from closing the
+	// files.
 	locks []*os.File
-	// ended is set once the worker holds the start lock for its exit, so that it gets no more tickets.
+	// ended is set once the worker has committed to exiting. It then holds the start lock, so that no command can hand
+	// it more jobs.
 	ended bool
 	// found lists the tickets left by an earlier worker with the same key.
 	found []Name
@@ -58,7 +60,8 @@ func (k *Worker) Tickets() ([]Name, error) {
 	return slices.DeleteFunc(names, func(name Name) bool { return name.Owner != k.setup.Key }), err
 }
 
-// Park changes a ticket's owner to [Paused], [Waiting] or [Failed]. problem is shown to the user, and may be "".
+// Park sets a ticket aside by changing its owner to [Paused], [Waiting] or [Failed]. problem is an optional explanation
+// for the user.
 func (k *Worker) Park(t *Ticket, owner, problem string) error {
 	if !k.exists(t.Name) {
 		return nil // a repeated command replaced it
@@ -73,14 +76,15 @@ func (k *Worker) Park(t *Ticket, owner, problem string) error {
 	return k.move(t.Name, owner)
 }
 
-// Retire reports whether the worker has no tickets and no command is about to give it one. If so, the process must
-// exit. No other worker can start until then, because a command would submit its jobs to a node that is stopping.
+// Retire reports whether the worker has no tickets and none are about to arrive, in which case the process must exit.
+// No other worker can start until it does, so that commands do not submit jobs to a node that is shutting down.
 func (k *Worker) Retire(ctx context.Context) (bool, error) {
 	start, err := k.lockStart(ctx)
 	if err != nil {
 		return false, err
 	}
-	// A command writes its ticket before it releases the users lock, so the order of these two checks matters.
+	// Check for commands that are about to hand over jobs before listing the tickets. A command writes its ticket
+	// before it releases its lock, so checking in this order cannot miss one.
 	busy := k.hasUsers(k.setup.Key)
 	tickets, err := k.Tickets()
 	if busy || len(tickets) > 0 || err != nil {
@@ -91,8 +95,9 @@ func (k *Worker) Retire(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// Stop handles a termination signal by parking all tickets until the next boot or an explicit request. After a logout
-// the tickets are left idle instead, as after a crash. The process must then exit. Later calls do nothing.
+// Stop handles a termination signal by suspending all tickets until the next boot or until they are explicitly resumed.
+// If the user has logged out, the tickets are instead left to be resumed as after a crash. The process must exit after
+// Stop returns. Subsequent calls do nothing.
 func (k *Worker) Stop(ctx context.Context) error {
 	if k.ended {
 		return nil

@@ -32,8 +32,8 @@ func (c *Config) checkAddresses() error {
 	return nil
 }
 
-// peerAddr returns the default listen address for connections from other nodes. A node with a keys folder listens where
-// the advertised host is reachable. Any other node listens on the given loopback address.
+// peerAddr returns the default address on which to listen for other nodes. Without KeysDir, that is the given loopback
+// address. With KeysDir, it is the advertised address if that is a loopback address, and all IPv4 interfaces otherwise.
 func (c *Config) peerAddr(loopback string) string {
 	if c.KeysDir == "" {
 		return loopback

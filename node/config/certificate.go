@@ -16,7 +16,7 @@ import (
 	"godwit/node/secret"
 )
 
-// caOverlap is how long a node whose certificate moved to another CA still accepts nodes of the previous CA.
+// caOverlap is how long a node keeps trusting the previous CA after its certificate switches to a new one.
 const caOverlap = 15 * time.Minute
 
 // Certificate holds a node's certificate and CAs, which can be reloaded while the node is running.
@@ -35,7 +35,7 @@ type credentials struct {
 	pair *tls.Certificate
 	// authorities has the certificates of tls-ca, or is nil.
 	authorities *x509.CertPool
-	// chain begins with the certificate; see findChain.
+	// chain is the certificate chain, starting with the leaf; see findChain.
 	chain   []*x509.Certificate
 	overlap overlap
 }
@@ -116,7 +116,7 @@ func (c *Certificate) CloseUntrusted(next http.Handler) http.Handler {
 	})
 }
 
-// checkRoot returns an error unless the CA that verified the connection's peer is in authorities.
+// checkRoot returns an error if the root CA of the peer's verified chain is not trusted by authorities.
 func checkRoot(s *tls.ConnectionState, authorities *x509.CertPool) error {
 	_, err := rootOf(s.VerifiedChains[0]).Verify(x509.VerifyOptions{Roots: authorities, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	return err
@@ -167,7 +167,8 @@ func (c *credentials) forNode() *tls.Config {
 			}
 			return pair, nil
 		},
-		// A client calls this after VerifyConnection.
+		// On the client side, crypto/tls calls VerifyConnection before GetClientCertificate, so pair already matches
+		// the server's CA by then.
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair, nil },
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if !isNode(s.PeerCertificates[0]) {

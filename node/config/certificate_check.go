@@ -41,8 +41,8 @@ func (c *credentials) check() error {
 	return nil
 }
 
-// Warning is like Check, but also returns an error if the certificate expires soon, or if nodes with the same clock and
-// CAs would reject it.
+// Warning is like Check, but also returns an error if the certificate expires soon or fails verification against this
+// node's own clock and CAs.
 func (c *Certificate) Warning() error {
 	now := c.loaded.Load()
 	if err := now.checkUsable(); err != nil || !time.Now().After(c.Overdue()) {
@@ -51,7 +51,7 @@ func (c *Certificate) Warning() error {
 	return now.expiryError("expires", slices.MinFunc(now.chain, byOverdue))
 }
 
-// checkUsable returns an error if nodes with the same clock and CAs would reject the certificate.
+// checkUsable returns an error if the certificate fails verification against this node's own clock and CAs.
 func (c *credentials) checkUsable() error {
 	if err := c.check(); err != nil {
 		return err

@@ -61,7 +61,8 @@ type Config struct {
 	Retention time.Duration `yaml:"retention"`
 	// RetryFor is the default retry duration for transfers and syncs that specify neither a duration nor a retry count.
 	RetryFor time.Duration `yaml:"retry-for"`
-	// MemoryBudget bounds the buffers of parts in flight, 256M by default. See also [Config.Buffers].
+	// MemoryBudget limits the memory used to buffer file parts in transit. The default is 256M. See also
+	// [Config.Buffers].
 	MemoryBudget ByteSize `yaml:"memory-budget"`
 	// FileRoots are the folders in which file:// URLs are allowed. Without roots, all file:// URLs are rejected.
 	FileRoots []string `yaml:"file-root"`
@@ -126,12 +127,12 @@ type Config struct {
 	Reload func() (Config, error) `yaml:"-"`
 	// StoreProbed skips the state store probe, for a store that another node in this process already probed.
 	StoreProbed bool `yaml:"-"`
-	// Version is shown to users; Logger may be nil.
+	// Version is the version string shown to users. Logger is optional.
 	Version string       `yaml:"-"`
 	Logger  *slog.Logger `yaml:"-"`
 	// Memory is the result of [OwnMemory], or zero to ignore memory limits.
 	Memory Memory `yaml:"-"`
-	// Host is nil except in a simulation.
+	// Host replaces the machine's network and disk in simulation tests. It is nil otherwise.
 	Host Host `yaml:"-"`
 }
 
@@ -214,8 +215,8 @@ func DefaultDataDir(lookup func(string) (string, bool)) (string, error) {
 	return filepath.Join(home, ".local", "share", "godwit"), nil
 }
 
-// MachineFolder returns this machine's own data folder inside a folder that several machines share. Its name contains
-// both the host name and a hash of the machine ID, because clones of an image often share one or the other.
+// MachineFolder returns a per-machine data folder inside a folder shared by several machines. Its name includes both
+// the host name and a hash of the machine ID, because machines cloned from an image often have one of them in common.
 func MachineFolder(shared string) string {
 	host, _ := os.Hostname()
 	id, _ := os.ReadFile("/etc/machine-id") // the system may have no such file
@@ -286,7 +287,7 @@ func (c *Config) fillNames() error {
 	return err
 }
 
-// nodeName turns a host name into a valid name of a node.
+// nodeName converts a host name to a valid node name.
 func nodeName(host string) string {
 	name := strings.Map(func(r rune) rune {
 		switch {

@@ -161,8 +161,8 @@ func readText(key string, value *yaml.Node, field reflect.Value) bool {
 	return err == nil
 }
 
-// readList reads a list, or one string with commas, as in an environment variable. The arguments
-// of a command must be a list, because they may contain commas.
+// readList reads a YAML list or a single comma-separated string, as used in environment variables. Command arguments
+// must be given as a list, because they may contain commas.
 func readList(key string, value *yaml.Node, list *[]string) bool {
 	if value.Kind == yaml.ScalarNode && !strings.Contains(key, ".") {
 		for item := range strings.SplitSeq(value.Value, ",") {

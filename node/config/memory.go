@@ -21,7 +21,7 @@ const (
 	DiskPerTransfer ByteSize = 4 << 10
 )
 
-// minHistory is the number of finished transfers that fit in the headroom of BaseMemory.
+// minHistory is the number of finished transfers that BaseMemory already has room for.
 const minHistory = 10_000
 
 // Memory describes the memory available to a process. Zero means unknown.
@@ -45,8 +45,8 @@ func (c *Config) budgetFits() bool {
 	return c.Memory.Limit == 0 || c.MemoryBudget <= max(c.Memory.Limit-BaseMemory, MinMemoryBudget)
 }
 
-// checkMemory rejects a budget that would get the node OOM-killed. The default value is reduced instead, even if it is
-// set explicitly, as it is in the packaged configuration files and the Helm chart.
+// checkMemory rejects a memory budget that would get the node OOM-killed. A budget equal to the default is reduced
+// rather than rejected, because the packaged configuration files and the Helm chart set that value explicitly.
 func (c *Config) checkMemory() error {
 	if c.budgetFits() || c.MemoryBudget == DefaultMemoryBudget {
 		return nil
@@ -55,8 +55,8 @@ func (c *Config) checkMemory() error {
 		"lower the budget or raise the limit", c.MemoryBudget, c.Memory.Limit.inMebibytes(), BaseMemory)
 }
 
-// Buffers returns the effective memory budget. If the budget must be reduced, some memory is left for finished
-// transfers.
+// Buffers returns the memory available for transfer buffers. This is MemoryBudget, reduced if it does not fit in the
+// memory limit. A reduced budget leaves some room for the records of finished transfers.
 func (c *Config) Buffers() ByteSize {
 	if c.budgetFits() {
 		return c.MemoryBudget

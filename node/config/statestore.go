@@ -49,8 +49,8 @@ func ParseStateStore(raw string) (StateStore, error) {
 	return StateStore{}, Errorf("state-store", "must start with dir://, s3:// or postgres://")
 }
 
-// parseDatabase parses a database URL. The "spool" parameter names another state store whose spool is used, so a
-// cluster that migrated from that store keeps its spooled sources and its S3 server.
+// parseDatabase parses a PostgreSQL state store URL. The optional "spool" parameter names another state store to use
+// for spooled uploads, so that a cluster migrated from that store keeps its spooled data and its S3 server.
 func parseDatabase(raw string) (StateStore, error) {
 	database, err := postgres.ParseURL(raw)
 	if err != nil {
@@ -92,8 +92,8 @@ func (s StateStore) OpenRecords() (storage.RecordStore, error) {
 	return recordlog.Open(s.Dir)
 }
 
-// Pages returns the store for sync pages. A local store keeps them in separate files, and a remote store keeps them
-// with the records.
+// Pages returns the store for the pages of sync indexes and reports. A local state store keeps them in separate files;
+// a remote one keeps them alongside the records.
 func (s StateStore) Pages(records storage.RecordStore) pages.Objects {
 	if s.Dir != "" {
 		return pages.Folder(s.Dir)
@@ -141,8 +141,8 @@ func (s StateStore) OpenObjects(pool *backend.BufferPool) (*s3.Backend, error) {
 	return objects, err
 }
 
-// In a file system, spooled sources have their own folder. In S3 they are stored beside the prefix
-// of the records, because everything below that prefix belongs to the records.
+// On a file system, spooled uploads are kept in spoolFolder. In S3 they use the record prefix plus spoolSuffix, because
+// everything under the prefix itself is reserved for records.
 const (
 	spoolFolder = "spool"
 	spoolSuffix = "-spool"
@@ -163,8 +163,8 @@ func (s StateStore) Spool() string {
 // SpoolDir returns the spool folder, or "" if the spool is not in a local folder.
 func (s StateStore) SpoolDir() string { return s.spoolDir }
 
-// InSpool reports whether a canonical location is in the spool, or might be for a store that
-// normalizes names.
+// InSpool reports whether a canonical URL is inside the spool, or could be on an object store that normalizes key
+// names.
 func InSpool(at, spool string) bool {
 	folder, isS3 := place.S3Name(spool)
 	if !isS3 {

@@ -23,7 +23,7 @@ type Attachment interface {
 	Close(context.Context) error
 }
 
-// Attach attaches to a data dir until the test ends, as a command does.
+// Attach attaches to a data folder as a CLI command would, and detaches when the test ends.
 func Attach[A Attachment, Config any](t *testing.T, attach func(context.Context, Config) (A, error), cfg Config) A {
 	t.Helper()
 	a, err := attach(t.Context(), cfg)
@@ -38,12 +38,12 @@ func Attach[A Attachment, Config any](t *testing.T, attach func(context.Context,
 	return a
 }
 
-// Attached returns a client of the node behind an attachment.
+// Attached returns an API client for the node that a is attached to.
 func Attached(a Attachment) godwitv1connect.TransferServiceClient {
 	return godwitv1connect.NewTransferServiceClient(a.HTTPClient(), "http://localhost")
 }
 
-// FollowToEnd returns transfer t1 when it has ended, and resumes it if it is paused.
+// FollowToEnd waits for transfer "t1" to finish, resuming it if it is paused, and returns its final state.
 func FollowToEnd(t *testing.T, a Attachment) *pb.Transfer {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -57,9 +57,11 @@ func FollowToEnd(t *testing.T, a Attachment) *pb.Transfer {
 	var last *pb.Transfer
 	resumed := false
 	for stream.Receive() {
-		// At first the transfer may still be shown as owned by the node that has ended.
+		// Resume the transfer whenever it is reported as paused. The first update may not show that yet, because the
+		// transfer can still appear to be owned by the node that exited.
 		if last = stream.Msg().GetTransfer(); last.GetStatus() == pb.Transfer_PAUSED {
-			// The stream may show the pause again after the first call has led to the transfer's end.
+			// The stream may report a stale paused status after the first resume has already finished the transfer, so
+			// a repeated resume may fail.
 			_, err := client.ResumeTransfer(ctx, connect.NewRequest(&pb.ResumeTransferRequest{Id: "t1"}))
 			if err != nil && (!resumed || connect.CodeOf(err) != connect.CodeFailedPrecondition) {
 				t.Fatal(err)
@@ -73,11 +75,10 @@ func FollowToEnd(t *testing.T, a Attachment) *pb.Transfer {
 	return last
 }
 
-// hostDir, when set, makes the test binary a process that serves a data dir
-// until it is killed.
+// hostDir is the environment variable that makes the test binary serve the given data folder until it is killed.
 const hostDir = "GODWIT_TEST_HOST_DIR"
 
-// StartHost runs another process that serves the data dir.
+// StartHost starts a child process that runs a node on the data folder.
 func StartHost(t *testing.T, dir string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0])

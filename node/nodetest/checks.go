@@ -14,7 +14,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// Must returns the value of a call, and fails the test if the call failed.
+// Must returns a function that fails the test if err is non-nil, and otherwise returns value.
 func Must[T any](value T, err error) func(testing.TB) T {
 	return func(p testing.TB) T {
 		p.Helper()
@@ -25,7 +25,7 @@ func Must[T any](value T, err error) func(testing.TB) T {
 	}
 }
 
-// WantConfigError checks that err names the key.
+// WantConfigError fails the test unless err is a configuration error for the given key.
 func WantConfigError(t *testing.T, err error, key string) {
 	t.Helper()
 	var e *config.Error
@@ -34,7 +34,7 @@ func WantConfigError(t *testing.T, err error, key string) {
 	}
 }
 
-// CheckContent checks that a file has the content of an origin.
+// CheckContent fails the test unless the file at path matches the content served by origin.
 func CheckContent(t *testing.T, path string, origin *webtest.Origin) {
 	t.Helper()
 	got, err := os.ReadFile(path)
@@ -50,7 +50,7 @@ func CheckContent(t *testing.T, path string, origin *webtest.Origin) {
 	}
 }
 
-// NoCanary looks for the secret in everything a node has written.
+// NoCanary fails the test if any file under dir contains the test secret "CANARY" in plain text.
 func NoCanary(t *testing.T, dir string) {
 	t.Helper()
 	files := 0
@@ -70,7 +70,7 @@ func NoCanary(t *testing.T, dir string) {
 	}
 }
 
-// NamesIn returns the names in a file root, without its marker.
+// NamesIn returns the names of the entries in a file root, excluding the marker file.
 func NamesIn(t testing.TB, root string) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(root)

@@ -19,7 +19,8 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// HTTPClient returns a client on the host of a node that [Start] or [Run] has started.
+// HTTPClient returns an HTTP client that can reach n, which must have been started by [Start] or [Run]. For a simulated
+// node, the client runs on the same simulated host.
 func HTTPClient(n Node) *http.Client {
 	found, _ := nodeHosts.Load(n)
 	if host, ok := found.(*clustertest.Host); ok {
@@ -28,7 +29,7 @@ func HTTPClient(n Node) *http.Client {
 	return &http.Client{Transport: http.DefaultTransport}
 }
 
-// delayed lets time pass before each request, so that no two calls have the same time.
+// delayed is a RoundTripper that sleeps before each request, so that no two calls happen at the same virtual time.
 type delayed struct{ next http.RoundTripper }
 
 func (d delayed) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -36,8 +37,8 @@ func (d delayed) RoundTrip(r *http.Request) (*http.Response, error) {
 	return d.next.RoundTrip(r)
 }
 
-// RPC returns a client without compression, which would take most of the time of tests that read
-// results.
+// RPC returns an API client with compression disabled, because compression would dominate the run time of tests that
+// read content.
 func RPC(n Node) godwitv1connect.TransferServiceClient {
 	return godwitv1connect.NewTransferServiceClient(HTTPClient(n), "http://"+n.Addr(), connect.WithAcceptCompression("gzip", nil, nil))
 }
@@ -47,7 +48,7 @@ func Between(id, source, destination string) *pb.Transfer {
 	return &pb.Transfer{Id: id, Source: &pb.Endpoint{Url: source}, Destination: &pb.Endpoint{Url: destination}}
 }
 
-// Await watches transfer t1 to its end.
+// Await waits for transfer "t1" to finish and returns its final state.
 func Await(t *testing.T, client godwitv1connect.TransferServiceClient) *pb.Transfer {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -67,7 +68,7 @@ func Await(t *testing.T, client godwitv1connect.TransferServiceClient) *pb.Trans
 	return last
 }
 
-// ClientAs returns a client of a node that presents a token, and works in a namespace.
+// ClientAs returns a client for n that authenticates with token and uses the given namespace.
 func ClientAs(t *testing.T, n Node, token, namespace string) *client.Client {
 	t.Helper()
 	c, err := client.New(client.Config{Servers: []string{n.Addr()}, Token: token, Namespace: namespace, HTTPClient: HTTPClient(n)})
@@ -87,7 +88,8 @@ func IssueToken(t *testing.T, n Node, namespace, role string) string {
 	return token.GetSecret()
 }
 
-// GetAs returns the response to a GET request, whose body the test closes.
+// GetAs sends a GET request to n with the given bearer token and returns the response. The body is closed when the test
+// ends.
 func GetAs(t *testing.T, n Node, token, path string) *http.Response {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -105,7 +107,7 @@ func GetAs(t *testing.T, n Node, token, path string) *http.Response {
 	return res
 }
 
-// Get returns the body of a response, which must have the wanted status.
+// Get sends a GET request and returns the response body. It fails the test if the status is not the expected one.
 func Get(t *testing.T, client *http.Client, url string, want int) string {
 	t.Helper()
 	resp, err := client.Get(url)
@@ -139,7 +141,7 @@ func Raw(t *testing.T, n Node, request string) (string, bool) {
 	return strings.TrimSpace(line), err == nil || errors.Is(err, io.EOF) || strings.Contains(err.Error(), "reset")
 }
 
-// GRPCClient speaks HTTP/2 without TLS.
+// GRPCClient returns an HTTP client that uses HTTP/2 without TLS.
 func GRPCClient(t *testing.T) *http.Client {
 	transport := &http.Transport{Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
@@ -147,7 +149,7 @@ func GRPCClient(t *testing.T) *http.Client {
 	return &http.Client{Transport: transport}
 }
 
-// AccessKey returns the secret of a remote in S3, in a form that [NoCanary] finds.
+// AccessKey returns S3 credentials for a remote, with a secret key that [NoCanary] detects.
 func AccessKey(id string) *pb.RemoteSecret {
 	return &pb.RemoteSecret{AccessKeyId: id, SecretAccessKey: "CANARY"}
 }

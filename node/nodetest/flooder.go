@@ -14,12 +14,11 @@ import (
 type Flooder struct {
 	*http2.Framer
 	Conn net.Conn
-	// Request is the header block of a call that is allowed.
+	// Request is the HPACK-encoded header block of a valid request.
 	Request []byte
 }
 
-// NewFlooder speaks HTTP/2 on a connection from its first byte (RFC 9113,
-// section 3.3).
+// NewFlooder starts an HTTP/2 session on conn with prior knowledge (RFC 9113, section 3.3).
 func NewFlooder(t *testing.T, conn net.Conn, path string) *Flooder {
 	t.Helper()
 	t.Cleanup(func() { _ = conn.Close() })
@@ -47,7 +46,7 @@ func NewFlooder(t *testing.T, conn net.Conn, path string) *Flooder {
 	return f
 }
 
-// Open begins a call whose body is never sent.
+// Open starts a request but never sends its body.
 func (f *Flooder) Open(stream int) error {
 	return f.WriteHeaders(http2.HeadersFrameParam{
 		StreamID:      uint32(2*stream + 1),

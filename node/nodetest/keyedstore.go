@@ -10,14 +10,15 @@ import (
 	"godwit/storage/backend/s3/s3test"
 )
 
-// KeyedStore is an S3 server that records the keys of its requests.
+// KeyedStore is a fake S3 server that records the access key used for each request.
 type KeyedStore struct {
 	*s3test.Fake
 	mu   sync.Mutex // guards keys
 	keys []string
 }
 
-// NewKeyedStore runs a server until the test ends. The function fault, which may be nil, chooses the fault of a request.
+// NewKeyedStore starts a fake S3 server that runs until the test ends. If fault is non-nil, it is called for each
+// request to choose a fault to inject.
 func NewKeyedStore(t *testing.T, fault func(op, key string) s3test.Fault) *KeyedStore {
 	s := &KeyedStore{Fake: s3test.NewFake(t)}
 	hits := faulttest.For(t)
@@ -38,7 +39,7 @@ func NewKeyedStore(t *testing.T, fault func(op, key string) s3test.Fault) *Keyed
 	return s
 }
 
-// WantKeys checks the keys that were used, in the order of their use.
+// WantKeys checks that the expected access keys were used, in order.
 func (s *KeyedStore) WantKeys(t *testing.T, want string) {
 	t.Helper()
 	s.mu.Lock()

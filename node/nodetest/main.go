@@ -11,14 +11,14 @@ import (
 	"godwit/storage/backend/s3/s3test"
 )
 
-// Main runs the tests of a package, fails if they leave goroutines behind, and exits.
-// In a process of [StartHost], it calls attach instead, and serves until the process is killed.
+// Main runs a package's tests, checks for leaked goroutines, and exits. In a child process started by [StartHost], it
+// instead calls attach and serves until the process is killed.
 func Main(m *testing.M, attach func(dataDir string) (Attachment, error)) {
 	if dir := os.Getenv(hostDir); dir != "" {
 		serveUntilKilled(attach(dir))
 		os.Exit(1)
 	}
-	// These are for the S3 servers of the tests. Parallel tests cannot set variables.
+	// Set the credentials for the fake S3 servers here, because parallel tests cannot set environment variables.
 	_ = os.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
 	_ = os.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)
 	_ = os.Unsetenv("AWS_CA_BUNDLE") // each node would parse the certificates of this machine

@@ -17,13 +17,14 @@ import (
 	"godwit/storage/backend/s3/s3test"
 )
 
-// The servers of a simulation are in the network that its nodes may reach.
+// ServersIP is the address of the test's servers in a simulation. ServersRange is the enclosing network, which nodes
+// are allowed to reach.
 const (
 	ServersIP    = "10.0.1.1"
 	ServersRange = "10.0.1.0/24"
 )
 
-// The addresses of the first nodes of a simulation.
+// IP addresses of the first three nodes in a simulation.
 const (
 	IP1 = "10.0.0.1"
 	IP2 = "10.0.0.2"
@@ -56,18 +57,18 @@ func (p Pair) Config(name string, join ...string) config.Config {
 type Simulation[N Node] struct {
 	*testing.T
 	Network *clustertest.Network
-	// Servers is the process of the test's own servers and clients.
+	// Servers is the simulated host on which the test's own servers and clients run.
 	Servers *clustertest.Host
 	Store   *s3test.Fake
 	Shared  Pair
-	// Kills has a function for each node that kills it and waits for its end.
+	// Kills holds a function for each node that kills the node and waits for it to exit.
 	Kills map[string]func()
 	Nodes map[string]N
 
 	create func(config.Config) (N, error)
 }
 
-// Simulate runs a test in a bubble.
+// Simulate runs test against a simulated cluster inside a synctest bubble.
 func Simulate[N Node](t *testing.T, create func(config.Config) (N, error), test func(*Simulation[N])) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -97,7 +98,7 @@ func Simulate[N Node](t *testing.T, create func(config.Config) (N, error), test 
 	})
 }
 
-// Start runs a node that is named after its address, and returns its API address when it is ready.
+// Start starts a node named after its IP address, waits until it is ready, and returns its API address.
 func (s *Simulation[N]) Start(ip string, change ...func(*config.Config)) string {
 	s.Helper()
 	addr, err := s.Try(ip, change...)
@@ -107,7 +108,7 @@ func (s *Simulation[N]) Start(ip string, change ...func(*config.Config)) string 
 	return addr
 }
 
-// Try is like Start, but returns the error of a node that refuses to run.
+// Try is like Start, but returns an error instead of failing the test if the node does not start.
 func (s *Simulation[N]) Try(ip string, change ...func(*config.Config)) (string, error) {
 	s.Helper()
 	host := s.Network.Host(ip)
@@ -147,7 +148,7 @@ func (s *Simulation[N]) Try(ip string, change ...func(*config.Config)) (string, 
 	}
 }
 
-// StartNodes starts a cluster, and returns a client once the shards have found their nodes.
+// StartNodes starts a cluster of n nodes, waits for the shards to be assigned, and returns a client.
 func (s *Simulation[N]) StartNodes(n int, change ...func(*config.Config)) *client.Client {
 	var apis []string
 	for i := range n {
@@ -157,7 +158,7 @@ func (s *Simulation[N]) StartNodes(n int, change ...func(*config.Config)) *clien
 	return s.Client(apis...)
 }
 
-// Client returns a client of some nodes.
+// Client returns an API client for the given node addresses.
 func (s *Simulation[N]) Client(servers ...string) *client.Client {
 	s.Helper()
 	c, err := client.New(client.Config{Servers: servers, HTTPClient: s.Servers.Client()})
@@ -167,7 +168,7 @@ func (s *Simulation[N]) Client(servers ...string) *client.Client {
 	return c
 }
 
-// After creates a transfer, and returns it as it is after some time.
+// After creates a transfer, sleeps for the given duration, and returns the transfer's state.
 func (s *Simulation[N]) After(c *client.Client, wait time.Duration, t *pb.Transfer) *pb.Transfer {
 	s.Helper()
 	if _, err := c.Create(s.Context(), t, true); err != nil {
@@ -187,7 +188,7 @@ func (s *Simulation[N]) Get(c *client.Client, id string) *pb.Transfer {
 	return t
 }
 
-// Check fails the test if a call has failed.
+// Check fails the test if err is not nil.
 func (s *Simulation[N]) Check(err error) {
 	s.Helper()
 	if err != nil {
@@ -195,7 +196,7 @@ func (s *Simulation[N]) Check(err error) {
 	}
 }
 
-// Must is like Check, for a call whose result does not matter.
+// Must is like Check, but also accepts and discards a result value.
 func (s *Simulation[N]) Must(_ any, err error) {
 	s.Helper()
 	if err != nil {

@@ -22,8 +22,8 @@ type Node interface {
 	Kill()
 }
 
-// Start runs a node until the test ends, and returns it when it is ready.
-// It fills in the settings that each node of a test needs.
+// Start starts a node with test defaults for any unset settings and waits until it is ready. The node is stopped when
+// the test ends.
 func Start[N Node](t *testing.T, create func(config.Config) (N, error), cfg config.Config) N {
 	t.Helper()
 	if cfg.DataDir == "" {
@@ -46,8 +46,8 @@ func Start[N Node](t *testing.T, create func(config.Config) (N, error), cfg conf
 	return n
 }
 
-// Run runs a node with exactly the given settings, and returns it when it is ready. The node stops when ctx ends.
-// The test must call stop, which also stops the node, and waits for its end.
+// Run starts a node with exactly the given settings and waits until it is ready. The node runs until ctx is done or
+// stop is called. The test must call stop, which waits for the node to exit.
 func Run[N Node](ctx context.Context, t *testing.T, create func(config.Config) (N, error), cfg config.Config) (n N, stop func()) {
 	t.Helper()
 	n, err := create(cfg)
@@ -88,10 +88,10 @@ func (w logWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// RootToken is the token of a node with [WithRootToken].
+// RootToken is the API token of a node configured by [WithRootToken].
 const RootToken = "the-root-token-of-the-test"
 
-// WithRootToken makes a node authenticate its callers.
+// WithRootToken returns a copy of cfg that enables authentication and accepts RootToken.
 func WithRootToken(t *testing.T, cfg config.Config) config.Config {
 	t.Helper()
 	cfg.APITokenFile = filepath.Join(t.TempDir(), "token")

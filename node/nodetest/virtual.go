@@ -13,14 +13,14 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// virtualHosts has the *clustertest.Host of each *testing.T that runs in virtual time.
+// virtualHosts maps each *testing.T that runs in virtual time to its *clustertest.Host.
 var virtualHosts sync.Map
 
-// nodeHosts has the config.Host of each Node that [Run] has started, which is nil in real time.
+// nodeHosts maps each Node started by [Run] to its config.Host, which is nil outside a simulation.
 var nodeHosts sync.Map
 
-// InVirtualTime runs a test in a bubble, in parallel with other tests. The nodes, servers and
-// clients that the test gets from this package share a simulated host at 127.0.0.1.
+// InVirtualTime runs test in a synctest bubble, in parallel with other tests. All nodes, servers and clients created
+// through this package share a simulated host at 127.0.0.1.
 func InVirtualTime(t *testing.T, test func(*testing.T)) {
 	t.Parallel()
 	began := time.Now()
@@ -40,14 +40,14 @@ func InVirtualTime(t *testing.T, test func(*testing.T)) {
 // SetHost replaces the host of a test that runs in [InVirtualTime].
 func SetHost(t *testing.T, host *clustertest.Host) { virtualHosts.Store(t, host) }
 
-// HostOf returns the host for the nodes of a test, which is nil in real time.
+// HostOf returns the simulated host on which a test's nodes run, or nil if the test runs in real time.
 func HostOf(t *testing.T) config.Host {
 	found, _ := virtualHosts.Load(t)
 	host, _ := found.(config.Host)
 	return host
 }
 
-// StartOrigin runs an origin until the test ends.
+// StartOrigin starts a web server to download from. It is stopped when the test ends.
 func StartOrigin(t *testing.T, opts webtest.Options) *webtest.Origin {
 	t.Helper()
 	if host := HostOf(t); host != nil {

@@ -131,7 +131,7 @@ func (a *authority) sign(subject subject, now time.Time) (certPEM, keyPEM []byte
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}
 	if len(subject.hosts) > 0 {
-		// Nodes call each other, so each is both a server and a client.
+		// Nodes connect to each other, so a node certificate must be valid for both server and client authentication.
 		template.ExtKeyUsage = append(template.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
 	}
 	for _, host := range subject.hosts {

@@ -59,7 +59,7 @@ type Bundle struct {
 // Path returns the path of a file.
 func (m Bundle) Path(name string) string { return filepath.Join(m.Folder, name) }
 
-// content is a file to write.
+// content holds the name, mode and data of a file to be written.
 type content struct {
 	BundleFile
 	mode fs.FileMode
@@ -87,7 +87,7 @@ func InitAuthority(dir string) (Bundle, error) {
 	if err := os.MkdirAll(dir, folderMode); err != nil {
 		return Bundle{}, fmt.Errorf("make %s: %w", dir, err)
 	}
-	// Check all files first, so that a second call leaves no partial result.
+	// Check that none of the files exists before writing any, so that running this twice on a folder changes nothing.
 	for _, f := range files {
 		if _, err := os.Lstat(filepath.Join(dir, f.Name)); err == nil {
 			return Bundle{}, fmt.Errorf("make %s: %w", filepath.Join(dir, f.Name), fs.ErrExist)
@@ -117,8 +117,8 @@ func readShared(dir, name string) ([]byte, error) {
 	return data, nil
 }
 
-// ChangedCopies returns the token and key files in node folders that differ from their originals in dir and are newer.
-// Such an original is probably obsolete.
+// ChangedCopies returns the paths of token and key files in node folders that differ from, and are newer than, the
+// originals in dir. This usually means that the originals are obsolete.
 func ChangedCopies(dir string) (paths []string) {
 	certificates, _ := fs.Glob(os.DirFS(dir), "*/"+NodeCert)
 	for _, name := range []string{GossipKey, SecretsKey, TokenFile} {

@@ -23,7 +23,7 @@ var (
 	// hostName matches DNS names and wildcards. Underscores are accepted because container names use them.
 	hostName = lazyregexp.New(`^(\*\.)?([A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?\.)*` +
 		`[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$`)
-	// numeric matches strings that look like an IP address but are not one.
+	// numeric matches host names whose last label is all digits, which are probably mistyped IP addresses.
 	numeric = lazyregexp.New(`(^|\.)[0-9]+$`)
 )
 

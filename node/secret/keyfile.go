@@ -29,7 +29,7 @@ func LoadSealer(path, dataDir string) (*Sealer, error) {
 	if err := makeKey(path); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
-	// Either this process or a concurrent one created the key.
+	// The key file exists now, whether this process or a concurrent one created it.
 	return FindSealer(path, "")
 }
 
@@ -74,9 +74,8 @@ func ReadKey(path string) ([]byte, error) {
 	return parseKey(content)
 }
 
-// parseKey accepts 32 raw bytes, or a text file with their hexadecimal or Base64 form, which may be
-// broken into lines. Content of 32 bytes is always used as is, because no text form of a key is
-// that short.
+// parseKey parses a 32-byte key that is either raw or encoded as hexadecimal or Base64, possibly across several lines.
+// Input of exactly 32 bytes is always treated as raw, because both encodings are longer.
 func parseKey(content []byte) ([]byte, error) {
 	if len(content) == KeySize {
 		return content, nil

@@ -20,7 +20,7 @@ import (
 // KeySize is the length of a secrets key in bytes (AES-256).
 const KeySize = 32
 
-// Sizes within a sealed secret, in bytes.
+// The format version of an encrypted secret, and the sizes of its fields in bytes.
 const (
 	sealVersion = 1
 	keyIDSize   = 8
@@ -38,7 +38,7 @@ const (
 // name. A key may encrypt 2^32 secrets with random nonces (NIST SP 800-38D, section 8.3). A Sealer is safe for
 // concurrent use and prints as a placeholder.
 type Sealer struct {
-	// changing is held while the keyring is replaced.
+	// changing serializes updates to ring.
 	changing sync.Mutex
 	ring     atomic.Pointer[keyring]
 }
@@ -49,7 +49,8 @@ type keyring struct {
 	// removed lists the keys that this process used earlier. Actors may still hold secrets encrypted with them, so they
 	// are kept only to re-encrypt those.
 	removed []*key
-	// history holds the keys derived from the store's former secrets keys.
+	// history holds the keys derived from secrets keys that have been rotated out. They are needed to recognize older
+	// results and webhook secrets.
 	history []Derived
 	// results caches [Sealer.ResultKeys], which each new transfer needs.
 	results [][]byte
@@ -63,9 +64,9 @@ type key struct {
 
 // Derived holds the keys that are derived from a secrets key for purposes other than encryption.
 type Derived struct {
-	// Results is for the hashes that are stored with results.
+	// Results is the key for the hashes that are stored with transfer results.
 	Results []byte
-	// API is for page tokens, links and generated webhook secrets.
+	// API is the key for signing page tokens and links and for generating webhook secrets.
 	API []byte
 }
 
@@ -135,7 +136,7 @@ func (s *Sealer) change(edit func(*keyring)) {
 	s.set(&ring)
 }
 
-// set completes a new keyring and makes it the current one.
+// set fills in the cached result keys of ring and installs it as the current keyring.
 func (s *Sealer) set(ring *keyring) {
 	ring.results = nil
 	for _, d := range ring.derived() {
@@ -158,7 +159,8 @@ func (s *Sealer) Replace(other *Sealer) {
 	})
 }
 
-// Remember sets the keys derived from former secrets keys, which [Sealer.History] includes.
+// Remember tells s about the keys derived from secrets keys that have been rotated out, so that [Sealer.History]
+// includes them.
 func (s *Sealer) Remember(history []Derived) {
 	s.change(func(r *keyring) { r.history = history })
 }

@@ -35,7 +35,7 @@ const (
 // Finding is a problem found by a check.
 type Finding struct {
 	Severity Severity `json:"severity"`
-	// Subject is the key of a record, or the URL of a leftover.
+	// Subject is the key of the affected record, or the URL of an orphaned upload or file.
 	Subject string `json:"subject"`
 	// Detail describes the problem for users.
 	Detail string `json:"detail"`
@@ -86,7 +86,7 @@ type Report struct {
 	Findings []Finding      `json:"findings"`
 	// Keys counts the secrets by key id.
 	Keys map[string]int `json:"keys,omitempty"`
-	// Formats lists the keys of the records that some earlier version does not support, by required format.
+	// Formats lists the keys of records that older versions cannot read, grouped by the record format they require.
 	Formats map[uint32][]string `json:"formats,omitempty"`
 }
 
@@ -107,14 +107,14 @@ type CheckConfig struct {
 	Pages pages.Objects
 	// Objects are the stores by scheme, "file" and "s3".
 	Objects map[string]backend.PendingLister
-	// Spool is the folder for spooled upload sources. Places are the folders that hold results. All are URLs that end
-	// in a slash. Check searches them for leftovers, along with the buckets that records refer to.
+	// Spool is the folder for spooled upload sources, and Places are the destination folders. All are URLs that end in
+	// a slash. Check searches them for orphaned uploads and files, along with any buckets that records refer to.
 	Spool  string
 	Places []string
 	// Sealer decrypts secrets. If it is nil, secrets are not checked.
 	Sealer Opener
-	// Repair deletes leftovers. If Unclaimed is also set, that includes leftovers whose destination
-	// appears in no record, although they may belong to others.
+	// Repair enables deleting orphaned uploads and files. If Unclaimed is also set, this includes those whose
+	// destination appears in no record, even though they may belong to someone else.
 	Repair, Unclaimed bool
 	// SkipLeftovers limits the check to records and indexes.
 	SkipLeftovers bool
@@ -176,8 +176,8 @@ func CheckRecords(ctx context.Context, cfg CheckConfig) (Report, error) {
 	return c.report, err
 }
 
-// lowerFormat lowers the cluster's record format once no record requires it, so that earlier versions can join again.
-// The cluster record must have been read before the other records.
+// lowerFormat downgrades the cluster's record format if no record requires it any longer, so that older versions can
+// join again. The cluster record must have been read before the other records.
 func (c *checker) lowerFormat(ctx context.Context, cluster *recordpb.Cluster, version storage.Version) error {
 	before := cluster.GetFormat()
 	if !c.Repair || c.unread || c.format >= before || before > record.NewestFormat {
@@ -278,8 +278,8 @@ func (c *checker) addUnreadable(ctx context.Context, one stored, cause error) {
 	c.report.Findings = append(c.report.Findings, f)
 }
 
-// isUseless reports whether an unreadable record is damaged, or is a batch whose key is missing and whose sync was
-// deleted.
+// isUseless reports whether an unreadable record can never be of use again. That is the case if it is damaged, or if it
+// is a batch that is encrypted with an unknown key and belongs to a deleted sync.
 func (c *checker) isUseless(ctx context.Context, one stored, cause error) bool {
 	if reason := record.ReasonOf(cause); reason != record.UnknownKey {
 		return reason == record.Damaged
@@ -363,5 +363,5 @@ func (c *checker) confirmMissing(ctx context.Context, need reference) (bool, err
 	return slices.Contains(now.needed, need), nil
 }
 
-// minAge is how long leftovers must be unchanged to be reported.
+// minAge is how long an unreferenced upload or file must have been unchanged before it is reported as a leftover.
 const minAge = 24 * time.Hour

@@ -12,7 +12,7 @@ import (
 	"godwit/storage/state/recordlog"
 )
 
-// Retry settings for one request. Callers that must succeed retry again afterwards, with longer delays.
+// Retry settings for a single request. Callers that cannot give up add their own retries, with longer delays.
 const (
 	maxAttempts  = 6
 	firstBackoff = 50 * time.Millisecond

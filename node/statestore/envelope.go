@@ -13,8 +13,8 @@ import (
 	"godwit/syncs/pages"
 )
 
-// The kinds of records. Those stored in shards are named after their shard subfolder. The cluster and node records are
-// not in any shard.
+// Record kinds. For sharded records, the value is the name of the subfolder within the shard. Cluster and node records
+// are not sharded.
 const (
 	kindTransfer   = "t"
 	kindCompletion = "g"

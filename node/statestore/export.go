@@ -66,9 +66,9 @@ func ExportRecords(ctx context.Context, records storage.RecordStore, objects pag
 	return Summary{Header: header, Trailer: c.trailer}, nil
 }
 
-// sync writes a sync's pages, and then its record. Without its index, a feed would deliver everything again, and a
-// mirror would keep files that were deleted from its source. A run that finishes during the export removes pages, in
-// which case the record is read again.
+// sync exports a sync's index pages, followed by its record. The index must be in the backup: without it, a restored
+// feed would deliver everything again, and a mirror would keep files that were deleted from its source. If a run
+// replaces the index during the export, sync repeats with the new record.
 func (c *copyWriter) sync(ctx context.Context, records storage.RecordStore, objects pages.Objects, rec storage.Record) error {
 	written := map[string]bool{}
 	isNew := func(key string) bool { return !written[key] }

@@ -61,7 +61,7 @@ type Summary struct {
 	Trailer
 	// Store is the URL of the state store that was read or written, without secrets.
 	Store string `json:"store"`
-	// Access is nil after an export.
+	// Access describes who can use the cluster after an import. It is nil for an export.
 	*Access
 	// WrongKeys is set if the configured secrets keys cannot decrypt any of the imported secrets.
 	WrongKeys bool `json:"-"`

@@ -87,7 +87,8 @@ func ImportRecords(ctx context.Context, records storage.RecordStore, r io.ReadSe
 	return summary, nil
 }
 
-// verifyCopy reads and verifies a whole backup. The returned teams record may be nil.
+// verifyCopy reads and verifies a whole backup. It returns the backup's summary, its cluster record, and its record of
+// namespaces and tokens, which is nil if there is none.
 func verifyCopy(r io.Reader) (Summary, *recordpb.Cluster, *recordpb.Teams, error) {
 	var cluster *recordpb.Cluster
 	var teams *recordpb.Teams
@@ -163,8 +164,8 @@ func lock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cl
 	})
 }
 
-// unlock lets nodes start. It fails if a node read the cluster record before it was locked and has
-// started since.
+// unlock completes an import by writing the real cluster record, which allows nodes to start again. It fails if a node
+// has started during the import, which can happen if the node read the cluster record just before the import locked it.
 func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cluster, version storage.Version) error {
 	err := eachKey(ctx, records, actors.LeasePrefix, func(page []string) error {
 		if len(page) > 0 {
@@ -212,7 +213,8 @@ func restore(ctx context.Context, records storage.RecordStore, objects pages.Obj
 	return cmp.Or(g.Wait(), err)
 }
 
-// resetEnvelope gives a shard record a new envelope. The body is unchanged, except for syncs.
+// resetEnvelope prepares a shard's record from a backup for import. It raises the record's epoch and marks it as
+// released, so that any node can take it over. The content is unchanged, except for syncs.
 func resetEnvelope(key string, body []byte, epoch uint64) ([]byte, error) {
 	if kind := parseKey(key).kind; kind == kindWarm || kind == kindLink || kind == kindMember || kind == kindRemote || kind == kindUnknown {
 		return body, nil

@@ -15,8 +15,7 @@ import (
 	"godwit/storage"
 )
 
-// maxKeyEvidence is how many secrets with unknown keys CheckKeys reads before it stops looking for one that it can
-// decrypt.
+// maxKeyEvidence is the maximum number of secrets with unknown keys that CheckKeys examines before giving up.
 const maxKeyEvidence = 1000
 
 // errEnough stops a search early.

@@ -9,7 +9,7 @@ import (
 	"godwit/storage"
 )
 
-// failureLifetime is how long a failed request is reported as the cause of other errors.
+// failureLifetime is how long LastFailure keeps reporting a failed request to the state store.
 const failureLifetime = 30 * time.Second
 
 // failure is the cause of a failed request, without its key.

@@ -19,23 +19,24 @@ import (
 )
 
 // Leftovers are uploads, partial files and spooled sources that no record refers to. A transfer is recorded before it
-// starts an upload, and the upload is recorded soon after. Anything that is unchanged for a day and that no record
-// refers to is therefore not in use. The records are read after the stores are listed.
+// starts an upload, and the upload is recorded soon after, so anything unreferenced that has not changed for a day is
+// known to be unused. To avoid races, the records are read after the stores are listed.
 
-// claims holds the uploads, sources and destinations that records refer to.
+// claims holds the uploads, sources and destinations that transfer records refer to. It is used to tell files that are
+// still in use from leftovers.
 type claims struct {
 	// uploads is keyed by claimKey, and sources by the redacted URL without escapes; see [place.Literal].
 	uploads, sources map[string]bool
-	// open holds the destinations of transfers that may have an unrecorded upload. ended holds the
-	// destinations of all other transfers.
+	// open is the set of destinations whose transfers may have an upload that is not recorded yet. ended is the set of
+	// all other transfer destinations.
 	open, ended map[string]bool
 	// unreadable counts the unreadable transfer records.
 	unreadable int
 }
 
-// claimKey returns a key for an upload that is the same whether the upload was found in a record or in a store. For a
-// partial file, the key omits the destination path, because the file's own name is unique regardless of symlinks in the
-// path. For an S3 upload, the prefix that marks missing checksums is stripped from the id.
+// claimKey returns a map key that identifies an upload, whether it was found in a record or in a listing. For a local
+// partial file, the destination path is omitted, because the file name alone is unique and the path may contain
+// symlinks. For an S3 upload, the ID prefix that indicates missing checksums is removed.
 func claimKey(scheme, name, id string) string {
 	if place.SchemeNamed(scheme).IsLocal() {
 		name = ""
@@ -67,7 +68,8 @@ func readClaims(ctx context.Context, records storage.RecordStore) (*claims, erro
 }
 
 func (c *claims) add(t *recordpb.Transfer) {
-	// A download may also have a spooled source, if its content is sent to S3.
+	// Record the source of every transfer, not only of uploads. A transfer to S3 is stored as a download, but may still
+	// read from a spool file.
 	c.sources[t.GetSpec().GetShownSource()] = true
 	if t.GetSpec().GetDirection() == string(request.Upload) {
 		c.sources[place.Literal(place.RedactLocation(t.GetSpool()))] = true
@@ -82,7 +84,8 @@ func (c *claims) add(t *recordpb.Transfer) {
 	}
 	phase := transfer.Phase(t.GetPhase())
 	into := c.open
-	// A failed transfer may be retried, and would then look for an upload that it may have started.
+	// Treat a failed transfer as unfinished if it may have started an upload, because a retry would look for that
+	// upload.
 	if phase.Terminal() && (phase != transfer.PhaseFailed || !t.GetMaybeBegun()) {
 		into = c.ended
 	}
@@ -120,12 +123,12 @@ func (c *claims) classify(scheme string, p backend.Pending) uploadStatus {
 	return uploadUnclaimed
 }
 
-// candidate is an object or upload that has been unchanged for a long time.
+// candidate is an object or upload that may be orphaned because it has not changed for a long time.
 type candidate struct {
 	scheme    string
 	pending   *backend.Pending
 	published *backend.Published
-	// spooled is set if the candidate is in the spool.
+	// spooled is set if the candidate is in the spool, the folder that holds temporary copies of upload sources.
 	spooled bool
 }
 

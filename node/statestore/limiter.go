@@ -12,8 +12,8 @@ import (
 // maxConcurrency is the limit on concurrent requests while the store is not throttling.
 const maxConcurrency = 256
 
-// turns holds, for each priority, how many times a waiting request is skipped before it is served. A long backlog
-// therefore slows lower priorities down without starving them.
+// turns gives, for each priority, how many other requests may go ahead of a waiting request before it is served. A long
+// backlog thus slows down lower priorities without starving them.
 var turns = [...]int{
 	storage.PriorityNormal:     0,
 	storage.PriorityCreate:     1,
@@ -27,11 +27,11 @@ type limiter struct {
 	mu     sync.Mutex
 	limit  float64
 	active int
-	// round counts how often the limit was reduced. A request that was sent in an earlier round
-	// causes no further reduction.
+	// round is incremented each time the limit is reduced. Throttled requests that were sent before the latest
+	// reduction do not reduce it again.
 	round  int
 	queues [len(turns)]queue
-	// backlog is the last time at which requests had to wait under a reduced limit.
+	// backlog is the last time that requests had to wait because the limit was reduced.
 	backlog time.Time
 }
 
@@ -39,8 +39,8 @@ type limiter struct {
 type queue struct {
 	waiting list.List
 	passed  int
-	// handovers holds the waiting requests of storage.PriorityHandover. They share the queue of
-	// storage.PriorityNormal, and get every second slot of that queue.
+	// handovers holds waiting requests with storage.PriorityHandover. They share the storage.PriorityNormal queue and
+	// alternate with its other requests.
 	handovers    list.List
 	handoverLast bool
 }
@@ -57,7 +57,8 @@ func (q *queue) pop() chan int {
 	return from.Remove(from.Front()).(chan int)
 }
 
-// acquire waits for a slot, and returns the round to pass to observe.
+// acquire blocks until a request may be sent. It returns the current value of l.round, which the caller must pass to
+// observe.
 func (l *limiter) acquire(ctx context.Context, p storage.Priority) (round int, err error) {
 	granted := make(chan int, 1)
 	waiting := &l.queues[storage.PriorityNormal].handovers

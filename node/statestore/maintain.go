@@ -28,8 +28,8 @@ const leaseWatch = 16 * time.Second
 // withRecords opens the configured state store, calls use, and closes it. A local store must already exist unless make
 // is set.
 func withRecords(cfg config.Config, make bool, use func(config.Config, config.StateStore, storage.RecordStore) error) error {
-	// Clear the addresses, because nothing listens and a node's configuration file may omit settings that the node gets
-	// from flags, such as advertise.
+	// Clear the listen addresses so that they are not validated. They are unused here, and the configuration file may
+	// lack related settings, such as advertise, that the node gets from flags.
 	cfg.APIAddr = ""
 	cfg.RemoteAddr = ""
 	cfg.GossipAddr = ""
@@ -130,8 +130,8 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 		if err != nil {
 			return err
 		}
-		// The key in the data folder is only a guess, because a store in a different folder may use
-		// a different key.
+		// The key in the data folder may be the wrong one, because a state store located elsewhere can use a different
+		// key.
 		guess := &guessedKey{sealer: sealer}
 		check.Sealer = guess
 		if cfg.SecretsKeyFile != "" || (at.Dir == filepath.Join(cfg.DataDir, config.StateFolder) && sealer != nil) {
@@ -154,7 +154,8 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 	return out, err
 }
 
-// guessedKey decrypts secrets with a key that may be the wrong one, and counts the secrets that it cannot check.
+// guessedKey is an Opener for use when it is not certain that the local key belongs to the state store. It counts the
+// secrets that were encrypted with another key instead of reporting them as errors.
 type guessedKey struct {
 	sealer *secret.Sealer
 	unread int

@@ -9,9 +9,8 @@ import (
 	"godwit/syncs/pages"
 )
 
-// checkPages reports pages whose sync no longer exists. A new sync is never reported by mistake,
-// because it is recorded before its first page is written, and its record is read after the pages
-// were listed.
+// checkPages reports index pages that belong to deleted syncs. It cannot misreport a newly created sync, because a sync
+// is recorded before its first page is written, and the records are read after the pages are listed.
 func (c *checker) checkPages(ctx context.Context) error {
 	if c.Pages == nil {
 		return nil

@@ -20,7 +20,8 @@ import (
 // ProbePrefix is the key prefix for the temporary records that probes write.
 const ProbePrefix = probe.Prefix
 
-// CheckReadable fails with store.corrupt if the state store lost records and cannot tell which.
+// CheckReadable returns a store.corrupt error if the state store is so damaged that it cannot tell which records it has
+// lost.
 func CheckReadable(ctx context.Context, records storage.RecordStore) error {
 	_, err := records.Get(ctx, ProbePrefix+"/none")
 	return lostRecords(err)
@@ -43,7 +44,8 @@ func lostRecords(err error) error {
 // CheckReliable returns an error if a state store is not readable, lacks the guarantees that ownership depends on
 // (store.unsafe), or fails requests (store.unavailable, store.denied).
 func CheckReliable(ctx context.Context, records storage.RecordStore) error {
-	// Fail early on these errors, because every probe check would fail too, each after its own retries.
+	// Fail fast if the store is corrupt or unavailable. Otherwise every probe would fail in turn, each after its own
+	// retries.
 	_, err := records.Get(ctx, ProbePrefix+"/none")
 	if lost := lostRecords(err); lost != nil {
 		return lost

@@ -16,8 +16,9 @@ import (
 // removeTimeout is the timeout for removing a probe lease.
 const removeTimeout = 3 * time.Second
 
-// ProbeLease is a temporary record that shows whether another node uses the same store. It has the form of a revoked
-// lease for a nonexistent node, because all supported versions read such a lease on request and otherwise ignore it.
+// ProbeLease is a temporary record used to test whether another node uses the same state store. It is stored as a
+// revoked lease for a nonexistent node, because all supported versions can look up such a lease on request but
+// otherwise ignore it.
 type ProbeLease struct {
 	records storage.RecordStore
 	name    string

@@ -36,7 +36,8 @@ const (
 // RekeyConfig specifies how records are re-encrypted.
 type RekeyConfig struct {
 	Sealer *secret.Sealer
-	// KeyLost lets nodes start with the keys of Sealer even if they cannot decrypt any existing secret.
+	// KeyLost declares that the old key is gone for good. Nodes can then start with the keys of Sealer, even though
+	// these cannot decrypt any existing secret.
 	KeyLost bool
 	// LeaseExpiry is as in [ImportConfig].
 	LeaseExpiry time.Duration
@@ -44,7 +45,7 @@ type RekeyConfig struct {
 
 // RekeyReport is the result of Rekey.
 type RekeyReport struct {
-	// Key is the id of the first key.
+	// Key is the ID of the key that secrets are now encrypted with.
 	Key string `json:"key"`
 	// Resealed counts the records that were written.
 	Resealed int64 `json:"resealed"`
@@ -53,7 +54,7 @@ type RekeyReport struct {
 	Findings []Finding `json:"findings"`
 }
 
-// Complete reports whether the store needs only the first key.
+// Complete reports whether all secrets now use the current encryption key, so that older keys are no longer needed.
 func (r RekeyReport) Complete() bool { return !Report{Findings: r.Findings}.Damaged() }
 
 // RekeyRecords re-encrypts all secrets in a store with the first key. Nodes may keep running if they encrypt with that
@@ -144,7 +145,8 @@ func (p *resealPass) reseal(one stored) *record.Decoded {
 	case d != nil:
 		changed, err = d.Reseal(p.sealer)
 	}
-	// Other records have no secrets, or are only summaries, which nodes rewrite.
+	// Report errors only for primary records. The others either have no secrets or are summaries that the nodes rewrite
+	// themselves.
 	if at := record.AddressOf(one.Key); err != nil && one.Key == at.Key() {
 		p.findings = append(p.findings, unreadable(one.Key, err))
 	}
@@ -169,8 +171,8 @@ func (p *resealPass) write(ctx context.Context, old storage.Record, d *record.De
 	return nil
 }
 
-// awaitSealingKey waits until all running nodes encrypt with the given key. It returns the leases with another key that
-// were not renewed within expiry.
+// awaitSealingKey waits until all running nodes encrypt with the given key. It returns any leases that still name a
+// different key but were not renewed within expiry.
 func awaitSealingKey(ctx context.Context, records storage.RecordStore, key string, expiry time.Duration) (map[string]*recordpb.Lease, error) {
 	before, err := leasesWithOtherKey(ctx, records, key)
 	now := before

@@ -19,7 +19,8 @@ var ErrNoTeams = errors.New("backup is missing namespaces and tokens because the
 
 // Access describes who can use a cluster after an import.
 type Access struct {
-	// Tokens and Bindings are valid, although they may have been revoked since the export.
+	// Tokens and Bindings list the credentials that are valid after the import. Some of them may have been revoked
+	// since the export.
 	Tokens   []Credential `json:"tokens"`
 	Bindings []Credential `json:"bindings"`
 	// StillRevoked lists the credentials that were not restored, because they were revoked in the replaced store.
@@ -27,7 +28,8 @@ type Access struct {
 	// RemovedNamespaces lists the namespaces that existed only in the replaced store. Their folders belong to the
 	// default namespace after the import.
 	RemovedNamespaces []string `json:"removedNamespaces"`
-	// TeamsKept is set if the backup has no namespaces and tokens, so that those in the replaced store were kept.
+	// TeamsKept is set if the import kept the store's existing namespaces and tokens, because they had been left out of
+	// the backup.
 	TeamsKept bool `json:"teamsKept"`
 }
 
@@ -42,8 +44,8 @@ type Credential struct {
 	Revoke string `json:"revoke,omitempty"`
 }
 
-// teamsToImport returns the teams record that an import should write, or nil for none. copied is the record in the
-// backup, or nil.
+// teamsToImport returns the record of namespaces and tokens that an import should write, or nil if there is none to
+// write. copied is the corresponding record from the backup, and may be nil.
 func teamsToImport(ctx context.Context, records storage.RecordStore, copied *recordpb.Teams, leftOut []string) (*recordpb.Teams, *Access, error) {
 	var present *recordpb.Teams
 	switch rec, err := records.Get(ctx, record.TeamsKey); {
@@ -75,7 +77,8 @@ func teamsToImport(ctx context.Context, records storage.RecordStore, copied *rec
 	return teams, access, nil
 }
 
-// revokeAgain removes the revoked tokens and bindings from m, and lists both the revoked and the valid ones in a.
+// revokeAgain removes the given revoked tokens and bindings from m, so that restoring a backup does not make them valid
+// again. It lists both the removed and the remaining credentials in a.
 func (a *Access) revokeAgain(m *recordpb.Teams, revoked []record.Fingerprint) {
 	record.AddRevoked(m, revoked)
 	m.Tokens = slices.DeleteFunc(m.Tokens, func(t *recordpb.Token) bool {

@@ -17,15 +17,15 @@ import (
 	"godwit/storage/backend/s3"
 )
 
-// A store may fail for one record while it serves the others, because it lost a block, archived the object or cannot
-// use its encryption key. To distinguish that from a store-wide fault, a client repeatedly reads either that record or
-// the cluster record, chosen at random. Every read of the former must fail, and every read of the latter must succeed.
-// Errors that do not depend on the key pass n such reads with a probability of at most 2^-n, whatever their rate and
-// pattern.
+// A store can fail for a single record, for example because it lost a block, archived the object or cannot use its
+// encryption key. To distinguish this from a store-wide fault, the client repeatedly reads either the suspect record or
+// the cluster record, chosen at random. Every read of the suspect record must fail, and every read of the cluster
+// record must succeed. Errors that are independent of the key pass n such reads with probability at most 2^-n, whatever
+// their rate or pattern.
 const (
 	evidenceReads = 50
 	evidenceTime  = 10 * time.Second
-	// confirmingReads is how many reads each request adds to earlier evidence.
+	// confirmingReads is the number of extra test reads that each request makes for a record that is already suspect.
 	confirmingReads = 10
 	// evidenceExpiry is how long evidence is kept. It is longer than the retry interval for unreadable records.
 	evidenceExpiry = 10 * time.Minute
@@ -39,7 +39,8 @@ type evidence struct {
 
 func (e evidence) expired() bool { return time.Since(e.last) > evidenceExpiry }
 
-// suspects accumulates evidence by key across requests, so that requests with short deadlines also reach a conclusion.
+// suspects tracks failed test reads by record key. Counts accumulate across requests, so that a bad record is detected
+// even if each request has a short deadline.
 type suspects struct {
 	mu    sync.Mutex
 	byKey map[string]evidence
@@ -51,7 +52,8 @@ func (s *suspects) has(key string) bool {
 	return !s.byKey[key].expired()
 }
 
-// add counts a read, and reports whether there is enough evidence.
+// add counts a failed read of the record with the given key. It reports whether reads have failed often and long enough
+// to conclude that the store cannot serve that record.
 func (s *suspects) add(key string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -72,7 +74,7 @@ func (s *suspects) forget(key string) {
 	delete(s.byKey, key)
 }
 
-// maySetAside reports whether the cluster can run without a record.
+// maySetAside reports whether the cluster can keep running if the record with the given key is unreadable.
 func maySetAside(key string) bool {
 	switch parseKey(key).kind {
 	case kindCluster, kindTeams, kindLease:

@@ -80,7 +80,8 @@ func checkIdle(ctx context.Context, records storage.RecordStore, expiry time.Dur
 	return nil
 }
 
-// wakeLeases makes running nodes with idle leases renew them.
+// wakeLeases rewrites all idle leases to prompt their nodes to renew them, which reveals whether those nodes are still
+// running.
 func wakeLeases(ctx context.Context, records storage.RecordStore) error {
 	return eachRecord(ctx, records, actors.LeasePrefix, func(string) bool { return true }, func(one stored) error {
 		lease := &recordpb.Lease{}

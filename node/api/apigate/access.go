@@ -55,7 +55,7 @@ func (access Access) CheckAllNamespaces() error {
 // Methods returns the methods that the caller may call, as SERVICE/METHOD.
 func (access Access) Methods() []string { return access.rights.methods() }
 
-// check returns an error with the code auth.denied unless the caller may use a route.
+// check returns an auth.denied error if the caller is not allowed to access the given API route.
 func (access Access) check(route string) error {
 	rule, found := routeRules[route]
 	if !found {
@@ -74,8 +74,8 @@ func (access Access) check(route string) error {
 		access.Name, access.Role, route[strings.IndexByte(route, '/')+1:], strings.Join(allowed, ", "))
 }
 
-// decide selects the call's namespace and checks the route's access rule. named holds the values of the namespace
-// header. On error, the result has the fields determined so far.
+// decide determines the call's namespace and checks the route's access rule. named holds the values of the namespace
+// header. On error, the returned Access is only partially filled in.
 func (g Guard) decide(ctx context.Context, who auth.Identity, named []string, route string) (access Access, err error) {
 	access = Access{Identity: who, Explicit: len(named) > 0 && named[0] != ""}
 	switch {

@@ -21,7 +21,8 @@ type Guard struct {
 	// Tokens are the bearer tokens that grant the role root. If Tokens is nil, authentication is
 	// disabled and every caller has that role.
 	Tokens *auth.FileTokens
-	// Teams is nil for a node that has only the default namespace and no stored tokens.
+	// Teams is the registry of namespaces and stored tokens. It is nil if the node has only the default namespace and
+	// no stored tokens.
 	Teams   *auth.Registry
 	Issuers auth.Issuers
 }
@@ -136,8 +137,8 @@ func (g Guard) identifyOIDC(ctx context.Context, token string) (auth.Identity, e
 	return who, err
 }
 
-// find searches the node's cached teams registry. If has returns false, find retries with a newer copy, because the
-// item may just have been created on another node.
+// find reports whether has returns true for the cached snapshot of namespaces and tokens. On a miss it retries with a
+// newer snapshot, because the item may have just been created on another node.
 func (g Guard) find(ctx context.Context, has func(*auth.Snapshot) bool) (bool, error) {
 	s, err := g.Teams.Current(ctx)
 	if err != nil || has(s) {

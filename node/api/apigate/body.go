@@ -19,9 +19,9 @@ const streamBuffer = 64 << 10
 // but each read of the body must finish within bodyTimeout.
 func serveStream(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	body := streamedBody(w, r)
-	// Replace the body in a copy of the request. The HTTP server inspects the original body to see
-	// whether the request was read to its end; if it was not, the server gives the client time to
-	// read the error.
+	// Replace the body in a copy of the request, because the HTTP server needs the original body to tell whether the
+	// request was read to its end. If it was not, the server gives the client time to read the error before closing the
+	// connection.
 	r = r.WithContext(r.Context())
 	r.Body = struct {
 		io.Reader
@@ -52,7 +52,8 @@ func ContentBody(w http.ResponseWriter, r *http.Request) (io.Reader, *errcode.Er
 // discardBody drains the body of a denied request, because many clients do not read the response until they have sent
 // the whole body. It skips streams, oversized bodies, and clients that wait for "100 Continue".
 func discardBody(w http.ResponseWriter, r *http.Request) {
-	// The deadline also applies to the server, which discards the start of an unread body.
+	// Set the deadline even if the body is not drained here, because net/http itself reads and discards part of an
+	// unread body.
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout))
 	if r.ContentLength > 0 && r.ContentLength <= MaxListRequest && r.Header.Get("Expect") == "" {
 		_, _ = io.Copy(io.Discard, r.Body) // the request is denied either way

@@ -21,7 +21,8 @@ const (
 	bufferStep  = 1 << 20 // bytes of maxBuffered that a body reserves at a time
 )
 
-// errBusy avoids the code server.overloaded, because released client versions do not retry on that code.
+// errBusy is returned when the node has no room for another large request. It deliberately does not use the
+// server.overloaded code, because released clients do not retry on that.
 var errBusy = errcode.Errorf(errcode.NotOwner, "node is busy with other large requests")
 
 // Budget limits the resources used by request bodies larger than [MaxRequest]. A body is first received into a
@@ -30,8 +31,9 @@ var errBusy = errcode.Errorf(errcode.NotOwner, "node is busy with other large re
 type Budget struct {
 	dir  string
 	disk *semaphore.Weighted
-	// unary and streaming count the body bytes of the calls being parsed or handled. They are separate because a
-	// comparison can run for hours and must not block the creation of a sync.
+	// unary and streaming limit the total body size of the large calls that are being parsed or handled. They are
+	// separate because a streaming call, such as a folder comparison, can run for hours and must not block unary calls,
+	// such as creating a sync.
 	unary, streaming *semaphore.Weighted
 }
 
@@ -45,8 +47,8 @@ func NewBudget(dir string) *Budget {
 	}
 }
 
-// load receives a body of at most MaxListRequest bytes, acquires its size from the memory semaphore, and returns it. On
-// success, the caller must release len(body) from memory.
+// load reads a request body of at most MaxListRequest bytes and reserves its size in the memory semaphore. On success,
+// the caller must call memory.Release with the length of the body.
 func (b *Budget) load(ctx context.Context, r io.Reader, memory *semaphore.Weighted) (body []byte, err error) {
 	defer func() {
 		if failed, ok := errors.AsType[*fs.PathError](err); ok {
@@ -62,7 +64,8 @@ func (b *Budget) load(ctx context.Context, r io.Reader, memory *semaphore.Weight
 		_ = file.Close() // the content is no longer needed
 		b.disk.Release(size)
 	}()
-	// A request may contain credentials, which are never stored in plain text. The key is used only once.
+	// Encrypt the temporary file with a single-use key, because the request may contain credentials, which must never
+	// be stored in plain text.
 	block, err := aes.NewCipher([]byte(rand.Text())[:24])
 	if err = errors.Join(err, os.Remove(file.Name())); err != nil {
 		return nil, err

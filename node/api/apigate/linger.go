@@ -23,7 +23,8 @@ func LingerIfUnread(next http.Handler) http.Handler {
 		r.Body = body
 		next.ServeHTTP(w, r)
 		if !body.ended.Load() {
-			// Exceeding a body limit is the only way to make the server wait before it closes the connection.
+			// Deliberately exceed the limit of a MaxBytesReader. That is the only way to make net/http wait before it
+			// closes the connection.
 			_, _ = http.MaxBytesReader(w, io.NopCloser(strings.NewReader(" ")), 0).Read(make([]byte, 1))
 		}
 	})

@@ -15,15 +15,16 @@ import (
 // SignedLink is a content link with a verified signature.
 type SignedLink struct {
 	Namespace string
-	// MadeWith reports whether the link was created with the given grant. It is nil if the link does not depend on a
-	// credential.
+	// MadeWith reports whether the link was created by the token or role binding behind the given grant. It is nil if
+	// the link does not depend on a credential.
 	MadeWith func(auth.Grant) bool
 	// SignerExpires is when the token that created the link expires, or zero. Only links from version 0.8.0 and earlier
 	// include it.
 	SignerExpires time.Time
 }
 
-// Signer returns the grant that allows the caller to read content and therefore to create links.
+// Signer returns the grant that allows the caller to read content, or the zero Grant if there is none. Signed links are
+// tied to this grant.
 func (access Access) Signer() auth.Grant {
 	for _, r := range roles {
 		i := slices.IndexFunc(access.Grants, func(g auth.Grant) bool { return g.Role == r.role && holdsIn(g, access.Namespace) })

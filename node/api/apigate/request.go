@@ -149,8 +149,8 @@ func checkStream(r *http.Request, frame framing) *errcode.Error {
 	return nil
 }
 
-// receive returns the body of a call with a single request message. It times out if the client does not finish sending.
-// If the body is larger than MaxRequest, its length is acquired from the memory semaphore.
+// receive reads the body of a call that has a single request message, and times out if the client stalls. If the body
+// is larger than MaxRequest, its size is reserved in the memory semaphore.
 func (b *Budget) receive(w http.ResponseWriter, r *http.Request, method protoreflect.MethodDescriptor, memory *semaphore.Weighted) ([]byte, *errcode.Error) {
 	limit := int64(MaxRequest)
 	timeout := bodyTimeout

@@ -9,7 +9,7 @@ import (
 
 type connKey struct{}
 
-// WithConn is the ConnContext of a server whose handler uses [ResetIfCut].
+// WithConn stores conn in ctx. Use it as the http.Server.ConnContext of any server whose handler uses [ResetIfCut].
 func WithConn(ctx context.Context, conn net.Conn) context.Context {
 	if secure, ok := conn.(*tls.Conn); ok {
 		conn = secure.NetConn()
@@ -27,7 +27,7 @@ func ResetIfCut(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		// The calls on conn fail only if it is already closed.
+		// Errors are ignored, because these calls fail only if conn is already closed.
 		_ = conn.SetLinger(0)
 		cut := true
 		defer func() {

@@ -84,8 +84,8 @@ func expired(who auth.Identity) bool {
 	return !who.Expires.IsZero() && !time.Now().Before(who.Expires)
 }
 
-// identifyAgain returns the caller's current identity during a running call. If the call cannot reconnect and its token
-// has expired, the caller keeps the original grants that still exist.
+// identifyAgain re-authenticates the caller of a running call. If the token has expired and the call cannot be
+// reopened, the caller keeps its original grants, except for any that were revoked.
 func (g Guard) identifyAgain(ctx context.Context, access Access, token string, reconnects bool) (auth.Identity, error) {
 	who := access.Identity
 	if reconnects || !expired(who) {

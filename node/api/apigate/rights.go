@@ -10,11 +10,11 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// rights is a set of rights.
+// rights is a bit set of permissions.
 type rights uint
 
 const (
-	// identify is a right that every role has. It needs no namespace.
+	// identify is a basic right granted to every role. It does not require a namespace.
 	identify rights = 1 << iota
 	// view is the right to see the status of records, but not content.
 	view
@@ -47,7 +47,7 @@ var roles = []struct {
 	{auth.Root, ^rights(0)},
 }
 
-// The routes that are not API methods.
+// Names of the HTTP routes that are not API methods.
 const (
 	Content     = "Content"
 	PutContent  = "PutContent"
@@ -58,7 +58,7 @@ const (
 
 // rule defines who may use a route and whether its use is audited.
 type rule struct {
-	// needs are the rights that allow the route. Any one of them is enough.
+	// needs is the set of rights that grant access to the route. The caller needs at least one of them.
 	needs rights
 	audit audit.Kind
 }
@@ -172,7 +172,7 @@ var routeRules = map[string]rule{
 	"TeamService/CreateToken":     {manage, audit.Change},
 	"TeamService/ListTokens":      {manage, ""},
 	"TeamService/RevokeToken":     {manage, audit.Change},
-	// A binding also affects callers of other teams that match it, so admins cannot change bindings.
+	// Namespace admins cannot change role bindings, because a binding also affects matching callers from other teams.
 	"TeamService/CreateBinding": {configure, audit.Change},
 	"TeamService/ListBindings":  {manage, ""},
 	"TeamService/DeleteBinding": {configure, audit.Change},

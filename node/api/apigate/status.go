@@ -5,14 +5,14 @@ import (
 	"net/http"
 )
 
-// Connect derives the HTTP status of a unary failure from its own sixteen codes, which do not
-// distinguish 409 from 412 or 413 from 429. Connect clients read only the body, but scripts read
-// the status, so the status is set from the table of codes.
+// Connect derives the HTTP status of a failed unary call from its own sixteen error codes, which cannot distinguish 409
+// from 412 or 413 from 429. Connect clients read only the body, but scripts check the status, so we override it with
+// the status defined for the godwit error code.
 
 // statusWriter overrides the HTTP status of an error response.
 type statusWriter struct {
 	http.ResponseWriter
-	// status is the status to send instead, or 0. It is set before the handler responds.
+	// status, if non-zero, replaces the HTTP status of an error response. It is set before the handler responds.
 	status int
 	// held disables Flush.
 	held bool
@@ -28,12 +28,12 @@ func (w *statusWriter) WriteHeader(status int) {
 // Unwrap lets http.ResponseController flush streams.
 func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// Flush is for callers that use a type assertion to flush, as Connect does.
+// Flush implements http.Flusher. It is needed because Connect uses a type assertion to flush.
 func (w *statusWriter) Flush() {
 	if w.held {
 		return
 	}
-	// If the client is gone, the next write fails.
+	// Ignore the error. If the client has disconnected, the next write will fail.
 	_ = http.NewResponseController(w.ResponseWriter).Flush()
 }
 
@@ -45,7 +45,7 @@ func WithStatus(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	next.ServeHTTP(sw, r.WithContext(context.WithValue(r.Context(), statusKey{}, sw)))
 }
 
-// WantStatus sets the HTTP status for the failure that is about to be returned.
+// WantStatus overrides the HTTP status of the error that the handler is about to return.
 func WantStatus(ctx context.Context, status int) {
 	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
 		sw.status = status

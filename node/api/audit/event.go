@@ -42,10 +42,10 @@ type line struct {
 	Namespace string    `json:"namespace,omitempty"`
 	From      string    `json:"from,omitempty"`
 	Action    string    `json:"action"`
-	// Targets are the ids or names of records.
+	// Targets are the IDs or names of the resources that the request refers to.
 	Targets []string          `json:"targets,omitempty"`
 	Details map[string]string `json:"details,omitempty"`
-	// Result is "ok" or the code of an error. Cause is the message of the error.
+	// Result is "ok" or an error code. Cause is the error message.
 	Result string `json:"result"`
 	Cause  string `json:"cause,omitempty"`
 }
@@ -101,7 +101,7 @@ func (e *Event) SetAction(action string, kind Kind) {
 	})
 }
 
-// AddTarget records the id or name of a record.
+// AddTarget adds the ID or name of an affected resource to the audit event.
 func (e *Event) AddTarget(id string) { e.update(func(l *line) { l.addTargets(id) }) }
 
 // AddDetail records a detail that is in neither the request nor the response.

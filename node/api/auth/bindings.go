@@ -72,7 +72,7 @@ func (r *Registry) CreateBinding(ctx context.Context, ns string, wanted *pb.Bind
 	return showBinding(stored), nil
 }
 
-// DeleteBinding removes a binding from a scope.
+// DeleteBinding deletes the role binding with the given ID, which must be in scope.
 func (r *Registry) DeleteBinding(ctx context.Context, scope Scope, id string) error {
 	return r.change(ctx, func(m *recordpb.Teams) error {
 		i := slices.IndexFunc(m.GetBindings(), func(b *recordpb.Binding) bool { return b.GetId() == id && scope.includes(b.GetNamespace()) })

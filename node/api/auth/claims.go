@@ -26,10 +26,12 @@ type Claims struct {
 	User    string
 	Expires time.Time
 
-	// boundSubject and groups are matched against bindings. They never hold an unverified email address.
+	// boundSubject and groups are the values that are matched against role bindings. They never contain an unverified
+	// email address.
 	boundSubject string
 	groups       []string
-	// note is added to an access-denied error to explain why the token has fewer groups than the user may expect.
+	// note explains why the token has fewer groups than the user may expect. It is appended to the error if access is
+	// denied.
 	note string
 }
 
@@ -88,9 +90,9 @@ func (s claimSet) lookup(name string) (value any, found bool) {
 	return value, found
 }
 
-// isUnverified reports whether the token marks a claim such as "email" as unverified and value is the address in that
-// claim. The address may follow a prefix, as in "samlp|ann@example.com". If the token has the mark but not the claim,
-// every address counts as unverified.
+// isUnverified reports whether value is an address that the token marks as unverified, for example with
+// "email_verified": false for the claim "email". value may have a prefix, as in "samlp|ann@example.com". If the token
+// has that mark but not the claim itself, any address is treated as unverified.
 func (s claimSet) isUnverified(claim, value string) bool {
 	if mark, _ := s.lookup(claim + "_verified"); !strings.EqualFold(fmt.Sprint(mark), "false") {
 		return false
@@ -103,7 +105,8 @@ func (s claimSet) isUnverified(claim, value string) bool {
 	return strings.EqualFold(value, address) || strings.EqualFold(value[strings.LastIndexAny(value, "|:")+1:], address)
 }
 
-// groupsOf returns the groups in a string, a list, or an object that maps roles to objects, as Zitadel's does.
+// groupsOf returns the group names in a claim, which may be a string, a list or, as with Zitadel, an object keyed by
+// role name.
 func groupsOf(claim any) (groups []string) {
 	switch claim := claim.(type) {
 	case string:

@@ -62,7 +62,7 @@ func NewIssuers(configured map[string]config.Issuer, log *slog.Logger) (Issuers,
 	return s, nil
 }
 
-// Has reports whether there is an issuer with the name.
+// Has reports whether an issuer with the given name is configured.
 func (s Issuers) Has(name string) bool {
 	return slices.ContainsFunc(s.issuers, func(i *issuer) bool { return i.name == name })
 }

@@ -40,7 +40,7 @@ func discovery(cfg config.Issuer) (func(context.Context) ([]byte, error), error)
 	}
 	client := &http.Client{
 		Transport: issuerTransport{transport, cfg.TokenFile},
-		// A redirect would carry the token to another server.
+		// Do not follow redirects, which could leak the bearer token to another server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return func(ctx context.Context) ([]byte, error) {

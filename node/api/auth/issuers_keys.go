@@ -39,7 +39,7 @@ type keySet struct {
 	fetching sync.Mutex
 }
 
-// fetched holds the keys as of the last fetch attempt, which may have failed.
+// fetched holds an issuer's cached keys and the time of the last attempt to fetch them, whether or not it succeeded.
 type fetched struct {
 	keys []crypto.PublicKey
 	at   time.Time
@@ -63,7 +63,7 @@ func (k *keySet) VerifySignature(ctx context.Context, jwt string) ([]byte, error
 	if err == nil {
 		return payload, nil
 	}
-	// The issuer may have a new key.
+	// The issuer may have rotated its keys, so refresh them and try again.
 	return (&oidc.StaticKeySet{PublicKeys: k.get(ctx, keysMinAge)}).VerifySignature(ctx, jwt)
 }
 

@@ -45,7 +45,8 @@ func statOrNil(path string) fs.FileInfo {
 	return info
 }
 
-// existingPart is a cached version of the existingPart function. Files that do not exist share their folder's result.
+// existingPart returns the longest leading part of path that exists, with symbolic links resolved. For a file that does
+// not exist, the result is cached by parent folder.
 func (l *lookups) existingPart(path string) string {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return existingPart(path)

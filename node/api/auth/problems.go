@@ -13,8 +13,8 @@ import (
 // lifetime.
 const expiryWarning = 7 * 24 * time.Hour
 
-// TeamsProblems lists the conflicts between the teams record and a node's configuration, and the tokens that expire
-// soon. It uses only the Roots, HasCommand and HasIssuer fields of cfg.
+// TeamsProblems reports conflicts between the node's configuration and the stored namespaces and role bindings, as well
+// as tokens that are about to expire. It uses only the Roots, HasCommand and HasIssuer fields of cfg.
 func TeamsProblems(cfg RegistryConfig, m *recordpb.Teams, now time.Time) []string {
 	var problems []string
 	report := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }

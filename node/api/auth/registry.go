@@ -26,31 +26,32 @@ const (
 	maxAge     = 7 * time.Second
 	// outageAge is how long the cached record is trusted while the state store is unavailable.
 	outageAge = 5 * time.Minute
-	// settingsAge is like refreshAge, but for namespace settings.
+	// settingsAge is the cache age at which a namespace lookup triggers a background refresh.
 	settingsAge = time.Minute
 	// minInterval is the minimum time between two reads that callers trigger, for example with
 	// unknown tokens.
 	minInterval = time.Second
 	// fallbackDelay is how long calls wait for a read before they fall back to the cached record.
 	fallbackDelay = 2 * time.Second
-	// storeTimeout is the timeout for one read or update.
+	// storeTimeout is the timeout for a single state store read or update.
 	storeTimeout = 15 * time.Second
 )
 
-// RegistryConfig connects a registry to its node.
+// RegistryConfig holds the node settings and callbacks that a Registry needs.
 type RegistryConfig struct {
 	// Roots are the file roots of the node.
 	Roots []string
 	// HasCommand and HasIssuer report whether the node has a command or an issuer with the given name.
 	HasCommand, HasIssuer func(name string) bool
-	// Owned returns the kinds of records that a namespace has besides tokens and bindings.
+	// Owned returns the kinds of records that exist in namespace ns, other than tokens and role bindings.
 	Owned func(ctx context.Context, ns string) ([]string, error)
 	// Announce makes all other nodes call [Registry.Reload]. It fails if a node does not confirm.
 	Announce func(context.Context) error
 	// Changed is called after namespace settings change. It may be nil, and must not block.
 	Changed func()
-	// Revoked is called with all known revocations when there are new ones. RolledBack is called with the record's key
-	// after lost revocations were restored. Both may be nil, and must not block.
+	// Revoked is called with the full list of revocations whenever new ones are seen. RolledBack is called with the
+	// record's key after revocations lost in a state store rollback have been restored. Both may be nil and must not
+	// block.
 	Revoked    func([]record.Fingerprint)
 	RolledBack func(key string)
 	Logger     *slog.Logger
@@ -61,11 +62,12 @@ type RegistryConfig struct {
 type Registry struct {
 	cfg     RegistryConfig
 	records *record.Store
-	// current is the cached record. Its read time is zero until Open succeeds.
+	// current is the cached snapshot. Its timestamp is zero until Open succeeds.
 	current atomic.Pointer[Snapshot]
-	// store serializes reads and changes, so that an older copy never replaces a newer one.
+	// store serializes state store reads and updates, so that a stale snapshot never replaces a newer one.
 	store *semaphore.Weighted
-	// seen holds only the revocations known to this node. It is guarded by store.
+	// seen remembers the revoked tokens and bindings that this node knows of, so that they can be revoked again if the
+	// state store is rolled back. Its other fields are unused. Hold the store semaphore to access it.
 	seen recordpb.Teams
 
 	// background is the context for refreshes. Close cancels it.
@@ -73,7 +75,8 @@ type Registry struct {
 	cancel     context.CancelFunc
 
 	mu sync.Mutex
-	// last is the most recent refresh. failed is when the last finished refresh failed, or zero if it succeeded.
+	// last is the most recently started refresh. failed is the time of the last refresh failure; it is reset to zero by
+	// a successful refresh.
 	last   *refresh
 	failed time.Time
 }
@@ -120,7 +123,7 @@ func (r *Registry) Close() {
 	}
 }
 
-// Reload reads the record now.
+// Reload immediately refreshes the cache from the state store.
 func (r *Registry) Reload(ctx context.Context) error {
 	// Use a high priority, so that a revocation takes effect in time even while transfers keep the
 	// store busy.
@@ -160,8 +163,8 @@ func (r *Registry) change(ctx context.Context, change func(*recordpb.Teams) erro
 	return nil
 }
 
-// startRefresh returns the running or very recent refresh, or starts a new one. failing reports whether a refresh
-// failed recently.
+// startRefresh starts a background refresh and returns it. If one is already running or started very recently, it
+// returns that one instead. failing reports whether a refresh failed recently.
 func (r *Registry) startRefresh() (f *refresh, failing bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

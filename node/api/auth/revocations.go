@@ -15,7 +15,7 @@ import (
 // Remember adds revocations seen by an earlier process. It must be called before [Registry.Open].
 func (r *Registry) Remember(revoked []record.Fingerprint) { record.AddRevoked(&r.seen, revoked) }
 
-// noteRevocations remembers the revocations in a record.
+// noteRevocations remembers which tokens and bindings m lists as revoked, in case the state store is later rolled back.
 func (r *Registry) noteRevocations(m *recordpb.Teams) {
 	if slices.Equal(m.GetRevoked(), r.current.Load().record.GetRevoked()) {
 		return
@@ -26,7 +26,8 @@ func (r *Registry) noteRevocations(m *recordpb.Teams) {
 	}
 }
 
-// revokeAgain removes revoked tokens and bindings that reappeared in m, and reports whether there were any.
+// revokeAgain removes from m any revoked tokens and bindings that a state store rollback brought back, and reports
+// whether there were any.
 func (r *Registry) revokeAgain(m *recordpb.Teams) bool {
 	before := len(m.GetTokens()) + len(m.GetBindings())
 	record.Revoke(m, r.seen.GetRevoked())
@@ -60,8 +61,9 @@ func (r *Registry) write(ctx context.Context, change func(*recordpb.Teams) error
 	return m, err
 }
 
-// Reconcile makes all nodes reload the record, so that each restores the revocations known to it. A node that fails to
-// do so restores them on its next read.
+// Reconcile restores revocations that were lost in a state store rollback. It asks every node to reload the record of
+// tokens and bindings, which makes the node write back the revocations that it remembers. A node that cannot do so now
+// does it on its next read.
 func (r *Registry) Reconcile(ctx context.Context) {
 	_ = r.Reload(ctx)
 	_ = r.cfg.Announce(ctx)

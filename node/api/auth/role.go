@@ -47,7 +47,7 @@ type Identity struct {
 	Expires time.Time
 }
 
-// newGrant validates a role that a call in the namespace ns wants to grant. Errors have the given code.
+// newGrant returns a Grant for role, or an error with the given code if the role cannot be granted from namespace ns.
 func newGrant(ns string, role Role, code errcode.Code) (Grant, error) {
 	switch role {
 	case Viewer, Writer, Admin:
@@ -66,8 +66,7 @@ func newGrant(ns string, role Role, code errcode.Code) (Grant, error) {
 type Scope struct {
 	// Namespace selects the tokens and bindings of one namespace; "" selects all namespaces.
 	Namespace string
-	// Cluster adds the tokens and bindings of the cluster, which count as part of the default
-	// namespace.
+	// Cluster also selects cluster-wide tokens and bindings, which are treated as belonging to the default namespace.
 	Cluster bool
 }
 
@@ -77,7 +76,8 @@ func (s Scope) includes(ns string) bool {
 	return (ns != "" || s.Cluster) && (s.Namespace == "" || s.Namespace == home(ns))
 }
 
-// home returns the namespace in which a token's name is unique.
+// home returns the namespace within which a token's name must be unique: ns, or the default namespace for cluster-wide
+// tokens.
 func home(ns string) string {
 	return cmp.Or(ns, namespace.Default)
 }

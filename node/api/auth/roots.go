@@ -29,7 +29,8 @@ func cleanRoots(roots []string) error {
 	return nil
 }
 
-// claimRoots checks the file roots of n against the other namespaces in m, and creates the missing folders.
+// claimRoots checks that the file roots of namespace n are allowed and do not overlap those of the other namespaces in
+// m, and creates any that do not exist.
 func (r *Registry) claimRoots(m *recordpb.Teams, n *recordpb.Namespace) error {
 	if err := checkRoots(r.cfg.Roots, m, n); err != nil {
 		return err

@@ -40,8 +40,8 @@ type Rules struct {
 	// Foreign lists the file roots of other namespaces. Access is denied even inside a root.
 	Foreign []string
 
-	// restricted is the namespace if the rules come from [Rules.Restrict]. commands are the
-	// commands that the namespace may run.
+	// restricted is the name of the namespace that the rules were limited to by [Rules.Restrict], or "". commands lists
+	// the commands that the namespace may run.
 	restricted string
 	commands   []string
 	// namesOnly checks paths without accessing the file system.
@@ -163,7 +163,8 @@ func (r Rules) isRecord(at string) bool {
 	return isObject && r.HoldsRecords != nil && r.HoldsRecords(name)
 }
 
-// checkFar checks server URLs against the egress policy. Only hosts that are IP addresses are checked.
+// checkFar checks the URLs of remote servers against the egress policy. Only IP addresses are checked here; host names
+// are checked when they are dialed.
 func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 	for _, url := range urls {
 		if e := r.checkSource(url); e != nil {
@@ -174,8 +175,8 @@ func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 	return nil
 }
 
-// checkNear checks a user-supplied file or object URL. It must not be part of the node's state or spool, and a file
-// must be inside a root.
+// checkNear validates a user-supplied file or object URL. The URL must not point into the node's state or spool, and a
+// local file must be inside one of the file roots.
 func (r Rules) checkNear(at, field string) *errcode.Error {
 	if at == "" {
 		return nil
@@ -269,8 +270,7 @@ func (r Rules) checkWebhook(url string) *errcode.Error {
 	return &named
 }
 
-// isBelow reports whether a path is inside a root. The path of a folder, which ends in a slash, may
-// be the root itself.
+// isBelow reports whether path is inside one of the roots. A root itself matches only if path ends in a slash.
 func isBelow(roots []string, path string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool {
 		rel, err := filepath.Rel(root, path)
@@ -282,7 +282,7 @@ func isBelow(roots []string, path string) bool {
 func (r Rules) checkSource(source string) *errcode.Error {
 	u, err := url.Parse(source)
 	if err != nil {
-		// Normalize accepted the URL, so leave any error to the actual request.
+		// The URL already passed Normalize, so let the actual request report any error.
 		return nil
 	}
 	addr, err := netip.ParseAddr(u.Hostname())

@@ -76,8 +76,8 @@ func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
 	return nil
 }
 
-// reroutes reports whether the network settings of a source or destination change how its remote is reached or
-// verified.
+// reroutes reports whether an endpoint uses a named remote but overrides how the remote's server is reached or
+// verified, which could expose the remote's credentials.
 func reroutes(e *place.End) bool {
 	return e.Account.Remote != "" && e.Network != e.Network.WithoutRouting()
 }

@@ -49,8 +49,8 @@ func namesOf(file string) []string {
 	return []string{filepath.Join(resolve(filepath.Dir(absolute)), filepath.Base(absolute)), resolve(absolute)}
 }
 
-// NeedsLink reports whether a path is a symbolic link through which the node reaches its own files or
-// the root of another namespace.
+// NeedsLink reports whether path is a symbolic link that must not be removed, because the node's own files or another
+// namespace's root are reached through it.
 func (r Rules) NeedsLink(path string) bool {
 	link, err := os.Lstat(path)
 	if err != nil || link.Mode().Type() != os.ModeSymlink {

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Restrict derives the rules for a namespace other than the default from the rules of the node.
-// Roots outside the node's roots are omitted.
+// Restrict returns a copy of the node's rules limited to a non-default namespace. Namespace roots that lie outside the
+// node's roots are omitted.
 func (r Rules) Restrict(s namespace.Settings) Rules {
 	r.Roots = slices.DeleteFunc(slices.Clone(s.Roots), func(root string) bool { return !isBelow(r.Roots, root+"/") })
 	r.Policy = r.Policy.Allowing(s.EgressAllow)
@@ -26,7 +26,7 @@ func (r Rules) Namespace() string {
 	return cmp.Or(r.restricted, namespace.Default)
 }
 
-// Recheck is Check for a transfer that was accepted earlier. It does not use the file system.
+// Recheck is like Check, but for a previously accepted transfer. It does not access the file system.
 func (r Rules) Recheck(spec *request.Spec) *errcode.Error {
 	r.namesOnly = true
 	return r.check(spec)
@@ -76,8 +76,8 @@ func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
 	return nil
 }
 
-// usesNodeIdentity reports whether a service would sign requests to e with its own credentials. Remotes are not checked
-// here, but when they are changed or used.
+// usesNodeIdentity reports whether requests to e would be signed with the node's own credentials. Named remotes are
+// checked separately, when they are changed or used.
 func usesNodeIdentity(e place.End) bool {
 	a := e.Account
 	return e.Scheme().HasBuckets() && a.Remote == "" && a.S3.Endpoint == "" && !a.S3.Unsigned

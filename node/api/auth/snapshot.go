@@ -12,10 +12,10 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Snapshot is an immutable copy of the teams record.
+// Snapshot is an immutable copy of the cluster's namespaces, tokens and role bindings.
 type Snapshot struct {
 	record *recordpb.Teams
-	// read is when the request that returned the record began.
+	// read is the start time of the state store request that produced this snapshot.
 	read time.Time
 	// settings are sorted by name and include the default namespace.
 	settings []namespace.Settings

@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// TokenPrefix begins every stored token, so that people and secret scanners recognize it.
+// TokenPrefix is the prefix of every stored token. It makes tokens recognizable to people and secret scanners.
 const TokenPrefix = "gwt_"
 
 const (

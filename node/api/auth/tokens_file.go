@@ -10,8 +10,7 @@ import (
 	"godwit/internal/textfile"
 )
 
-// minToken is the minimum length of a token in bytes. 16 random characters cannot be guessed over a
-// network.
+// minToken is the minimum token length in bytes. Sixteen random characters are enough to resist online guessing.
 const minToken = 16
 
 // FileTokens is the set of bearer tokens that a node accepts. It keeps digests
@@ -20,8 +19,8 @@ type FileTokens struct {
 	digests atomic.Pointer[[][sha256.Size]byte]
 }
 
-// NewFileTokens reads tokens, one per line, from the content of a token file. With several tokens, one
-// can be replaced without an interruption. Empty lines and lines that begin with # are skipped.
+// NewFileTokens parses the content of a token file, which has one token per line. Allowing several tokens makes it
+// possible to rotate them without downtime. Empty lines and lines starting with # are ignored.
 func NewFileTokens(content []byte) (*FileTokens, error) {
 	t := &FileTokens{}
 	return t, t.Replace(content)

@@ -18,7 +18,7 @@ import (
 	reflectionv1 "godwit/protos/godwit/reflection/v1"
 )
 
-// Procedures are the paths of the two versions of the protocol.
+// Procedures lists the URL paths for the v1 and v1alpha gRPC reflection protocols.
 var Procedures = []string{
 	"/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
 	"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",

@@ -25,7 +25,7 @@ type overview struct {
 	transfers Transfers
 	list      *pb.ListTransfersRequest
 
-	// The last messages sent, and when the page was read.
+	// summary and page are the messages most recently sent. read is when page was fetched.
 	summary *pb.Summary
 	page    *pb.ListTransfersResponse
 	read    time.Time
@@ -69,8 +69,8 @@ func (o *overview) poll(ctx context.Context, send func(string, proto.Message) er
 
 func isRunning(t *pb.Transfer) bool { return t.GetStatus() == pb.Transfer_RUNNING }
 
-// pollPage sends the whole page if it lists different transfers than before, and otherwise only the
-// transfers that have changed.
+// pollPage fetches the page of transfers and sends those that have changed. If the list of transfers itself has
+// changed, it sends the whole page.
 func (o *overview) pollPage(ctx context.Context, send func(string, proto.Message) error) error {
 	res, err := o.transfers.ListTransfers(ctx, connect.NewRequest(o.list))
 	if err != nil {

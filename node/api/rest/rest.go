@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Prefix begins all paths of this package.
+// Prefix is the common prefix of all URL paths served by this package.
 const Prefix = "/v1/"
 
 // Config holds the dependencies of the REST handler.

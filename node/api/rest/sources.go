@@ -25,7 +25,7 @@ func errNoSyncs() *errcode.Error {
 	return errcode.Errorf(errcode.Path, "syncs are not available on this node")
 }
 
-// syncRun returns the source for a sync's most recently requested run.
+// syncRun returns a source that streams updates for the most recently requested run of the named sync.
 func (g get) syncRun(name string) (source, *errcode.Error) {
 	if g.Syncs == nil {
 		return nil, errNoSyncs()
@@ -35,7 +35,7 @@ func (g get) syncRun(name string) (source, *errcode.Error) {
 	}, nil
 }
 
-// syncReport returns the source for the report of a run: one message for each entry.
+// syncReport returns a source that streams a sync run's report, one message per entry.
 func (g get) syncReport(body []byte) (source, *errcode.Error) {
 	if g.Syncs == nil {
 		return nil, errNoSyncs()
@@ -59,7 +59,7 @@ type Completions interface {
 	GetCompletionGroup(context.Context, *connect.Request[pb.GetCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error)
 }
 
-// completion returns the source for a completion group. The source ends when the group finishes.
+// completion returns a source that streams updates for a completion group until the group finishes.
 func (g get) completion(id string) source {
 	return func(ctx context.Context, send func(string, proto.Message) error) error {
 		ticker := time.NewTicker(pollInterval)
@@ -90,7 +90,7 @@ func hasEnded(g *pb.CompletionGroup) bool {
 	return g.GetStatus() == pb.CompletionGroup_DONE || g.GetStatus() == pb.CompletionGroup_FAILED
 }
 
-// entries returns the source for a listing: one message for each entry.
+// entries returns a source that streams a directory listing, one message per entry.
 func (g get) entries(r *http.Request, body []byte) (source, *errcode.Error) {
 	// Unlike other routes, this one makes the node contact a server, so cross-origin requests are rejected.
 	if http.NewCrossOriginProtection().Check(rpcRequest(r, g.route.procedure, body)) != nil {

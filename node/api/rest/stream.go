@@ -30,8 +30,9 @@ type stream struct {
 	control *http.ResponseController
 	format  format
 	begun   bool
-	// list is set if the stream may end without another line. Keep-alive spaces would then form a last line that is not
-	// valid JSON, so the newline after each message is deferred in held.
+	// list is set if the stream may end without a final message. Keep-alive spaces after the last newline would then
+	// form a line that is not valid JSON. To avoid that, the newline that ends each message is held back in held and
+	// written later.
 	list bool
 	held string
 }
@@ -78,7 +79,7 @@ func (s *stream) run(ctx context.Context, from source) error {
 	}
 }
 
-// message encodes a message, as an object with one field if it has a name.
+// message encodes m as JSON. If name is not empty, the result is wrapped in an object with that single key.
 func (s *stream) message(name string, m proto.Message) ([]byte, error) {
 	text, err := translate.JSONCodec("json").Marshal(m)
 	if err != nil || name == "" {

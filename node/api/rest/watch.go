@@ -22,8 +22,8 @@ import (
 type Transfers interface {
 	GetSummary(context.Context, *connect.Request[pb.GetSummaryRequest]) (*connect.Response[pb.Summary], error)
 	ListTransfers(context.Context, *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error)
-	// Follow sends nil, then the current state of each transfer, then each change, until all transfers finish or send
-	// fails.
+	// Follow calls send with nil to confirm the connection, then with the current state of each transfer, and then with
+	// every change. It returns when all transfers have finished or send fails.
 	Follow(ctx context.Context, ids []string, send func(*pb.WatchTransfersResponse) error) error
 }
 
@@ -57,10 +57,11 @@ func requestedFormat(r *http.Request, params url.Values) format {
 	return formatJSON
 }
 
-// source sends the current state and all changes, until it ends or send fails.
+// A source produces the messages of a streaming response. It sends the current state and then each change, until it is
+// done or send fails.
 type source func(ctx context.Context, send func(name string, m proto.Message) error) error
 
-// watch responds with a stream.
+// watch serves a request as a streaming response in format f.
 func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte) {
 	from, e := g.source(r, body)
 	if e != nil {
@@ -83,7 +84,7 @@ func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte
 	}
 }
 
-// source returns the source for a path.
+// source returns the function that produces the stream messages for the requested route.
 func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
 	switch g.route.procedure {
 	case godwitv1connect.TransferServiceGetTransferProcedure:

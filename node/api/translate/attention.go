@@ -9,8 +9,7 @@ import (
 	"godwit/transfer/place"
 )
 
-// This file converts the parts of a transfer besides its request, such as its resolver and its
-// notifications.
+// This file converts the auxiliary parts of a transfer, such as its resolver and notifications, to API messages.
 
 // fillAfter sets the attention, history, notification and webhook fields of m, and its extra endpoints. It never
 // includes webhook secrets.

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// ToSelection returns a spec with only a filter and a connection limit.
+// ToSelection validates a request's file filter and connection limit, and returns them as an otherwise empty sync spec.
 func ToSelection(filter *pb.SyncFilter, connections int32) (spec plan.Spec, e *errcode.Error) {
 	if connections < 0 {
 		return spec, errcode.Invalid(errcode.Field, "connections", "number of connections must not be negative")

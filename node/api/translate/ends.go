@@ -24,8 +24,8 @@ type connection interface {
 
 func hasConnection(c connection) bool { return len(c.GetHeaders()) > 0 || c.GetNetwork() != nil }
 
-// readEnds sets the headers and network settings of source and destination. Settings on the
-// transfer itself are accepted only if it is unambiguous which server they are for.
+// readEnds copies the headers and network settings for the source and destination from m to spec. Settings at the top
+// level of the transfer are accepted only if it is clear which server they apply to.
 func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	if e := refuseConnections(m); e != nil {
 		return e
@@ -68,7 +68,8 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	return e
 }
 
-// repeatsProxy reports whether an S3 endpoint only repeats the proxy from n, which applies to it anyway.
+// repeatsProxy reports whether end merely repeats the transfer-level proxy in n. That is the case for an S3 endpoint
+// that has the same proxy and no headers.
 func repeatsProxy(end *pb.Endpoint, n *pb.Network) bool {
 	sameProxy := n.GetProxy() != "" && n.GetProxy() == end.GetNetwork().GetProxy()
 	return sameProxy && place.SchemeOf(end.GetUrl()).S3 && len(end.GetHeaders()) == 0
@@ -103,7 +104,7 @@ func refuseConnections(m *pb.Transfer) *errcode.Error {
 	return nil
 }
 
-// withSettings copies the non-secret settings of end to m, which may be nil, and returns m.
+// withSettings copies an endpoint's host limits and non-secret account settings to m and returns m, which may be nil.
 func withSettings(m *pb.Endpoint, end place.End) *pb.Endpoint {
 	if m != nil {
 		m.HostLimits = fromHostLimits(hostlimit.Limits(end.HostLimits))

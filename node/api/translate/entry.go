@@ -60,7 +60,8 @@ func EntryMessage(info backend.Info, failure error) *pb.Entry {
 	return m
 }
 
-// PlannedEntry is like EntryMessage, but includes everything that [ToInfo] needs to identify the file's version.
+// PlannedEntry returns the message for an entry in a removal plan. It is like EntryMessage, but includes everything
+// that [ToInfo] needs to identify the file's version when the client sends the entry back.
 func PlannedEntry(info backend.Info, failure error) *pb.Entry {
 	m := EntryMessage(info, failure)
 	if m.GetModTime() != nil {

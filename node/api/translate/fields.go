@@ -22,8 +22,8 @@ import (
 	"godwit/transfer/warm"
 )
 
-// These mappings copy the fields tagged "api" or "option". Secret fields have neither tag, unless their mapping is used
-// only for requests.
+// These mappings copy struct fields tagged "api" or "option". Secret fields are left untagged so that they never appear
+// in responses, except in types that are mapped only for requests.
 var (
 	transferFields     = protofield.New[request.Spec, pb.Transfer](protofield.API)
 	uploadFields       = protofield.New[request.Outgoing, pb.Upload](protofield.API)
@@ -34,7 +34,7 @@ var (
 	groupFields        = protofield.New[group.Spec, pb.Group](protofield.API)
 	warmFields         = protofield.New[warm.Spec, pb.WarmSet](protofield.API)
 
-	// These are used only for requests.
+	// The following mappings are used only to decode requests, never to build responses.
 	networkFields      = protofield.New[place.Network, pb.Network](protofield.API)
 	presignedFields    = protofield.New[request.Presigned, pb.Presigned](protofield.API)
 	remoteSecretFields = protofield.New[remote.Secret, pb.RemoteSecret](protofield.API)
@@ -85,9 +85,9 @@ func checkValues(m proto.Message, parent string) (e *errcode.Error) {
 	return e
 }
 
-// fieldOf replaces the field name in an error with the field's path in the request. m is the
-// message that has the field, and parent is the path of m. The map elsewhere gives the paths of
-// fields that are nested deeper or named differently.
+// fieldOf rewrites the field name in e to the field's full JSON path in the request, and returns the result as a copy.
+// m is the message that contains the field, and parent is the path of m. elsewhere gives the paths of fields that are
+// nested more deeply or named differently.
 func fieldOf(e *errcode.Error, m proto.Message, parent string, elsewhere map[string]string) *errcode.Error {
 	if e == nil || e.Field == "" {
 		return e

@@ -10,8 +10,8 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// Finished renders the input of a background task: the completion group as the API returns it, with
-// all its members under "transfers".
+// Finished returns the JSON input for the task that runs when a completion group finishes. It is the group's API
+// message, with all members listed under "transfers".
 func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
 	group, err := JSONCodec("json").Marshal(ToCompletion(c))
 	if err != nil {
@@ -20,7 +20,7 @@ func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
 	return slices.Concat(bytes.TrimSuffix(group, []byte("}")), []byte(`,"transfers":[`), bytes.Join(members, []byte(",")), []byte("]}")), nil
 }
 
-// FinishedMember renders a member for [Finished].
+// FinishedMember encodes a member transfer as JSON for use with [Finished].
 func FinishedMember(member *record.View) ([]byte, error) {
 	return JSONCodec("json").Marshal(ToMessage(member))
 }

@@ -12,7 +12,8 @@ import (
 // RedactedEndpoint returns the endpoint for a URL without its query, which may be a secret.
 func RedactedEndpoint(url string) *pb.Endpoint { return shortened(url, place.RedactLocation(url)) }
 
-// shortened returns an endpoint for shown, the redacted form of url. It sets QueryHidden if the query was removed.
+// shortened returns an endpoint for display, given a URL and its redacted form, shown. It sets QueryHidden if redaction
+// removed the query string.
 func shortened(url, shown string) *pb.Endpoint {
 	m := &pb.Endpoint{Url: shown}
 	if strings.Contains(url, "?") && !strings.Contains(shown, "?") {
@@ -42,8 +43,8 @@ func refuseHiddenQuery(field string, endpoints ...*pb.Endpoint) *errcode.Error {
 	return nil
 }
 
-// RejectRedactedURL rejects a transfer's new URL if it is the redacted form of the stored URL. An update request has no
-// endpoint that could carry the QueryHidden flag.
+// RejectRedactedURL returns an error if url is the stored URL with its query string redacted. The URLs must be compared
+// because an update request has no QueryHidden flag.
 func RejectRedactedURL(url, stored string) error {
 	if shown := RedactedEndpoint(stored); !shown.GetQueryHidden() || shown.GetUrl() != url {
 		return nil

@@ -22,8 +22,7 @@ import (
 // maxDepth is the maximum nesting depth of messages. The API's messages need five levels.
 const maxDepth = 32
 
-// valueCodes are the error codes of fields that have a specific code for invalid values. All other
-// fields use request.json.
+// valueCodes maps fields to the error code reported for an invalid value. Fields that are not listed use request.json.
 var valueCodes = map[protoreflect.FullName]errcode.Code{
 	"godwit.v1.Transfer.expected_size":           errcode.SizeInvalid,
 	"godwit.v1.Transfer.part_size":               errcode.PartSize,
@@ -122,7 +121,8 @@ func fieldNamed(md protoreflect.MessageDescriptor, key string) protoreflect.Fiel
 	return md.Fields().ByTextName(key)
 }
 
-// wrappers are the message fields that callers often omit, putting their content one level too high.
+// wrappers lists the enclosing fields that callers often leave out of a JSON request, for example by sending a
+// transfer's fields without "transfer" around them. They are searched to suggest where an unknown key belongs.
 var wrappers = []protoreflect.Name{"transfer", "sync", "template", "filter", "warm_set", "download", "remote", "group", "completion_group"}
 
 // placeAdvice returns an error message suffix that says where an unknown key belongs, or "".
@@ -305,8 +305,8 @@ func isDuration(fd protoreflect.FieldDescriptor) bool {
 // durationPattern matches a duration in the protobuf JSON format.
 var durationPattern = lazyregexp.New(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]{1,9})?s$`)
 
-// duration accepts a number of seconds followed by "s". Eleven digits are more than any field
-// accepts.
+// duration checks that token is a number of seconds followed by "s". It allows up to eleven digits, which is more than
+// any field needs.
 func duration(token json.Token) string {
 	if text, isString := token.(string); !isString || !durationPattern().MatchString(text) {
 		return "a duration in seconds, such as 3600s"

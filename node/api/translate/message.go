@@ -47,7 +47,7 @@ func ToMessage(view *record.View) *pb.Transfer {
 	return m
 }
 
-// end returns the redacted endpoint for a URL, or nil if it is empty, as for the source of a form upload.
+// end returns a redacted endpoint for url. It returns nil if url is empty, as the source of a form upload is.
 func end(url string) *pb.Endpoint {
 	if url == "" {
 		return nil
@@ -108,7 +108,7 @@ func progress(view *record.View) *pb.Progress {
 	st := &view.State
 	p := &pb.Progress{
 		BytesDone: st.Done(),
-		// If the transfer is not running, the count is only in the stored state.
+		// For a transfer that is not running, only the stored state has the byte count.
 		BytesOnWire:   max(view.OnWire, st.OnWire),
 		Restarts:      int32(st.Restarts),
 		Generation:    int32(st.Gen.Number),
@@ -129,7 +129,7 @@ func progress(view *record.View) *pb.Progress {
 	return p
 }
 
-// response returns nil until the server has responded.
+// response returns the API message for the server's response, or nil if the server has not responded yet.
 func response(st *transfer.State) *pb.Response {
 	if st.Response.StatusCode == 0 {
 		return nil
@@ -150,8 +150,8 @@ func response(st *transfer.State) *pb.Response {
 	return out
 }
 
-// checksums returns the checksums of the content once they are known, and the declared checksum
-// until then. It returns nil if there is none.
+// checksums returns a transfer's computed checksums, falling back to the expected checksum until they are available. It
+// returns nil if there are none.
 func checksums(st *transfer.State) *pb.Checksums {
 	out := &pb.Checksums{Sha256: cmp.Or(st.SHA256, st.Spec.SHA256)}
 	switch st.Spec.Declared.Algorithm {

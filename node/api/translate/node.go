@@ -87,7 +87,7 @@ func ToLink(l actors.LinkStatus) *pb.Link {
 	return m
 }
 
-// limit returns nil for an unlimited rate.
+// limit returns a pointer to rate, or nil if the rate is unlimited.
 func limit(rate int64) *int64 {
 	if rate == link.Unlimited {
 		return nil

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/syncid"
 )
 
-// fillShown sets the derived fields. Requests do not have these fields, so the CLI calls the functions below instead of
-// reading them.
+// fillShown sets the fields of m that are derived from its other fields for display, such as Kind and DestinationFile.
+// Requests do not have these fields, so the CLI calls the functions of the same names instead of reading them.
 func fillShown(m *pb.Transfer) {
 	m.Kind = new(Kind(m))
 	if file := DestinationFile(m); file != m.GetDestination().GetUrl() {

@@ -77,8 +77,8 @@ func ReadSpec(spec *request.Spec, m *pb.Transfer) *errcode.Error {
 	return readEnds(m, spec)
 }
 
-// expressible rejects fields that have no meaning in a request, and fields that this version does not support, because
-// ignoring them would mislead the caller.
+// expressible returns an error if m sets output-only or unsupported fields, because silently ignoring them would
+// mislead the caller.
 func expressible(m *pb.Transfer) *errcode.Error {
 	if e := refuseOutputOnly(m, "transfer", outputOnly...); e != nil {
 		return e
@@ -194,7 +194,7 @@ func WithField(e *errcode.Error, parent string) *errcode.Error {
 	return &named
 }
 
-// Word returns the name of an enum value, or otherwise if v is the zero value.
+// Word returns the name of the enum value v. If v is zero, it returns the fallback string given by otherwise.
 func Word(v protoreflect.Enum, otherwise string) string {
 	if v.Number() == 0 {
 		return otherwise
@@ -205,7 +205,7 @@ func Word(v protoreflect.Enum, otherwise string) string {
 	return ""
 }
 
-// Named reports whether a value has a name and is not the zero value.
+// Named reports whether v is a known, non-zero enum value.
 func Named(v protoreflect.Enum) bool {
 	return v.Number() != 0 && v.Descriptor().Values().ByNumber(v.Number()) != nil
 }

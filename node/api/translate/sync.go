@@ -17,9 +17,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// ToSyncSpec converts and normalizes a sync's settings. If the webhook has no secret, it gets one by calling secretOf
-// with the sync's name. made is that secret, or "". backends must be the caller's, because their accounts are part of a
-// derived sync name.
+// ToSyncSpec converts and normalizes a sync's settings. If the webhook has no secret, ToSyncSpec generates one by
+// calling secretOf with the sync's name, and returns it as made. backends must be the calling client's, because a
+// generated sync name depends on the accounts that the client uses.
 func (n Names) ToSyncSpec(m *pb.Sync, backends *backend.Resolver, secretOf func(name string) string) (spec plan.Spec, made string, e *errcode.Error) {
 	if spec, e = n.readSync(m); e != nil {
 		return spec, "", e

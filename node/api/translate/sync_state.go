@@ -159,7 +159,8 @@ func ToSyncFailures(ns string, failures []plan.Failure) (all []*pb.SyncFailure) 
 	return all
 }
 
-// entryPath returns a path for a report. The root is shown as a folder, because it can fail too.
+// entryPath formats a path for a sync report. The root folder, which appears in the report if it fails, is shown as
+// "./".
 func entryPath(path string) string { return validText(cmp.Or(path, "./")) }
 
 func syncProgress(run *syncs.Run) *pb.SyncProgress {
@@ -301,8 +302,8 @@ func SyncReasons(s *syncs.State, run *syncs.Run, limits []string) []string {
 	return reasons
 }
 
-// failedBefore returns the last finished real run if it failed or was incomplete and run is still unfinished. Otherwise
-// it returns nil.
+// failedBefore returns the previous run of a sync if it failed or was incomplete and the given run is still in
+// progress. Otherwise it returns nil. Dry runs are ignored.
 func failedBefore(s *syncs.State, run *syncs.Run) *syncs.Run {
 	i := slices.IndexFunc(s.Runs, func(r syncs.Run) bool { return r.Status.Ended() && !r.DryRun })
 	if i < 0 || run == nil || run.Status.Ended() {

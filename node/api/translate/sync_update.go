@@ -46,7 +46,7 @@ func (n Names) UpdateSyncSpec(old *plan.Spec, values *pb.Sync, fields []string) 
 	return old.Updated(next, fields)
 }
 
-// WithProxyVariables returns a copy of a sync's settings with new proxy variables.
+// WithProxyVariables returns a copy of a sync's settings with the proxy environment variables replaced by those in m.
 func WithProxyVariables(old *plan.Spec, m *pb.Network) (*plan.Spec, error) {
 	variables, e := toNetwork(m)
 	if e != nil {
@@ -106,7 +106,8 @@ var syncSetters = map[string]func(to, from *plan.Spec){
 	"template.total_rate":          setTotalRate,
 }
 
-// setTask copies from's task if it has the given kind. Otherwise it removes to's task of that kind.
+// setTask copies the sync's task from one spec to another if it is of the given kind. If from has no task of that kind,
+// setTask removes any such task from to.
 func setTask(to, from *plan.Spec, kind task.Kind) {
 	switch {
 	case from.Task != nil && from.Task.Kind == kind:

@@ -16,8 +16,8 @@ const templateParent = "completionGroup.submit.transfer."
 // memberDestination is the template variable for a group member's full destination URL.
 const memberDestination = "{destination}"
 
-// toTemplate converts the template from which a transfer is created for each group member. The template is validated
-// later, with the task. group is the members' completion group.
+// toTemplate converts the template used to create a transfer for each member of the given completion group. The
+// template is validated later, along with the task.
 func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 	switch joins := m.GetCompletionGroup(); {
 	case m == nil:
@@ -47,7 +47,8 @@ func toTemplateSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	return ToSpec(m)
 }
 
-// inTemplate replaces the prefix "transfer." in the field path of an error with the path of a template.
+// inTemplate adapts a transfer validation error to a transfer template, by replacing the prefix "transfer." in its
+// field path with parent.
 func inTemplate(e *errcode.Error, parent string) *errcode.Error {
 	named := *e
 	named.Field = parent + strings.TrimPrefix(e.Field, "transfer.")

@@ -86,7 +86,7 @@ func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Upd
 	return ev, nil
 }
 
-// normalUpdate checks the new values like the values of a new transfer.
+// normalUpdate validates and normalizes the values in ev using the same rules as for a new transfer.
 func normalUpdate(ev transfer.Update) (transfer.Update, *errcode.Error) {
 	like := request.Spec{
 		ID:          "update",

@@ -81,7 +81,7 @@ func fromUpload(st *transfer.State) *pb.Upload {
 	return m
 }
 
-// fillStream marks m as a stream and hides its spool source, so that it matches the request.
+// fillStream marks m as a streamed upload and clears its internal spool source, so that m matches the original request.
 func fillStream(m *pb.Transfer) {
 	if m.Upload == nil {
 		m.Upload = &pb.Upload{Spooled: true}

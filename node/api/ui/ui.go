@@ -35,7 +35,7 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 // file is a static file, ready to be served.
 type file struct {
 	plain, gzipped []byte
-	// digest is the base of the ETags for both encodings.
+	// digest is the content hash from which the ETags of the plain and gzipped versions are derived.
 	digest string
 }
 

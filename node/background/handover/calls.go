@@ -17,8 +17,7 @@ const op = "hand over to the background"
 // call sends a request to the node.
 type call = func() (proto.Message, error)
 
-// Intercept makes a call and gives the worker a ticket for any jobs that the call starts. See
-// [client.Config.Intercept].
+// Intercept performs an API call and hands any jobs it starts to the background worker. See [client.Config.Intercept].
 func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) (proto.Message, error) {
 	if lasting := needsLastingProcess(request); lasting != "" {
 		message := lasting + " requires a service or an engine without Options.Background"
@@ -43,7 +42,7 @@ func (n *Node) Intercept(ctx context.Context, request proto.Message, call call) 
 	return n.start(ctx, request, call)
 }
 
-// start makes a call, and then writes a ticket if the call started any jobs.
+// start performs an API call and, if the call started any jobs, writes a ticket for them.
 func (n *Node) start(ctx context.Context, request proto.Message, call call) (proto.Message, error) {
 	response, err := call()
 	if err != nil {
@@ -120,8 +119,8 @@ func (n *Node) addStarted(ctx context.Context, work *background.Work, request, r
 		isMember := func(t *pb.Transfer) bool { return t.GetCompletionGroup() == group.GetId() }
 		canceledWhileOpen := HasFired(group) && group.GetEnableTime() == nil
 		if group.GetStartOnEnable() && !canceledWhileOpen {
-			// The group starts its members after it responds, so include idle members, which would otherwise get no
-			// ticket.
+			// The group starts its members only after the call returns, so include idle members; otherwise they would
+			// be missing from the ticket.
 			return n.addProceeding(ctx, work, isMember, pb.Transfer_IDLE)
 		}
 		return n.addProceeding(ctx, work, isMember)
@@ -135,8 +134,8 @@ func addUnfinished(work *background.Work, state, places *pb.Transfer) {
 	}
 }
 
-// addProceeding adds the selected transfers that are running or will run without another request. The statuses in
-// starting also count as running.
+// addProceeding adds to work each transfer for which selects returns true and that is running or will run without user
+// action. starting lists other statuses to include, for transfers that are about to be started.
 func (n *Node) addProceeding(ctx context.Context, work *background.Work, selects func(*pb.Transfer) bool, starting ...pb.Transfer_Status) error {
 	statuses := append([]pb.Transfer_Status{pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED}, starting...)
 	for t, err := range n.Client.List(ctx, &pb.ListTransfersRequest{Statuses: statuses}) {

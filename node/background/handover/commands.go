@@ -41,8 +41,9 @@ func shellCommands(commands map[string][]string) (map[string]string, error) {
 // setCommand sets the named command on a group's ticket. The command runs in this process's working directory.
 func (n *Node) setCommand(t *background.Ticket, name string) {
 	t.Group.Run = name
-	// Set the same variables as a service does for a task. IDs need no quoting. Without a program the command does
-	// nothing, but it still preserves the ticket during a pause.
+	// Set the same environment variables that a service sets for a task. IDs are safe to use unquoted. A group without
+	// a program still gets this command line, which then does nothing, because a ticket without one would be removed
+	// while its jobs are paused.
 	t.Then = fmt.Sprintf("unset NETRC; GODWIT_GROUP=%[1]s GODWIT_TASK_ID=task_%[1]s-$GODWIT_TASK_ID%s", t.Group.ID, n.commands[name])
 	t.Dir = n.workingDir
 	t.Group.Paths = slices.DeleteFunc(strings.Split(n.commands[name], "'"), func(word string) bool {
@@ -51,8 +52,9 @@ func (n *Node) setCommand(t *background.Ticket, name string) {
 	})
 }
 
-// updateCommands updates the tickets of groups whose command has not run yet and whose files have moved, for example in
-// an upgrade. Other groups keep their commands, whose arguments may be specific to the group.
+// updateCommands repairs the pending commands of completion groups whose program or arguments have moved, for example
+// after an upgrade, by replacing them with this process's version. Other groups keep their commands, because the
+// arguments may be specific to each group.
 func (n *Node) updateCommands(ctx context.Context) error {
 	unlock, err := n.folder().LockGroups(ctx)
 	if err != nil {
@@ -76,8 +78,9 @@ func (n *Node) updateCommands(ctx context.Context) error {
 	return err
 }
 
-// hasMoved reports whether a file in a ticket's command no longer exists, while the same argument of the newer command
-// does. Arguments that never existed are ignored, because they may be the destinations of two different groups.
+// hasMoved reports whether the ticket's command refers to a file that has moved: the file no longer exists, but the one
+// at the same position in the newer command does. Paths that never existed are ignored, because they may simply be the
+// destinations of different groups.
 func hasMoved(t *background.Ticket, newer string) bool {
 	const program = 1 // the first quoted word; tickets from version 0.7.0 list no paths
 	before := strings.Split(t.Then, "'")
@@ -93,8 +96,8 @@ func hasMoved(t *background.Ticket, newer string) bool {
 	return false
 }
 
-// withFailure makes a GetCompletionGroup call. If the group's command failed, which only its ticket records, it returns
-// a copy of the response with Attention set.
+// withFailure performs a GetCompletionGroup call. If the group's command failed, it returns a copy of the response with
+// Attention set, because the failure is recorded only in the ticket and the node does not know about it.
 func (n *Node) withFailure(id string, call call) (proto.Message, error) {
 	response, err := call()
 	problem := n.folder().FailureOf(id)

@@ -17,8 +17,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// A node without a configuration has no commands or channels. A completion group therefore stores its command name and
-// notification texts in these labels, which a retry of the group inherits. The worker acts on them.
+// A node without a configuration file has no commands or notification channels, so the background worker runs a
+// completion group's command and shows its notification instead. These labels on the group hold the command name and
+// the notification texts. They are inherited when the group is retried.
 const (
 	runLabel     = "godwit/run"
 	successLabel = "godwit/success"
@@ -76,8 +77,9 @@ func (n *Node) checkCommand(g *pb.CompletionGroup) error {
 	return nil
 }
 
-// closeGroup makes a call that enables or retries the group with the given id. If the group has a command or a desktop
-// notification, at most one of its tickets ever runs to completion (TestGroupEndsOnce).
+// closeGroup performs a call that enables or retries the completion group with the given ID, and hands the group to the
+// background worker. It ensures that the group's command or desktop notification, if any, runs to completion at most
+// once (TestGroupEndsOnce).
 func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, call call) (proto.Message, error) {
 	unlock, err := n.folder().LockGroups(ctx)
 	if err != nil {
@@ -97,9 +99,9 @@ func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, cal
 	if _, retries := req.(*pb.RetryCompletionGroupRequest); retries {
 		return n.retryGroup(ctx, g, call)
 	}
-	// Write the ticket first. Its worker also enables the group, so a crash between the two steps is harmless. An
-	// enabled group gets no new ticket, or a program that repeats its calls at each start would relaunch itself
-	// forever.
+	// Write the ticket file before enabling the group. The worker also enables the group, so a crash between the two
+	// steps is harmless. Write no ticket if the group is already enabled. A group's command may launch a program that
+	// repeats these calls on every start, and it would then be relaunched forever.
 	if !g.GetEnabled() {
 		if err := n.commitGroup(ctx, g, &background.Group{ID: id}); err != nil {
 			return nil, err
@@ -108,10 +110,11 @@ func (n *Node) closeGroup(ctx context.Context, id string, req proto.Message, cal
 	return call()
 }
 
-// retryGroup makes a call that creates a group's retry, or that finds the retry created by an earlier call.
+// retryGroup performs a RetryCompletionGroup call, which either creates a new group for the retry or returns the one
+// created by an earlier call.
 func (n *Node) retryGroup(ctx context.Context, parent *pb.CompletionGroup, call call) (proto.Message, error) {
-	// The retry's members are not known yet, so write a preliminary ticket. If this process dies before it writes the
-	// final one, the worker makes the retry call itself (TestKeeperRetriesAGroup).
+	// The members of the new group are not known yet, so write a preliminary ticket. If this process dies before
+	// writing the final ticket, the worker retries the group itself (TestKeeperRetriesAGroup).
 	id := completion.RetryID(completion.Spec{ID: parent.GetId(), Parent: parent.GetParent()})
 	if _, err := n.Client.CompletionGroup(ctx, id); HasFired(parent) && client.CodeOf(err) == string(errcode.CompletionNotFound) {
 		if err := n.commitGroup(ctx, parent, &background.Group{ID: id, Retries: parent.GetId()}); err != nil {
@@ -130,8 +133,9 @@ func (n *Node) retryGroup(ctx context.Context, parent *pb.CompletionGroup, call 
 	return g, n.commitGroup(context.WithoutCancel(ctx), g, &background.Group{ID: g.GetId()})
 }
 
-// cancelGroup makes a call that cancels a group, and replaces the group's ticket with one that lists only its members.
-// Once the group is removed or replaced, the worker could not tell that it was canceled.
+// cancelGroup performs a CancelCompletionGroup call and replaces the group's ticket file with one that lists only its
+// members, so that the worker does not run the group's command. The worker cannot rely on the group's status for that,
+// because the group may later be removed or replaced.
 func (n *Node) cancelGroup(ctx context.Context, req *pb.CancelCompletionGroupRequest, call call) (proto.Message, error) {
 	response, err := n.start(ctx, req, call)
 	for _, t := range n.folder().All() {
@@ -186,8 +190,8 @@ func (n *Node) commitGroup(ctx context.Context, g *pb.CompletionGroup, end *back
 	return handoverError(n.handover.Commit(ctx, work))
 }
 
-// settleGroups resumes the paused tickets of groups whose members have all finished since. A worker does this after
-// watching a resumed member finish, but no worker watches a member that is canceled while paused.
+// settleGroups lets paused completion groups run their commands if all their members have finished. Normally the worker
+// that runs the last member does this, but no worker is involved when a member is canceled while paused.
 func (n *Node) settleGroups(ctx context.Context) {
 	n.resumeTickets(ctx, func(t *background.Ticket) bool {
 		return t.Group != nil && t.Owner == background.Paused && !slices.ContainsFunc(t.Transfers, func(id string) bool {

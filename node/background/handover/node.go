@@ -25,21 +25,22 @@ type Node struct {
 	// Client sends its calls through [Node.Intercept] and [Node.Do].
 	Client *client.Client
 
-	// commands maps each name that a completion group may use as its exec to a shell command.
+	// commands maps the command names available to completion groups to shell command lines.
 	commands map[string]string
 	// workingDir is the commands' working directory, so that they resolve relative paths like this process.
 	workingDir string
 	config     node.EmbedConfig
 	launcher   background.Launcher
 	handover   *background.Handover
-	// open is canceled by Close.
+	// open is a context that is canceled when Close is called.
 	open     context.Context
 	endCalls context.CancelFunc
-	// interrupted is set if a call was canceled. Its jobs may have started without a ticket.
+	// interrupted is set if a call was canceled. Such a call may have started jobs without handing them to the
+	// background worker.
 	interrupted atomic.Bool
 
 	mu sync.Mutex // guards at; held while attaching
-	// at is nil after Close.
+	// at is the current connection to the node, or nil after Close.
 	at *node.Attachment
 }
 
@@ -77,8 +78,8 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 	n.resumeTickets(ctx, func(t *background.Ticket) bool { return t.Resumable(ctx, true) })
 	n.settleGroups(ctx)
 	n.warn(ctx, n.adopt(ctx))
-	// This call only waits for the workers. Otherwise a transfer that the program adds to a queue would overtake the
-	// interrupted ones.
+	// Wait for the workers to resume interrupted transfers, so that new transfers added to a queue do not overtake
+	// them. The callback always returns false, so ResumeQueues only waits and resumes nothing itself.
 	ResumeQueues(ctx, n.Client, n.folder(), func(*background.Ticket) bool { return false })
 	return n, nil
 }
@@ -86,7 +87,8 @@ func Join(ctx context.Context, program string, cfg node.EmbedConfig, commands ma
 func workerVariables() background.Variables {
 	variables := background.OwnVariables()
 	variables["NETRC"] = os.DevNull // unlike the CLI, an engine does not read .netrc
-	// Otherwise a program launched by a group would get a new worker each time.
+	// Remove the variables that are set for a completion group's command. They differ for each run, so a program
+	// launched by a group would otherwise start a new worker every time instead of sharing one.
 	for _, name := range []string{"GODWIT_GROUP", "GODWIT_STATUS", "GODWIT_ATTENTION", "GODWIT_TASK_ID"} {
 		delete(variables, name)
 	}

@@ -16,17 +16,17 @@ import (
 // queueTimeout is the total time that ResumeQueues waits for other workers.
 const queueTimeout = 5 * time.Second
 
-// safeLead is the number of queued members after which the order in which a queue sees further resumed members no
-// longer matters.
+// safeLead limits the cost of preserving a queue's order when its transfers are resumed. Once this many are waiting in
+// the queue, the rest are resumed without confirming each one.
 const safeLead = 100
 
 func isInterrupted(t *pb.Transfer) bool {
 	return t.GetAttention().GetCode() == string(errcode.WorkInterrupted)
 }
 
-// adopt writes a ticket for transfers created through package godwit that have none. This happens if a process dies or
-// a context is canceled between a call and its ticket. Such a transfer would stay paused after a reboot
-// (TestOpenAdoptsWorkWithoutTicket).
+// adopt hands to the background worker any transfers created through package godwit that have no ticket file. That
+// happens if the process dies, or the context is canceled, between creating a transfer and writing its ticket. Such a
+// transfer would stay paused after a reboot (TestOpenAdoptsWorkWithoutTicket).
 func (n *Node) adopt(ctx context.Context) error {
 	ticketOf := n.folder().ByTransfer()
 	work := n.newWork(ctx)
@@ -45,9 +45,10 @@ func (n *Node) adopt(ctx context.Context) error {
 	return n.handover.Commit(ctx, work)
 }
 
-// ResumeQueues resumes the interrupted members of each queue in order, because the first one resumed gets the queue's
-// permit (TestQueueKeepsItsOrderAfterAReboot). If owns returns false for a member's ticket, it waits for that ticket's
-// worker, which has the credentials. It ignores errors, because a worker resumes each member anyway.
+// ResumeQueues resumes each queue's interrupted transfers in their original order, because whichever is resumed first
+// runs first (TestQueueKeepsItsOrderAfterAReboot). If owns returns false for a transfer's ticket, ResumeQueues instead
+// waits for that ticket's worker, which has the credentials. Errors are ignored, because a worker resumes every
+// transfer anyway.
 func ResumeQueues(ctx context.Context, c *client.Client, folder background.Folder, owns func(*background.Ticket) bool) {
 	queues := interruptedQueues(ctx, c)
 	if len(queues) == 0 {
@@ -72,8 +73,8 @@ func ResumeQueues(ctx context.Context, c *client.Client, folder background.Folde
 					<-tick
 				}
 			}
-			// A queue is notified of resumed members in arbitrary order. Reading the queue makes it register this
-			// member before the next is resumed.
+			// Resumed transfers are reported to their queue in arbitrary order. Fetching the queue forces it to
+			// register this transfer before we resume the next one.
 			if ready < safeLead {
 				queue, _ := c.Group(ctx, name)
 				ready = queue.GetMembers().GetQueued()

@@ -62,7 +62,8 @@ func (p proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	if request == nil || (contentType != "application/proto" && contentType != "application/json") {
 		return p.node.Do(r)
 	}
-	// If the program is killed during a call, the jobs that the call started must still get a ticket.
+	// Ignore the client's cancellation, so that any jobs this call starts are still handed to the background worker if
+	// the calling program is killed.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	defer cancel()
 	body, err := reread(&r.Body)
@@ -133,8 +134,9 @@ func decode(contentType string, data []byte, m proto.Message) error {
 	if contentType == "application/proto" {
 		return proto.Unmarshal(data, m)
 	}
-	// The handover re-encodes this request, which would drop unknown fields. Fail instead, so that the node sees and
-	// rejects the original.
+	// Package handover re-encodes a CreateCompletionGroup request, which would silently drop unknown fields. Fail to
+	// decode such a request instead, so that the original is forwarded and the node rejects it. Other requests are
+	// forwarded unchanged, so their unknown fields can be ignored here.
 	_, sentAnew := m.(*pb.CreateCompletionGroupRequest)
 	return protojson.UnmarshalOptions{DiscardUnknown: !sentAnew}.Unmarshal(data, m)
 }

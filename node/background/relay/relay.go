@@ -97,8 +97,9 @@ func serveSocket(ctx context.Context, n *handover.Node, greet func(greeting) err
 		return err
 	}
 	defer func() {
-		// Keep the folder after a signal. The program still connects to this path, and another user could otherwise
-		// create a socket there.
+		// Remove the folder only if the parent program has closed stdin. If this process was stopped by a signal
+		// instead, the program may still connect to this path, and another user could put a socket there once the
+		// folder is gone.
 		if errors.Is(context.Cause(ctx), io.EOF) {
 			_ = os.RemoveAll(private) // a leftover empty folder is harmless
 		}

@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	// A new diagnosis must be stable for minRounds comparisons and for minTime. By then all nodes have noticed the
-	// start or end of a shared fault. A server that restarts or fails intermittently rarely passes this threshold.
+	// A new diagnosis is reported only after it has been stable for minRounds checks and at least minTime. This gives
+	// all nodes time to notice the start or end of a shared fault, and filters out most server restarts and
+	// intermittent failures.
 	minRounds  = 3
 	minTime    = 5 * time.Second
 	roundPause = 500 * time.Millisecond
@@ -25,8 +26,9 @@ type Error string
 
 func (e Error) Error() string { return string(e) }
 
-// Confirm calls judge until it returns current, or until it returns the same new diagnosis for long enough, and returns
-// that diagnosis. If ctx is done, it returns current.
+// Confirm calls judge repeatedly to find out whether the diagnosis has changed from current. It returns a new diagnosis
+// only once that has been stable for long enough. It returns current as soon as judge reports it again, or if ctx is
+// done.
 func Confirm[V comparable](ctx context.Context, current V, judge func(context.Context) V) V {
 	since := time.Now()
 	next := judge(ctx)

@@ -38,8 +38,8 @@ func (w *Watcher) HoldsRoot(folder string) bool {
 	return slices.ContainsFunc(w.roots, func(r *root) bool { return contains(folder, r.path) && hasMarker(r.state.Load().ID) })
 }
 
-// blocks reports whether access to a root must wait. A write to a root that was never writable fails instead, unless
-// another node can perform it.
+// blocks reports whether an access to a file root in state s must wait for the root to recover. A write to a root that
+// has always been read-only fails instead of waiting, unless the job can move to a node that can write there.
 func (w *Watcher) blocks(s *state, write bool) bool {
 	if s.condition == readOnly {
 		return write && (hasMarker(s.ID) || w.sidelined.Load())
@@ -77,8 +77,8 @@ func (w *Watcher) Check(path string, write bool) error {
 	}
 }
 
-// Await implements file.Mounts. A job waits until the root recovers or its shard moves. An API call gets an error
-// instead, so that the client tries another node.
+// Await implements file.Mounts. Jobs block until the file root recovers or they are moved to another node. API calls
+// get an error instead, so that the client can try another node.
 func (w *Watcher) Await(ctx context.Context, path string, write bool) error {
 	r := w.rootOf(path)
 	if r == nil {
@@ -121,7 +121,8 @@ func (w *Watcher) Responds(ctx context.Context) error {
 	return nil
 }
 
-// unlessFrozen runs work and returns its result, or an error as soon as the root is considered frozen.
+// unlessFrozen calls work and returns its result, but gives up with an error as soon as the file root is found to be
+// hung.
 func (r *root) unlessFrozen(ctx context.Context, work func() error) error {
 	done := panics.Start(ctx, work)
 	for {

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// errCopy means that a folder has the marker, but is not the folder that the other nodes use.
+// errCopy indicates that a folder contains the root's marker file but is not the same folder that the other nodes use.
 var errCopy = errors.New("file root differs between nodes")
 
 // condition is a root's health.
@@ -40,8 +40,9 @@ func faultOf(path, id string, err error) fault {
 	case errors.Is(err, syscall.EROFS):
 		return newFault(readOnly, path, "is read-only")
 	case errors.Is(err, errCopy):
-		// The other node may be the one with the copy, if it started first. Keep the text short, because gossip would
-		// cut the suggested command from a long cause.
+		// The nodes see different folders at this path, and we cannot tell which one is the original: a node that
+		// started earlier may be using the copy. Keep the message short, because gossip truncates long messages and
+		// would cut off the suggested command.
 		return newFault(lost, path, "differs between nodes: mount one folder on all"+howToAccept(path, id))
 	case errors.Is(err, fs.ErrNotExist):
 		return newFault(lost, path, "is not mounted or was replaced"+howToAccept(path, id))
@@ -49,9 +50,10 @@ func faultOf(path, id string, err error) fault {
 	return newFault(lost, path, "is not readable: "+err.Error())
 }
 
-// howToAccept returns a hint with the command that accepts a folder. It uses godwit cp, because the container image has
-// no other program; any source file would do. A node that cannot write to the root could not remove an acceptance file,
-// so in that case the command creates the marker itself.
+// howToAccept returns a hint with the command that an operator can run to make the node accept the current folder as
+// its file root. The command only needs to create a file. It copies an arbitrary one with "godwit cp", because the
+// container image contains no other programs. The node normally removes that file again; since it cannot do so in a
+// read-only root, the command then creates the marker file itself.
 func howToAccept(path, id string) string {
 	if !strings.HasPrefix(id, inodePrefix) {
 		id = acceptID
@@ -59,5 +61,6 @@ func howToAccept(path, id string) string {
 	return "; only if this one is correct, run there: godwit cp --server= /etc/group " + folder(path).marker(id)
 }
 
-// severity is 0 without a fault, 1 if the root is read-only, and otherwise 2.
+// severity ranks a fault so that nodes can compare the health of their file roots: 0 for no fault, 1 for a read-only
+// root, and 2 for any other fault.
 func (f fault) severity() uint32 { return uint32(min(f.condition, readOnly+1)) }

@@ -17,31 +17,34 @@ import (
 	"godwit/storage/disk"
 )
 
-// MarkerPrefix followed by a root's id is the name of its marker file. Listings omit names that begin with
-// ".godwit-hello-". With another prefix, syncs would copy or delete the marker.
+// MarkerPrefix is the prefix of a file root's marker file name, which ends with the root's ID. It must start with
+// ".godwit-hello-" so that listings hide the file; otherwise syncs would copy or delete it.
 const MarkerPrefix = ".godwit-hello-root-"
 
 // markerText is the marker's content. It protects the marker from tools that delete empty files.
 const markerText = "godwit recognizes its file root by this file. Do not remove or copy it.\n"
 
 const (
-	// acceptID is the id in the name of the file that an operator creates to accept a folder.
+	// acceptID is used in place of the root ID to name the file that an operator creates to accept a folder as the file
+	// root.
 	acceptID = "accept"
-	// copySuffix is appended to the id to name the file that marks a folder as a copy.
+	// copySuffix is appended to the marker file name to flag a folder as a copy of the real file root.
 	copySuffix = "-copy"
 	// renewAfter is the age at which a marker is rewritten, to protect it from tools that delete old files.
 	renewAfter = time.Hour
 )
 
-// These ids are used for folders in which no marker can be created.
+// Special root IDs for folders in which a marker file cannot be created.
 const (
-	// inodePrefix is followed by the folder's inode number.
+	// inodePrefix is the prefix of root IDs that are based on the folder's inode number.
 	inodePrefix = "inode-"
-	// emptyID is never stored, because the folder may be a mount point that is not mounted yet.
+	// emptyID identifies an empty folder. It is never stored, because the folder may be a mount point with nothing
+	// mounted yet.
 	emptyID = "empty"
 )
 
-// hasMarker reports whether an id has a marker file, which means that the root was writable when it got the id.
+// hasMarker reports whether a root with the given ID is identified by a marker file. That is the case if the root was
+// writable when the ID was assigned.
 func hasMarker(id string) bool { return id != emptyID && !strings.HasPrefix(id, inodePrefix) }
 
 // folder is the path of a root. All its methods may block indefinitely.
@@ -58,8 +61,8 @@ func (f folder) verify(id string) error {
 	if own, err := f.inodeID(); err != nil || own == id {
 		return err
 	}
-	// Inode numbers may differ between nodes and mounts, so also accept a read-only folder based on whether it is
-	// empty.
+	// Inode numbers can differ between nodes and mounts, so a mismatch proves little. Accept any read-only folder,
+	// provided that it is empty if the original was empty, and not empty otherwise.
 	if disk.IsReadOnly(string(f)) && f.isEmpty() == (id == emptyID) {
 		return nil
 	}
@@ -94,8 +97,8 @@ func (f folder) unmark(id string) error {
 	return errors.Join(err, f.remove(id))
 }
 
-// takeAcceptance removes the acceptance file and returns nil if an operator accepted the folder. It succeeds on only
-// one of the nodes that share the folder.
+// takeAcceptance removes the file that an operator creates to approve this folder as the file root, and returns an
+// error if there is none. If several nodes share the folder, only one of them succeeds.
 func (f folder) takeAcceptance() error { return f.remove(acceptID) }
 
 // knownFolder is a folder in which this node found the marker.
@@ -103,8 +106,8 @@ type knownFolder struct {
 	info fs.FileInfo
 	// born is the folder's creation time, or zero if the file system does not report it.
 	born time.Time
-	// since is when the node found the folder. confirmedBy lists the members that saw a new probe file in it; only the
-	// root's goroutine uses it.
+	// since is when this node found the folder. confirmedBy lists the members known to share the folder, because they
+	// saw this node's probe file in it. Only the root's goroutine accesses confirmedBy.
 	since       time.Time
 	confirmedBy []actors.Member
 }
@@ -176,12 +179,14 @@ func (f folder) isEmpty() bool {
 // A writeTest reports whether the file system of a root is read-only. It changes nothing.
 type writeTest func(f folder, id string) bool
 
-// deniesAccess is the cheapest writeTest.
+// deniesAccess is the cheapest writeTest. It attempts a removal only if the file system already reports that the folder
+// is read-only.
 func deniesAccess(f folder, id string) bool {
 	return disk.IsReadOnly(string(f)) && refusesRemoval(f, id)
 }
 
-// refusesRemoval is a writeTest that also blocks in a frozen file system whose cache still serves reads.
+// refusesRemoval is a writeTest that detects a read-only file system from the error for removing a nonexistent file. It
+// also reveals a hung file system, because the removal blocks even while reads are still served from the cache.
 func refusesRemoval(f folder, _ string) bool {
 	if dir, err := os.Open(string(f)); err == nil { // forces NFS to contact its server
 		_ = dir.Close()
@@ -189,8 +194,9 @@ func refusesRemoval(f folder, _ string) bool {
 	return errors.Is(syscall.Unlink(f.marker("absent")), syscall.EROFS)
 }
 
-// refusesWriter is a writeTest that also detects a file system that rejects writes although it is mounted read-write.
-// It is used only after a failure, because programs that watch the root see it as a file write.
+// refusesWriter is a writeTest that opens the marker file for writing, which also detects a file system that is mounted
+// read-write but rejects writes. It is used only after a failure, because programs that watch the root for changes
+// would see a write on every check.
 func refusesWriter(f folder, id string) bool {
 	marker, err := os.OpenFile(f.marker(id), os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	if err == nil {

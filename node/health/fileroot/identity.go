@@ -10,7 +10,8 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Load reads the root identities from the state store. If the store lost an identity, the root keeps its current one.
+// Load reads the ID of each file root from the state store. A root whose ID is missing from the store keeps the one
+// that it has in memory.
 func (w *Watcher) Load(ctx context.Context) error {
 	if len(w.roots) == 0 {
 		return nil
@@ -34,8 +35,8 @@ func (r *root) identify(identity record.RootIdentity) {
 	})
 }
 
-// settle assigns a new identity to a root if it has none or an operator accepted its folder, and then verifies the
-// folder.
+// settle assigns a new identity to a file root if it has none or if an operator has accepted a replacement folder. It
+// then verifies the folder.
 func (w *Watcher) settle(ctx context.Context, r *root) error {
 	accepted := w.inFolder(r, folder.takeAcceptance) == nil
 	if s := r.state.Load(); accepted || (s.condition == lost && len(w.Members()) > 0) {
@@ -50,8 +51,9 @@ func (w *Watcher) settle(ctx context.Context, r *root) error {
 	return nil
 }
 
-// claim replaces the identity old with a new one for this node's folder, unless another node does so first. An accepted
-// folder needs a new id, because the old marker is still on the old disk, or hidden beneath the mount.
+// claim generates a new identity for this node's folder and stores it in place of old, unless another node does so
+// first. A replacement folder needs a new ID, because the old marker file still exists on the old disk or underneath
+// the mount.
 func (w *Watcher) claim(ctx context.Context, r *root, old record.RootIdentity) error {
 	var next record.RootIdentity
 	err := w.inFolder(r, func(f folder) (err error) {
@@ -62,7 +64,8 @@ func (w *Watcher) claim(ctx context.Context, r *root, old record.RootIdentity) e
 		r.update(func(s *state) { s.ID = cmp.Or(s.ID, next.ID) })
 		return err
 	}
-	// Wait for the store, because each new attempt would leave another marker behind.
+	// Keep retrying until the store is available, because starting over would leave another marker file behind each
+	// time.
 	var stored record.RootIdentity
 	err = statestore.Await(ctx, w.logger, func() (err error) {
 		stored, err = record.SwapRoot(ctx, w.Records, r.path, old, next)

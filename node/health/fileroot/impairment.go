@@ -11,15 +11,15 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Diagnosis is the impairment, if any, that a node's file roots cause, and its reason.
+// Diagnosis describes whether and why a node is degraded by problems with its file roots.
 type Diagnosis struct {
 	Impairment placement.Impairment
 	Cause      string
 }
 
-// Severity returns the total severity of the faults in the roots that another node also has, or 0 if there are none.
-// Other roots are ignored, because otherwise a rolling restart that adds or removes a read-only root would mark the
-// nodes that have it as degraded (TestRootThatOthersLackMovesNoShard).
+// Severity returns a score for the faults of this node's file roots, for comparison with another node whose roots are
+// listed in theirs. Only roots that both nodes have are counted; otherwise a rolling restart that adds or removes a
+// read-only root would mark the nodes that have it as degraded (TestRootThatOthersLackMovesNoShard).
 func (w *Watcher) Severity(theirs []string) (sum uint32) {
 	for _, r := range w.roots {
 		isSame := func(path string) bool { return filepath.Clean(path) == r.path }
@@ -30,7 +30,7 @@ func (w *Watcher) Severity(theirs []string) (sum uint32) {
 	return sum
 }
 
-// HoldsWork reports whether any root has a fault that may block calls.
+// HoldsWork reports whether any file root has a fault that makes file operations wait until it recovers.
 func (w *Watcher) HoldsWork() bool {
 	return slices.ContainsFunc(w.roots, func(r *root) bool { return w.blocks(r.state.Load(), true) })
 }
@@ -44,7 +44,8 @@ func (w *Watcher) worst() (worst fault) {
 	return worst
 }
 
-// judge compares this node's roots with those of the other nodes. It contacts them only if there is a fault.
+// judge decides whether this node is degraded by a faulty file root. If there is a fault, it asks the other nodes
+// whether their roots are healthier.
 func (w *Watcher) judge(ctx context.Context) Diagnosis {
 	worst := w.worst()
 	if worst.condition == usable {

@@ -17,12 +17,14 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// A marker is copied along with its folder, so it does not prove that two nodes share the folder. A node that starts
-// using a folder therefore writes a new probe file, which the other members that use the root must be able to see. If
-// none responds, the node uses the folder anyway, and checks with the older members once it reaches them.
+// Copying a folder also copies its marker file, so the marker does not prove that two nodes share the folder. A node
+// that starts using a folder therefore writes a fresh probe file, which the other members using that root must be able
+// to see. If no member responds, the node uses the folder anyway and repeats the check once it can reach the members
+// that started before it.
 
-// prove renews the marker of the folder in use, or starts using a folder that has the marker. It then checks that the
-// other members see the same folder. An error leaves the root unchanged, and the next check reports it.
+// prove verifies that the other members see the same folder at a file root. It first renews the marker file or, if no
+// folder is in use yet, adopts the one that has the marker. On error the root is left unchanged, and the next health
+// check reports the problem.
 func (w *Watcher) prove(ctx context.Context, r *root) {
 	s := r.state.Load()
 	if !hasMarker(s.ID) {
@@ -95,16 +97,16 @@ func (r *root) use(id string, found *knownFolder) {
 	})
 }
 
-// needsNoProofFor reports whether a member already saw a probe file in the folder, or started later and must run the
-// check itself.
+// needsNoProofFor reports whether this node can skip checking that member m sees the same folder. It can if m has
+// already seen this node's probe file there, or if m started later and therefore runs the check itself.
 func (k *knownFolder) needsNoProofFor(m actors.Member) bool {
 	started, err := ulid.Parse(m.Incarnation)
 	isSame := func(other actors.Member) bool { return other.Incarnation == m.Incarnation }
 	return err != nil || started.Timestamp().After(k.since) || slices.ContainsFunc(k.confirmedBy, isSame)
 }
 
-// askFor asks the members to look for an id's marker in a root. It returns those that found it and those that responded
-// that they did not.
+// askFor asks the members to look for the marker file with the given ID in their view of root r. It returns the members
+// that found the file and those that did not. Members that do not respond are in neither list.
 func (w *Watcher) askFor(ctx context.Context, members []actors.Member, r *root, id string) (seen, denied []actors.Member) {
 	for i, res := range w.AskEach(ctx, members, &clusterpb.Hello{Roots: []string{r.path}, Marker: MarkerPrefix + id}) {
 		if len(res.GetShared()) > 0 {
@@ -116,8 +118,9 @@ func (w *Watcher) askFor(ctx context.Context, members []actors.Member, r *root, 
 	return seen, denied
 }
 
-// Sees reports whether a root contains the marker that another node asks about. The root's own marker counts only if
-// this node can write to the folder, because a node with a read-only snapshot must not dispute the real share.
+// Sees reports whether the file root at path contains the given marker file, on behalf of another node. The root's own
+// marker is reported only if this node can write to the folder, so that a node with a read-only snapshot does not cast
+// doubt on the real share.
 func (w *Watcher) Sees(path, marker string) bool {
 	r := w.rootOf(path)
 	id, isMarker := strings.CutPrefix(marker, MarkerPrefix)
@@ -131,8 +134,8 @@ func (w *Watcher) Sees(path, marker string) bool {
 	return err == nil && f.verify(id) == nil
 }
 
-// learnRoots records the roots that only other members have, as during a rolling restart that adds one. It takes and
-// returns a cache of the members' responses, keyed by incarnation.
+// learnRoots records the file roots that other members have but this node lacks, as happens during a rolling restart
+// that adds a root. known caches the members' responses, keyed by incarnation, and the updated cache is returned.
 func (w *Watcher) learnRoots(ctx context.Context, known map[string]*clusterpb.HelloResult) map[string]*clusterpb.HelloResult {
 	members := w.Members()
 	present := map[string]*clusterpb.HelloResult{}
@@ -154,7 +157,8 @@ func (w *Watcher) learnRoots(ctx context.Context, known map[string]*clusterpb.He
 	return present
 }
 
-// lacks returns a wait reason if a path is in a root that only other nodes have, and otherwise "".
+// lacks checks whether path is in a file root that is configured on other nodes but not on this one. If so, it returns
+// a message that explains why the transfer has to wait. Otherwise it returns "".
 func (w *Watcher) lacks(path string) string {
 	for _, root := range *w.lacked.Load() {
 		if contains(filepath.Clean(root), path) {

@@ -42,11 +42,12 @@ type Watcher struct {
 	changed func()
 	// lacked lists the roots that only other members have.
 	lacked atomic.Pointer[[]string]
-	// met is closed and replaced when the members change.
+	// met is closed and replaced whenever cluster membership changes.
 	met atomic.Pointer[chan struct{}]
-	// judgeSoon signals that a fault appeared or cleared.
+	// judgeSoon is signaled when a fault appears or clears, to update the node's diagnosis without waiting for the next
+	// periodic check.
 	judgeSoon chan struct{}
-	// sidelined is set while the node's jobs are moved to a node with healthier roots.
+	// sidelined is set while this node's jobs are reassigned to nodes with healthier file roots.
 	sidelined atomic.Bool
 }
 
@@ -63,7 +64,7 @@ type state struct {
 	fault
 	// inUse is the folder that the node currently accepts as the root, or nil. It is used only for roots with a marker.
 	inUse *knownFolder
-	// replaced is closed when the root has a newer state.
+	// replaced is closed when this snapshot is superseded by a newer one.
 	replaced chan struct{}
 }
 
@@ -96,7 +97,7 @@ func (w *Watcher) Start(ctx context.Context) {
 // MembersChanged triggers an immediate comparison of this node's roots with those of new members, before jobs move.
 func (w *Watcher) MembersChanged() { close(*w.met.Swap(new(make(chan struct{})))) }
 
-// repeat calls step at each interval, and when the members change.
+// repeat calls step periodically and whenever cluster membership changes, until ctx is done.
 func (w *Watcher) repeat(ctx context.Context, step func()) {
 	for ctx.Err() == nil {
 		met := *w.met.Load()
@@ -130,7 +131,8 @@ func (w *Watcher) look(r *root) {
 	}
 }
 
-// startTimer marks a root as frozen unless the timer is stopped in time.
+// startTimer starts a watchdog for a file system call that may hang. Unless the caller stops the returned timer within
+// frozenAfter, the root is marked as frozen.
 func (w *Watcher) startTimer(r *root) *time.Timer {
 	return time.AfterFunc(frozenAfter, panics.Guard(context.Background(), func() {
 		w.setFault(r, newFault(frozen, r.path, "is not responding; check the mount"))
@@ -154,7 +156,8 @@ func (w *Watcher) folder(path string, write bool) (_ folder, err error) {
 	return folder(path), err
 }
 
-// examine returns a root's current fault. If test is nil, the root need not be writable.
+// examine checks the file root at path and returns its fault, if any. It uses test to detect a read-only file system,
+// and skips that check if test is nil.
 func (w *Watcher) examine(path string, s *state, test writeTest) fault {
 	f, err := w.folder(path, test != nil)
 	switch {

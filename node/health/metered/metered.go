@@ -24,7 +24,7 @@ type Watcher struct {
 	answer atomic.Pointer[bool]
 	// wanted is set if Metered was called since the last poll.
 	wanted atomic.Bool
-	// asking is a mutex held while Metered queries NetworkManager. started wakes Watch.
+	// asking acts as a mutex and is held while Metered queries NetworkManager. started signals Watch to begin polling.
 	asking, started chan struct{}
 }
 
@@ -68,8 +68,8 @@ func (w *Watcher) Watch(ctx context.Context) error {
 	}
 }
 
-// poll returns once Metered was not called for a whole interval. Running jobs call it regularly, and waiting jobs call
-// it in response to changed.
+// poll queries NetworkManager periodically until a full interval passes without a call to Metered. Running jobs call
+// Metered regularly, and waiting jobs call it in response to the changed callback.
 func (w *Watcher) poll(ctx context.Context) {
 	defer w.answer.Store(nil)
 	ticker := time.NewTicker(pollInterval)

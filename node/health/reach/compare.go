@@ -12,12 +12,13 @@ import (
 
 // Cluster gives [Servers] access to this node and the other members.
 type Cluster interface {
-	// ProbingPeers returns the other members that could take over this node's jobs.
+	// ProbingPeers returns the members to ask for a test connection when this node cannot reach a server. They are the
+	// other members that could take over this node's jobs.
 	ProbingPeers() []string
 	// Connect makes a test connection from this node, and ConnectFrom from a probing peer.
 	Connect(ctx context.Context, to Target) error
 	ConnectFrom(ctx context.Context, probingPeer string, to Target) error
-	// UsedBy returns the result of [Servers.Used] on a probing peer.
+	// UsedBy asks a peer which servers it has reached recently; see [Servers.Used].
 	UsedBy(ctx context.Context, probingPeer string) []Target
 	// Divert is [actors.System.Divert].
 	Divert([]actors.Stuck)
@@ -28,10 +29,10 @@ type Cluster interface {
 // finding is the result of a connection test. The zero value means that the server is reachable or the result is
 // unknown.
 type finding struct {
-	// down is set if the other nodes cannot connect either.
+	// down is set if neither this node nor any of the others can connect to the server.
 	down bool
-	// probingPeer is a node that can reach the server although this one cannot, or "". If it is set, cause describes
-	// the problem.
+	// probingPeer is the name of a node that can reach the server when this node cannot, or "". If it is set, cause
+	// describes the local failure.
 	probingPeer, cause string
 }
 

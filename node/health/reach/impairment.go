@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	// minLost is how many servers must be unreachable only from this node before it is marked as degraded. A single
-	// server may just have an IP allowlist.
+	// minLost is the number of servers that must be unreachable from this node alone before the node is marked as
+	// degraded. One is not enough, because that server may simply have an IP allowlist.
 	minLost = 2
-	// maxUsed is the maximum number of servers that Used returns. maxAsked is how many probing peers are asked for
-	// theirs.
+	// maxUsed is the maximum number of servers that Used returns. maxAsked is the maximum number of peers to ask for
+	// the servers they use.
 	maxUsed  = 4
 	maxAsked = 3
 )
@@ -34,7 +34,8 @@ func (ss *Servers) Used() (used []Target) {
 	return used
 }
 
-// suspectSelf triggers a check of whether this node can reach any server.
+// suspectSelf is called when this node's own network may be at fault. It triggers a check of whether the node can still
+// reach any server.
 func (ss *Servers) suspectSelf() {
 	ss.suspectedAt.Store(new(time.Now()))
 	select {
@@ -63,8 +64,9 @@ func (ss *Servers) followRoute(ctx context.Context) {
 	})
 }
 
-// whyNoRoute returns a cause if this node reaches none of the servers in use, while other nodes reach at least enough
-// of them. Otherwise it returns "".
+// whyNoRoute checks whether this node has lost its route to remote servers. That is the case if it can reach none of
+// the servers in use, while the number that other nodes can reach is at least enough. It returns a description of the
+// failure, or "" if the route works.
 func (ss *Servers) whyNoRoute(ctx context.Context, enough int) (cause string) {
 	probingPeers := ss.cluster.ProbingPeers()
 	used := map[Target]bool{}
@@ -79,8 +81,8 @@ func (ss *Servers) whyNoRoute(ctx context.Context, enough int) (cause string) {
 		}
 	}
 	targets := slices.Collect(maps.Keys(used))
-	// Also test a previously used server. In an idle cluster, the only targets might otherwise be two servers with IP
-	// allowlists.
+	// Also test a server that responded in the past. In an idle cluster, the only servers in use might be two that
+	// reject this node because of IP allowlists, which would look like a lost route.
 	if former := ss.former.Load(); former != nil {
 		targets = append(targets, *former)
 	}

@@ -31,7 +31,8 @@ const (
 	echoInterval = 5 * time.Second
 	// echoSize is the size of an echo in bytes. It is larger than a jumbo frame.
 	echoSize = 10_000
-	// A path is considered broken after maxFailures consecutive failed echoes.
+	// maxFailures is the number of consecutive failed echo requests after which the network path to a member is
+	// considered broken.
 	maxFailures = 2
 	// alertInterval is the minimum time between two alerts about a member. Each alert triggers echoes, so a flaky
 	// member would otherwise keep the whole cluster testing.
@@ -50,7 +51,7 @@ type Members struct {
 
 	mu    sync.Mutex
 	paths map[string]*path
-	// nextRoutine is when the least recently tested path is tested again.
+	// nextRoutine is the time of the next periodic echo request, which goes to the least recently tested member.
 	nextRoutine time.Time
 }
 
@@ -64,7 +65,8 @@ type path struct {
 	// alerted is when this node last sent or received an alert about the member.
 	alerted  time.Time
 	failures int
-	// outbound is why calls to the member fail. inbound is why the member's calls to this node fail.
+	// outbound is the error message if this node's calls to the member fail. inbound is the error message if the
+	// member's calls to this node fail.
 	outbound, inbound string
 }
 
@@ -112,8 +114,9 @@ func (ms *Members) Failure() string {
 	return ""
 }
 
-// Call is like [peers.Client.Call], but fails immediately if the path to the member is broken. Otherwise small calls,
-// or calls in one direction, would still succeed, and no node would be considered cut off.
+// Call is like [peers.Client.Call], but fails immediately if the network path to the member is known to be broken. This
+// turns a partial network failure, which lets only small or one-way calls through, into a complete one, so that the
+// cluster can recognize the affected node as cut off.
 func (ms *Members) Call(ctx context.Context, to placement.Member, kind string, body []byte) ([]byte, error) {
 	ms.mu.Lock()
 	p := ms.paths[to.Name]
@@ -175,7 +178,7 @@ func (ms *Members) echo(ctx context.Context, p *path) {
 	}
 }
 
-// record stores the result of an echo, and reports whether the path's failure changed.
+// record stores the result of an echo request and reports whether the network path's status changed.
 func (ms *Members) record(ctx context.Context, p *path, err error, inbound string) (changed bool) {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
@@ -202,8 +205,9 @@ func (ms *Members) record(ctx context.Context, p *path, err error, inbound strin
 	return p.failure() != before
 }
 
-// alertOthers notifies the other members that an echo failed on a path. A node is cut off only when none of them relays
-// calls to it. With routine echoes alone, detecting that would take longer in larger clusters. The caller holds mu.
+// alertOthers tells the other members that an echo request failed, so that they test their own connections right away.
+// A node counts as cut off only when no member relays calls to it, which periodic echoes alone would be slow to detect
+// in a large cluster. The caller must hold mu.
 func (ms *Members) alertOthers(ctx context.Context, failed *path) {
 	for _, p := range ms.paths {
 		if p == failed || p.failures > 0 {
@@ -217,8 +221,8 @@ func (ms *Members) alertOthers(ctx context.Context, failed *path) {
 	}
 }
 
-// ServeAlert tests the paths to both ends of a failed echo, because either may be at fault. It does not wait for the
-// tests, so ctx must outlive the request.
+// ServeAlert handles a member's report of a failed echo request by testing the connections to both nodes involved,
+// since either may be at fault. The tests run in the background, so ctx must outlive the request.
 func (ms *Members) ServeAlert(ctx context.Context, from string, body []byte) {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()
@@ -231,8 +235,8 @@ func (ms *Members) ServeAlert(ctx context.Context, from string, body []byte) {
 	}
 }
 
-// ServeEcho responds to a member's echo, and includes why calls to that member fail, if they do. A node whose
-// certificate has the wrong address can still call the others, so this response is its only way to detect the problem.
+// ServeEcho responds to a member's echo request. If calls to that member are failing, the response says why. This is
+// the only way for a node to learn that its certificate has the wrong address, since its own outgoing calls still work.
 func (ms *Members) ServeEcho(from string) []byte {
 	ms.mu.Lock()
 	defer ms.mu.Unlock()

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// Connectivity to a server is compared with that of other nodes if the server sends nothing for slowDial during a
-	// dial, or for slowResponse during a request.
+	// slowDial and slowResponse are how long a server may be silent during a dial or a request, respectively, before
+	// this node checks whether other nodes can reach it.
 	slowDial     = 3 * time.Second
 	slowResponse = 20 * time.Second
 	// comparisonTTL is how long a comparison's result is valid. forgetTime is how long an idle server is remembered.
@@ -52,10 +52,11 @@ type Servers struct {
 	cluster     Cluster
 	servers     map[Target]*server
 	comparisons int
-	// former is the most recently evicted server that had responded, or nil.
+	// former is the last working server that was evicted from the servers map, or nil. It serves as an extra test
+	// target when the node checks its own connectivity.
 	former atomic.Pointer[Target]
-	// suspectedAt is when a server last started failing only from this node, or nil. judgeSoon is signaled at that
-	// time.
+	// suspectedAt is the last time that other nodes could reach a server that this node could not, or nil. Each time it
+	// is set, judgeSoon is signaled to trigger a check of this node's connectivity.
 	suspectedAt atomic.Pointer[time.Time]
 	judgeSoon   chan struct{}
 }
@@ -71,8 +72,8 @@ type server struct {
 	waiting map[*observedConn]struct{}
 	// pass is the host limiter pass of a recent request to the server, or nil.
 	pass *hostgate.Pass
-	// silence is how long jobs have waited without progress. seen is the last observed value of progress, and responded
-	// is when it last changed.
+	// silence is how long jobs have been waiting on the server without progress. seen is the last observed value of the
+	// progress counter, and responded is when that value last changed.
 	silence   time.Duration
 	seen      uint64
 	responded time.Time
@@ -208,9 +209,10 @@ func (ss *Servers) endDial(s *server, err error) {
 	}
 }
 
-// delayFailure holds back a dial error until it is known that this node is not at fault, or until the job has moved or
-// will not move. If the job got the error immediately, a transfer without retries would fail, and a webhook would back
-// off for minutes on the next node. It returns the cause if another node can reach the server.
+// delayFailure holds back a dial error while the node finds out whether its own network is at fault, and if so, until
+// it is decided whether the job moves to another node. Reporting the error immediately would fail a transfer that has
+// no retries, and make a webhook back off for minutes on the next node. If another node can reach the server,
+// delayFailure returns a description of the local problem.
 func (ss *Servers) delayFailure(ctx context.Context, c *observedConn) (cause string) {
 	for {
 		ss.mu.Lock()
@@ -268,8 +270,8 @@ type observedConn struct {
 	net.Conn
 	all    *Servers
 	server *server
-	// record is the id of the job that dialed, or "" for an API call. work is canceled when that job stops or release
-	// is called.
+	// record is the ID of the job that opened the connection, or "" for an API call. work is a context that is canceled
+	// when the job stops or release is called.
 	record  string
 	work    context.Context
 	release context.CancelFunc
@@ -307,7 +309,8 @@ func (c *observedConn) Close() error {
 		c.release()
 		c.all.mu.Lock()
 		c.server.open--
-		// While other connections are open, this may be the data connection of an FTP upload.
+		// Ignore an unanswered connection if others are still open, because it may be the write-only data connection of
+		// an FTP upload.
 		if c.asked.Load() && !c.answered.Load() && c.server.open == 0 {
 			c.all.startComparison(c.server)
 		}

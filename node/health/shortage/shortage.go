@@ -92,8 +92,8 @@ func (s *Watcher) look() {
 	}
 }
 
-// isShort reports whether the free amount is below least. If there was already a shortage (before),
-// the threshold is 10% higher. An unknown amount is not a shortage.
+// isShort reports whether the amount returned by free is less than least. If there already was a shortage, as indicated
+// by before, it requires 10% more so that the result does not flap. It returns false if the amount is unknown.
 func isShort(free func() (float64, error), least config.ByteSize, before bool) bool {
 	have, err := free()
 	need := float64(least)

@@ -14,8 +14,8 @@ import (
 
 // This file handles background workers; see package background.
 
-// errNoBackgroundWorker makes a command wait until its worker is attached. If the command started jobs with its own
-// backends, the backends would be closed under those jobs when it exits.
+// errNoBackgroundWorker makes a command wait until its background worker has attached. Otherwise the command would
+// start jobs using its own backends, which are closed when it exits.
 var errNoBackgroundWorker = errors.New("background worker is not connected yet")
 
 // Guests returns the number of attached commands besides the one that runs the node.
@@ -44,7 +44,7 @@ func (r *Registry) abandonedBy(c *caller) (ids []string) {
 	return ids
 }
 
-// Work holds the node functions that [Interrupt] needs.
+// Work holds the callbacks through which [Interrupt] looks up and pauses the node's jobs.
 type Work struct {
 	Get           func(ctx context.Context, id string) (*record.View, error)
 	Command       func(ctx context.Context, id string, ev transfer.Event, etag string) (*record.View, error)

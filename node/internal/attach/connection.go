@@ -20,9 +20,9 @@ import (
 // Header is the HTTP header that identifies the command making a request.
 const Header = "Godwit-Caller"
 
-// Protocol is the protocol to which a command upgrades its request for [api.AttachPath]. Both sides
-// send JSON values. The command sends its Settings and the node sends a welcome. After that the
-// node sends queries, and the command replies to each.
+// Protocol is the name of the protocol that a command upgrades to when it requests [api.AttachPath]. All messages are
+// JSON. The command first sends its Settings and receives a welcome message; after that, the node sends queries and the
+// command replies to each.
 const Protocol = "godwit-caller"
 
 // loginTimeout limits the wait for a reply from a command, which may be suspended.

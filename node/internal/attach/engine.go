@@ -38,9 +38,10 @@ func (e engine) Replace(ctx context.Context, spec request.Spec, start bool) (sna
 	return snap, err
 }
 
-// create calls do and assigns the transfer to the calling command. A new transfer is assigned before do, so that it
-// cannot start unassigned. If another command is already assigned to that ID, the transfer is assigned only after do
-// succeeds, which shows that the request refers to the same transfer.
+// create calls do to create a transfer, and assigns the transfer to the calling command so that it runs with that
+// command's settings. It normally assigns first, so that the transfer cannot start without a command. If another
+// command already has a transfer with this ID, it assigns only after do succeeds, which proves that both requests
+// describe the same transfer.
 func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do func() error) error {
 	c := callerOf(ctx)
 	if c == nil {
@@ -120,6 +121,6 @@ func isActive(snap *record.View) bool {
 	return phase != transfer.PhaseIdle && phase != transfer.PhasePaused && !phase.Terminal()
 }
 
-// hasLapsed reports whether a job is waiting for a new login. A later command then takes it over, because the keys in
-// the earlier command's environment can never be renewed.
+// hasLapsed reports whether err means that a job is waiting for new credentials. A later command takes over such a job,
+// because the keys in the original command's environment cannot be renewed.
 func hasLapsed(err *errcode.Error) bool { return err != nil && err.Reason.ConcernsLogin() }

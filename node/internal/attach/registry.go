@@ -27,7 +27,7 @@ type Registry struct {
 	Abandoned                func(ids []string)
 
 	open Opener
-	// nobody is the fallback resolver, which has no command's credentials.
+	// nobody is a resolver without any command's credentials. It is used for jobs whose command is not attached.
 	nobody *backend.Resolver
 
 	mu       sync.Mutex // guards the fields below
@@ -47,7 +47,8 @@ type caller struct {
 	node     View // this process's view when the command attached
 }
 
-// reaches returns an error if any of the locations resolves differently for this process than for the command.
+// reaches checks that the node and the command see the same file at each location, which may not be true if one of them
+// runs in a sandbox. It returns an error if they do not.
 func (c *caller) reaches(places ...place.Place) error {
 	return c.settings.View.check(c.node, places...)
 }
@@ -100,8 +101,8 @@ func (r *Registry) detach(c *caller) {
 	c.backends.Close()
 }
 
-// SetDefault makes an attached caller run the jobs that no command claims, even if its settings changed since they were
-// created. Jobs for a different server than the caller's are excluded.
+// SetDefault makes the attached command with the given ID run all jobs that no other command claims, even if its
+// settings have changed since they were created. Jobs for a server other than the command's are excluded.
 func (r *Registry) SetDefault(id string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -136,8 +137,8 @@ func (r *Registry) OfRequest(ctx context.Context) *backend.Resolver {
 	return r.nobody
 }
 
-// OfTransfer implements [ends.Callers]. It returns the backends of one command. In order of preference, that is a
-// running command assigned to the transfer, a running command with the settings that the transfer was created with, or
+// OfTransfer implements [ends.Callers]. It returns the backends of the command that should run the transfer. It prefers
+// a running command assigned to the transfer, then a running command with the transfer's original settings, and finally
 // an assigned command that has exited.
 func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool) {
 	r.mu.Lock()
@@ -174,8 +175,8 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 	return r.nobody, false
 }
 
-// SlotsOf returns the command assigned to a transfer, and its slot limit. For a batch, group identifies the batch's
-// sync.
+// SlotsOf returns the ID of the command assigned to a transfer and that command's concurrency limit. If the transfer is
+// a sync batch, group identifies its sync.
 func (r *Registry) SlotsOf(id, group string) (command string, slots int) {
 	if name, ok := syncid.SyncOf(id); ok {
 		id = record.SyncWorkID(name)

@@ -80,7 +80,7 @@ type Settings struct {
 	// this command's jobs. Ordinary commands set neither.
 	Keeper, HandsOverTo string
 
-	// local caches the result of localHash, if set.
+	// local caches the result of localHash. It is empty if the hash has not been cached.
 	local string
 }
 
@@ -95,7 +95,8 @@ type Secrets struct {
 	Login func(host string) (name, password string, ok bool)
 }
 
-// fingerprint returns the hashes of the settings that affect a transfer.
+// fingerprint returns hashes of the settings that affect a transfer. They are stored with the transfer, so that the
+// node can later find a command with the same settings to run it.
 func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 	var identities []any
 	if actors.Uses(spec, func(s place.Scheme) bool { return s.S3 }) {
@@ -131,7 +132,7 @@ func usesSSH(spec *request.Spec) bool {
 	return uses(spec, func(s place.Scheme) bool { return s.SSH })
 }
 
-// uses reports whether has is true for the scheme of any of a transfer's URLs or mirrors.
+// uses reports whether any of a transfer's URLs or mirrors has a scheme that satisfies the given predicate.
 func uses(spec *request.Spec, has func(place.Scheme) bool) bool {
 	return actors.Uses(spec, has) || slices.ContainsFunc(spec.Mirrors, func(p place.Place) bool { return has(p.Scheme()) })
 }

@@ -74,9 +74,9 @@ func (v View) Group() int {
 	return v.Groups[0]
 }
 
-// WithGroup returns the view with a different primary group, if the process may assign files to that group. Without
-// WithGroup, jobs resumed after a reboot would create files with the login's group. If group is 0, the view is
-// unchanged.
+// WithGroup returns a copy of v with the given primary group. It lets jobs that resume after a reboot create files with
+// their original group rather than the user's login group. The view is unchanged if group is 0 or if the process may
+// not assign files to that group.
 func (v View) WithGroup(group int) View {
 	if group != 0 && len(v.Groups) > 0 && (v.UID == 0 || slices.Contains(v.Groups, group)) {
 		v.Groups = append([]int{group}, v.Groups...)
@@ -84,9 +84,9 @@ func (v View) WithGroup(group int) View {
 	return v
 }
 
-// needsOtherGroup reports whether the command has a group that the node lacks and needs: one that grants access to a
-// local path or a parent folder, or the primary group if the path is written. A process does not gain groups that its
-// user was added to after it started.
+// needsOtherGroup reports whether accessing p requires a Unix group that the command has but the node lacks. That is
+// either a group that grants access to the path or a parent folder, or the command's primary group if the path is
+// written. This can happen because a running process does not pick up its user's new groups.
 func (v View) needsOtherGroup(node View, p place.Place, written bool) bool {
 	lacks := func(group int) bool { return !slices.Contains(node.Groups, group) }
 	if node.UID == 0 || !slices.ContainsFunc(v.Groups, lacks) {

@@ -132,8 +132,8 @@ func onlyHTTP2() *http.Protocols {
 	return p
 }
 
-// Call sends a request to the node at addr (host:port), which must have the given incarnation, and
-// returns the response. It sends the request once and waits until ctx ends.
+// Call sends a request to the node at addr (host:port) and returns the response. incarnation identifies the expected
+// node process; any other process rejects the request. Call does not retry, and waits until ctx is done.
 func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body []byte) ([]byte, error) {
 	if len(body) > maxBody {
 		return nil, fmt.Errorf("%w: size %d exceeds the limit of %d bytes", ErrNotCarriedOut, len(body), maxBody)
@@ -146,9 +146,8 @@ func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotCarriedOut, err)
 	}
-	// Set the length, because for an unknown length the transport allocates a buffer of 512 KiB.
-	// With this reader a length of 0 still means unknown, so even an empty body waits for
-	// 100-continue.
+	// Set the length, because the transport allocates a 512 KiB buffer if it is unknown. Because the body is a custom
+	// reader, a length of 0 still means unknown, so even an empty request waits for 100 Continue.
 	req.ContentLength = int64(len(body))
 	deadline, _ := ctx.Deadline()
 	req.Header.Set("Expect", "100-continue")
@@ -163,7 +162,7 @@ func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body 
 		return nil, unansweredError{err}
 	}
 	if res.StatusCode == http.StatusMisdirectedRequest {
-		// The node closes the connection itself, but some proxies do not.
+		// Drop the misdirected connection. The remote node closes it too, but some proxies do not.
 		defer c.transport.CloseIdleConnections()
 	}
 	return answer(res)

@@ -40,10 +40,10 @@ type Server struct {
 	served chan struct{}
 }
 
-// Serve serves the requests on a listener that are addressed to this incarnation, until Close is called. It calls
-// config for each connection. The result must offer the protocol h2, require client certificates, and have a
-// VerifyConnection function, which is called again for each request. If config is nil, anyone who can reach the port is
-// served.
+// Serve serves requests from other nodes on listener until Close is called. It accepts only requests addressed to
+// incarnation, which identifies this node process. config is called for each connection and must return a configuration
+// that offers h2, requires client certificates, and sets VerifyConnection, which is called again for each request. If
+// config is nil, connections are not authenticated.
 func Serve(listener net.Listener, config func() *tls.Config, incarnation string, handler Handler, log *slog.Logger) *Server {
 	s := &Server{handler: handler, log: log, slots: make(chan struct{}, maxRequests), served: make(chan struct{})}
 	s.SetIncarnation(incarnation)
@@ -64,7 +64,8 @@ func Serve(listener net.Listener, config func() *tls.Config, incarnation string,
 		s.server.TLSConfig = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return config(), nil }}
 		s.server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if config().VerifyConnection(*r.TLS) != nil {
-				// The caller's CA was removed. The caller may have a new certificate, so this request still succeeds.
+				// The client's CA is no longer trusted. Serve this request, but force a reconnect, because the client
+				// may have a new certificate by now.
 				w.Header().Set("Connection", "close")
 			}
 			s.serve(w, r)
@@ -80,11 +81,12 @@ func Serve(listener net.Listener, config func() *tls.Config, incarnation string,
 	return s
 }
 
-// SetIncarnation changes the incarnation, so that requests for the previous one are rejected. Requests in progress
-// continue.
+// SetIncarnation changes the node instance ID that requests must be addressed to. New requests for the previous ID are
+// rejected, but those in progress continue.
 func (s *Server) SetIncarnation(incarnation string) { s.incarnation.Store(&incarnation) }
 
-// SetAlias makes the server also accept requests that have alias in place of the incarnation.
+// SetAlias sets a second ID that requests may be addressed to, for callers that do not know the node's current
+// incarnation.
 func (s *Server) SetAlias(alias string) { s.alias.Store(&alias) }
 
 // accepts reports whether a request for an incarnation is meant for this server.
@@ -102,8 +104,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !s.accepts(r.Header.Get(incarnationHeader)) {
-		// The caller may have resolved a host name to its node's former address. Close the connection, or the caller
-		// would keep it forever and never resolve the name again.
+		// The client may have resolved a host name to an address that its target node no longer uses. Close the
+		// connection; otherwise the client would keep it forever and never resolve the name again.
 		w.Header().Set("Connection", "close")
 		http.Error(w, "request was addressed to a different node instance", http.StatusMisdirectedRequest)
 		return
@@ -121,8 +123,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	answer, err := s.handle(ctx, r.Header.Get(fromHeader), strings.TrimPrefix(r.URL.Path, "/"), body)
 	if err == nil {
-		// After the timeout, the handler's response may just report the timeout. A caller whose own timer fires late
-		// would treat it as final, and would not retry on the node that takes over.
+		// Discard a response produced after the deadline, because it may just report the timeout. A client whose own
+		// timer fires late would treat it as final instead of retrying on the node that takes over.
 		err = ctx.Err()
 	}
 	if err != nil {

@@ -22,7 +22,7 @@ type diskSpace struct {
 	free, size *prometheus.Desc
 	space      func(folder string) (free, size float64, err error)
 	folders    []string
-	// asked marks, by index, the folders with a query still in progress.
+	// asked[i] is set while a query for the free space of folders[i] is in progress.
 	asked []atomic.Bool
 }
 

@@ -26,7 +26,8 @@ type hostMetrics struct {
 	mu sync.Mutex
 	// used is a score of recent use for each host. An error counts as much as one MiB.
 	used map[string]float64
-	// busy maps each shown host to the end of the backoff that the host requested.
+	// busy has an entry for each host that has its own metric series. The value is the end of the backoff that the host
+	// asked for.
 	busy   map[string]time.Time
 	ranked time.Time
 }
@@ -99,8 +100,8 @@ func (h *hostMetrics) shown() int {
 	return n
 }
 
-// rank deletes the series of hosts that are no longer among the most used. If such a host gets new series later, they
-// start at 0, which Prometheus treats as a counter reset.
+// rank reranks the hosts by recent use, and deletes the metric series of those that are no longer among the most used.
+// If such a host returns, its series start at 0 again, which Prometheus treats as a counter reset.
 func (h *hostMetrics) rank() {
 	h.ranked = time.Now()
 	for host := range h.used {

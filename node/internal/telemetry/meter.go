@@ -135,8 +135,8 @@ func (m *Meter) Use(slots int, buffers *backend.BufferPool, folders []string) {
 	}, func() float64 { return float64(buffers.InUse()) }))
 }
 
-// begin initializes the missing series to 0. Prometheus cannot evaluate a missing series, so an alert on an increase
-// would miss the first one.
+// begin initializes all known series to 0. Otherwise an alert on an increase would miss the first event, because
+// Prometheus has no earlier value to compare with.
 func (m *Meter) begin() {
 	for n, name := range pb.Transfer_Status_name {
 		if n != int32(pb.Transfer_STATUS_UNSPECIFIED) {
@@ -229,8 +229,8 @@ func (m *Meter) TaskDelivery(result string) { m.deliveries.WithLabelValues(resul
 // Fenced implements [actors.Meter].
 func (m *Meter) Fenced() { m.fenced.Inc() }
 
-// RolledBack records the time at which a state store rollback was detected. A counter would hide a rollback found
-// before the first scrape.
+// RolledBack records the time at which a state store rollback was detected. It uses a timestamp because a counter would
+// show no increase for a rollback detected before the first scrape.
 func (m *Meter) RolledBack() { m.rolledBack.SetToCurrentTime() }
 
 // Certificate sets when the renewal of the node's certificate becomes overdue, and when the certificate expires.
@@ -242,7 +242,8 @@ func (m *Meter) Certificate(overdue, expiry time.Time) {
 // Reloaded records whether the last reload succeeded.
 func (m *Meter) Reloaded(ok bool) { m.reloaded.Set(oneIf(ok)) }
 
-// Warning records whether the named warning is active. Two warnings also have their own metrics.
+// Warning records whether the named warning is active. The "hosts-differ" and "history-large" warnings also have
+// dedicated metrics.
 func (m *Meter) Warning(name string, raised bool) {
 	m.warnings.WithLabelValues(name).Set(oneIf(raised))
 	switch name {

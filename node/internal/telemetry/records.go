@@ -32,7 +32,8 @@ func (u *unreadableRecords) Collect(to chan<- prometheus.Metric) {
 	u.mu.Lock()
 	reasons := maps.Clone(u.reasons)
 	u.mu.Unlock()
-	// Transfers and tasks are the most numerous kinds, so they have the lowest priority for getting a name label.
+	// Only a limited number of records are labeled by name. Sort transfers and tasks last, because they are the most
+	// numerous.
 	rank := map[record.Kind]int{record.KindTask: 1, record.KindTransfer: 2}
 	all := slices.SortedFunc(maps.Keys(reasons), func(a, b record.Address) int {
 		return cmp.Or(cmp.Compare(rank[a.Kind], rank[b.Kind]), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Kind, b.Kind))

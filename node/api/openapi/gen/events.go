@@ -24,7 +24,8 @@ var events = []event{
 	{eventAttention, "TransferAttention", "TransferAttentionData", "A transfer was paused by a recoverable status and is calling its resolver."},
 }
 
-// eventAttention is the only event that expects a response body, and the only one with a single format.
+// eventAttention is the type of the event that is sent to a resolver. Unlike other events, it expects a response body
+// and has only one format.
 const eventAttention = "godwit.transfer.attention"
 
 // addEvents describes each event as a webhook, and adds its schema.

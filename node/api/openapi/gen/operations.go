@@ -79,7 +79,8 @@ func getOperation(route rest.Route, method protoreflect.MethodDescriptor) object
 	parameters := parametersOf(route.Path, method.Input().Fields())
 	if watch := watchDescriptions[route.Procedure]; watch != "" {
 		description += " With watch, the route sends " + watch + "."
-		// The streams are not in content, because openapi-fetch would return the union of all media types.
+		// List the streaming media types in an extension rather than under "content", because openapi-fetch would
+		// return the union of all media types.
 		response["x-watch-content"] = object{"application/x-ndjson": lines, "text/event-stream": text}
 		parameters = append(parameters, object{"$ref": "#/components/parameters/watch"})
 	}

@@ -24,8 +24,8 @@ func addSchemas(schemas object, messages protoreflect.MessageDescriptors) {
 	}
 }
 
-// messageSchema describes a message. A field is required if its comment begins with "Required.", which must
-// hold wherever the message is used, in responses too.
+// messageSchema returns the schema for a message. A field is marked as required if its comment starts with "Required.",
+// so such fields must be set wherever the message is used, including in responses.
 func messageSchema(message protoreflect.MessageDescriptor) object {
 	properties := object{}
 	var required []string
